@@ -11,7 +11,10 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import org.junit.jupiter.api.Test;
 
-/** The arrows inside the command line, and what it must not load: each library costs start-up time. */
+/**
+ * Checks the package dependencies within the CLI, and the libraries that it must not load: each library adds startup
+ * time.
+ */
 class CliArchitectureTest {
     private static final JavaClasses CLASSES =
             new ClassFileImporter().withImportOption(new ImportOption.DoNotIncludeTests())

@@ -21,14 +21,14 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Whole commands with spoilt values: durations, sizes, shares, ports, constraints, names, templates, addresses. Whatever a user types, the
- * answer is one line and never a stack trace.
+ * Fuzzes the values in complete commands: durations, sizes, percentages, ports, constraints, names, templates and
+ * addresses. For any input, an error must be a one-line message and never a stack trace.
  */
 @Timeout(600)
 @Tag("random")
 class CommandLineFuzzTest {
 
-    /** A word for each argument; those that are spoilt begin with a tilde. */
+    /** Arguments are separated by spaces; a leading tilde marks a value to fuzz. */
     private static final List<String> COMMANDS = List.of(
             "service create --name ~web --replicas ~3 ~redis:3.0.6 ~redis-server ~--port ~80",
             "service create --update-delay ~1m30s --update-monitor ~500ms --update-parallelism ~25% web:1",
@@ -84,7 +84,7 @@ class CommandLineFuzzTest {
         manager.close();
     }
 
-    /** One of the values is the spoilt one, the others are good. */
+    /** Returns the arguments with one marked value replaced by the fuzzed value; the others stay valid. */
     private static String[] spoilt(List<String> words, String value, int run) {
         List<Integer> places = new ArrayList<>();
         for (int i = 0; i < words.size(); i++) {
@@ -110,7 +110,7 @@ class CommandLineFuzzTest {
         }
     }
 
-    /** As it lies in the user's directory, or came from somebody else. */
+    /** Context files come from the user's configuration directory or are imported from another user. */
     @Test
     void contextFiles() throws IOException {
         Path certificate = Files.writeString(directory.resolve("pem"), """

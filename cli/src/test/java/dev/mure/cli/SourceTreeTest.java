@@ -17,7 +17,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The script {@code mure} of a source tree: it runs from everywhere, and builds when there is something to build. */
+/**
+ * Tests the {@code mure} script of a source tree: it runs from any directory, and rebuilds only when sources have
+ * changed.
+ */
 class SourceTreeTest {
 
     private static final Instant PAST = Instant.parse("2020-01-01T00:00:00Z");
@@ -28,7 +31,7 @@ class SourceTreeTest {
     private Path tree;
     private Path source;
 
-    /** A tree whose Maven notes that it was called, and lays out a distribution that says what it was started with. */
+    /** Creates a source tree and a fake Maven, which builds a distribution that prints its arguments. */
     @BeforeEach
     void makeTree() throws IOException {
         tree = directory.resolve("tree");
@@ -77,7 +80,7 @@ class SourceTreeTest {
         run(tree.resolve("mure"));
         Path copy = directory.resolve("copy");
         copy(tree, copy);
-        // A copy gets new times, in any order.
+        // Copied files get new modification times, in any order.
         Files.setLastModifiedTime(copy.resolve("cli/target/mure/lib/build"), FileTime.from(PAST));
         Files.setLastModifiedTime(copy.resolve("cli/target/mure/sources"), FileTime.from(PAST));
 
@@ -88,7 +91,10 @@ class SourceTreeTest {
         assertThat(run(copy.resolve("mure"))).contains("building");
     }
 
-    /** What is changed within a few milliseconds has the same time, and nobody is that quick. */
+    /**
+     * Backdates all files by a second: changes within a few milliseconds get the same modification time, and no user
+     * edits that fast.
+     */
     private static void letTimePass(Path tree) throws IOException {
         try (Stream<Path> files = Files.walk(tree)) {
             for (Path file : files.toList()) {

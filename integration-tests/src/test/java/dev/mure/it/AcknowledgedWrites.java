@@ -9,7 +9,10 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
-/** Creates empty services one after the other while a test hurts the cluster, and remembers which were acknowledged. */
+/**
+ * Creates services with zero replicas in a loop while a test injects faults, and records which writes were
+ * acknowledged.
+ */
 final class AcknowledgedWrites implements AutoCloseable {
 
     private static final long PACE_NANOS = 20_000_000;
@@ -44,7 +47,7 @@ final class AcknowledgedWrites implements AutoCloseable {
         }
     }
 
-    /** Ends the writing; every acknowledged service must be there, each once. */
+    /** Stops writing, asserts that each acknowledged service exists exactly once, and removes the services. */
     void assertAllThere() {
         close();
         assertThat(failure).as("failure of the writer").isNull();

@@ -16,7 +16,7 @@ import java.util.SortedSet;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** An agent is killed and comes back: its tasks never notice. */
+/** Tests that tasks are unaffected when their agent is killed and restarted. */
 class AgentKilledIT {
 
     private static final int REPLICAS = 3;

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Nodes leave with {@code mure swarm leave}, said on the node itself. */
+/** Tests nodes that leave through {@code mure swarm leave}, run on the node itself. */
 @Tag("long-2")
 class AgentLeavesIT {
 

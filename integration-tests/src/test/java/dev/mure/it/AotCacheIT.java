@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Without an AOT cache nobody hears a word, but every start is slower. */
+/** Tests the AOT caches. An unusable cache causes no error message, but slows down every start. */
 @Timeout(60)
 class AotCacheIT {
 
@@ -28,7 +28,7 @@ class AotCacheIT {
     @TempDir
     Path directory;
 
-    /** A service of the system has no home, and hardly any variables. */
+    /** A system service has no home directory and almost no environment variables. */
     @ParameterizedTest
     @CsvSource({"cli,--version", "manager,manager --version", "agent,agent --version"})
     void everyProgramStartsFromItsCacheWithoutAHome(String program, String arguments) throws Exception {
@@ -37,7 +37,7 @@ class AotCacheIT {
                 .redirectErrorStream(true)
                 .redirectOutput(output.toFile());
         builder.environment().keySet().removeIf(name -> !name.equals("PATH") && !name.equals("JAVA_HOME"));
-        // A JVM that can't use the cache ends, and one that can says which.
+        // With these flags, the JVM exits if it cannot use the cache, and otherwise prints the cache's path.
         builder.environment().put("JDK_JAVA_OPTIONS", "-XX:AOTMode=on -XX:+PrintCommandLineFlags");
         assertThat(builder.start().waitFor()).as(Files.readString(output)).isZero();
 
@@ -46,7 +46,7 @@ class AotCacheIT {
                 .containsPattern("\n[Mm]ure [0-9]");
     }
 
-    /** By that name: the JVM may take the cache of another build, and would run its classes. */
+    /** Caches are selected by this id, because the JVM might accept another build's cache and run its classes. */
     @Test
     void aBuildIsNamedAfterTheContentOfItsJars() throws Exception {
         Path lib = LAUNCHER.resolveSibling("../lib");

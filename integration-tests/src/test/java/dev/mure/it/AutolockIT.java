@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Managers that must be unlocked after a start. */
+/** Tests autolock: managers must be unlocked after a restart. */
 @Tag("long-1")
 class AutolockIT {
 
@@ -80,7 +80,10 @@ class AutolockIT {
         assertThat(docker.type("docker info").out()).contains("Swarm: active");
     }
 
-    /** While it does not run the key is exchanged: it still needs the old one, and the new one from its next start on. */
+    /**
+     * Rotates the unlock key while a manager is down. That manager needs the old key once more, and the new key from
+     * the following start on.
+     */
     private static String rotatedWhile(LocalCluster cluster, ManagerNode away, String old) throws IOException {
         away.process().terminate();
         CliResult rotation = cluster.cli().run("swarm", "unlock-key", "--rotate");

@@ -29,7 +29,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** All managers are gone for good, with their directories: a backup brings the cluster back, and what ran goes on running. */
+/**
+ * Tests that a backup restores the cluster after all managers and their data directories are lost, and that running
+ * tasks keep running.
+ */
 @Tag("long-2")
 class BackupIT {
 
@@ -62,7 +65,7 @@ class BackupIT {
         assertThat(permissions(file)).isEqualTo("rw-------");
         assertThat(dir).isDirectoryNotContaining(path -> !path.equals(file));
 
-        // What the backup does not know of.
+        // Changes made after the backup.
         rolled.awaitRollout(RolloutState.ROLLOUT_STATE_COMPLETED);
         Set<String> lateTasks = ids(running(cluster, "late", 1).tasks());
         Set<String> stopped = ids(undone.tasks());

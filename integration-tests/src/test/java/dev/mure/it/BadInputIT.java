@@ -20,7 +20,10 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** What is wrong is told in one line that says what and where, with a non-zero exit code; nothing changes. */
+/**
+ * Tests that invalid input yields a one-line error that names the problem and its location, exits with a non-zero code,
+ * and changes nothing.
+ */
 @Tag("long-1")
 class BadInputIT {
 
@@ -32,8 +35,9 @@ class BadInputIT {
     static final SharedCluster SHARED = SharedCluster.handedOn();
 
     /**
-     * @param told
-     *            words that the line must have
+     * An invalid command and its expected result.
+     *
+     * @param fragments substrings that the error line must contain
      */
     record Mistake(int exitCode, List<String> told, List<String> command) {
 
@@ -43,7 +47,10 @@ class BadInputIT {
         }
     }
 
-    /** What a client can change. The state index is not in it: an agent that connects meanwhile moves it too. */
+    /**
+     * The state that a client can change. Excludes the state index, because an agent that connects in the meantime
+     * advances it too.
+     */
     private record Everything(List<ServiceView> services, List<TaskView> tasks) {
 
         static Everything now() {
@@ -139,7 +146,7 @@ class BadInputIT {
     void noLeader() {
         LocalCluster cluster = SHARED.get();
         Everything before = Everything.now();
-        // The leader first, so that the write can't have been taken by it.
+        // Kill the leader first, so that it cannot have accepted the write.
         List<MureProcess> killed = List.of(cluster.awaitLeader().process(), cluster.follower().process());
         killed.forEach(MureProcess::kill);
 

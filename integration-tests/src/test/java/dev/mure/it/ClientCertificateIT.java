@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Operators on other machines: over TLS to real managers, one of which does not lead and passes their calls on. */
+/** Tests remote operators who connect over TLS to a real follower, which forwards their calls to the leader. */
 @Tag("long-1")
 class ClientCertificateIT {
 
@@ -51,7 +51,7 @@ class ClientCertificateIT {
         directory.close();
     }
 
-    /** Somebody on another machine, who has been given a certificate and has made a context with it. */
+    /** Returns the CLI of a remote operator who was issued a certificate and created a context with it. */
     private static MureCli operator(String name, String role) {
         Path file = directory.path().resolve(name + ".pem");
         SHARED.get().cli().run("swarm", "client-certificate", "--role", role, "-o", file.toString(), name).succeeded();
@@ -112,7 +112,7 @@ class ClientCertificateIT {
     void aCertificateEndsWithTheRootThatSignedIt() {
         MureCli frank = operator("frank", "admin");
         CliResult rotation = frank.run("swarm", "ca", "--rotate");
-        // How far it is may never be shown: with one manager the rotation can be over before the first look.
+        // Progress may never be printed: with one manager, the rotation can finish before the first poll.
         rotation.succeeded();
         assertThat(rotation.err()).contains("the root was rotated, so this command's client certificate is no longer valid");
         assertRefused(frank.run("service", "ls"), "the cluster's root was replaced since");

@@ -32,11 +32,11 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Libraries with which programs talk to Docker, at a manager that does not lead. */
+/** Tests Docker client libraries against a follower. */
 @Tag("long-1")
 class ClientLibrariesIT {
 
-    /** Of what npm gives out. */
+    /** The npm package and version to install. */
     private static final String DOCKERODE = "dockerode@5.0.1";
 
     @RegisterExtension
@@ -67,7 +67,7 @@ class ClientLibrariesIT {
             service.awaitRollout(RolloutState.ROLLOUT_STATE_COMPLETED);
             service.awaitRunning(2, 2);
 
-            // It has no word for a rollback, so programs send what they have read before.
+            // docker-java has no rollback option, so programs resend the spec that they read earlier.
             docker.updateServiceCmd(id, first.getSpec()).withVersion(version(docker, id)).exec();
             service.awaitRunning(3, 2);
             assertThat(docker.inspectServiceCmd(id).exec().getSpec()).isEqualTo(first.getSpec());

@@ -7,21 +7,18 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** {@code --name value} pairs and {@code --flag}s of the command line. */
+/** Parses {@code --name value} options and {@code --flag} switches from the command line. */
 public final class CommandLineOptions {
 
     private final Map<String, String> values = new TreeMap<>();
     private final Set<String> given = new TreeSet<>();
 
     /**
-     * Reads them.
+     * Parses the arguments.
      *
-     * @param known
-     *            names that may be given with a value
-     * @param flags
-     *            names that may be given without one
-     * @throws IllegalArgumentException
-     *             in words for the user
+     * @param valueOptions names of the options that take a value
+     * @param flags names of the options that take no value
+     * @throws IllegalArgumentException with a message for the user, if the arguments are invalid
      */
     public CommandLineOptions(List<String> arguments, List<String> known, List<String> flags) {
         for (Iterator<String> rest = arguments.iterator(); rest.hasNext();) {
@@ -40,12 +37,12 @@ public final class CommandLineOptions {
         }
     }
 
-    /** Whether a flag was given. */
+    /** True if the flag was given. */
     public boolean has(String flag) {
         return given.contains(flag);
     }
 
-    /** A number, at least one. */
+    /** Returns the value of a positive integer option. */
     public int number(String name, int otherwise) {
         String value = values.getOrDefault(name, Integer.toString(otherwise));
         if (!value.matches("[1-9][0-9]{0,5}")) {
@@ -54,7 +51,7 @@ public final class CommandLineOptions {
         return Integer.parseInt(value);
     }
 
-    /** One of some words; the first if none is given. */
+    /** Returns the value of an option that must be one of the choices; the first choice is the default. */
     public String choice(String name, String... choices) {
         String value = values.getOrDefault(name, choices[0]);
         if (!List.of(choices).contains(value)) {

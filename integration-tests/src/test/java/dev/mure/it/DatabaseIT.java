@@ -36,7 +36,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** A database with its data in a volume, on one of two nodes with an engine each. It never loses a key that it confirmed. */
+/**
+ * Runs a database with its data in a volume, on one of two nodes that each have their own engine. Tests that no
+ * acknowledged key is ever lost.
+ */
 @DisabledIfSystemProperty(named = "mure.docker", matches = "host", disabledReason = "kills its engines")
 @Tag("long-2")
 class DatabaseIT {
@@ -117,11 +120,11 @@ class DatabaseIT {
             assertThat(mure.run("volume", "ls", "-q").succeeded()).isEmpty();
             assertThat(volume(engine)).doesNotExist();
         });
-        // They take away what they mounted.
+        // Stop the agents gracefully, so that they remove their mounts.
         cluster.agents().forEach(MureProcess::terminate);
     }
 
-    /** Containers, agent and engine end at once, and what was in memory is gone. */
+    /** Simulates a reboot: containers, agent and engine die together, and in-memory files are lost. */
     private void reboot(String home, DockerEngine engine) {
         String memory = "/run/mure-files/" + running().getTask().getNodeId();
         cluster.agent(home).kill();
@@ -131,7 +134,10 @@ class DatabaseIT {
         cluster.agent(home).start();
     }
 
-    /** While the agent of its node is gone nothing starts elsewhere, and the containers run on: with a volume, and with a directory. */
+    /**
+     * Checks that while the node's agent is down, no replacement starts elsewhere and the containers keep running, both
+     * with a volume and with a bind mount.
+     */
     private void waitsForItsNode(String home) {
         List<ContainerStatus> before = containers();
         cluster.agent(home).kill();
@@ -154,11 +160,14 @@ class DatabaseIT {
                 .toList();
     }
 
-    /** Its machine joins as another node while the old container still runs: that one ends first, for two would spoil the data. */
+    /**
+     * Rejoins the host as a new node while the old container is still running. The old container must stop first,
+     * because two writers would corrupt the data.
+     */
     private void isFoundAgain(String home, DockerEngine engine) {
         TaskView before = running();
         cluster.installAnew(cluster.agent(home));
-        // First the old node has to count as down.
+        // Allow extra time, because the old node must first be marked down.
         await("the new node has it").atMost(LocalCluster.SETTLE_LIMIT.multipliedBy(2)).ignoreExceptions()
                 .untilAsserted(() -> assertThat(running().getTask().getNodeId())
                         .isNotEqualTo(before.getTask().getNodeId()));
@@ -194,7 +203,10 @@ class DatabaseIT {
         return engine.socket().resolveSibling("data/volumes/dbdata-1/_data");
     }
 
-    /** The engine's containers have no network, but their volumes are directories of this machine. */
+    /**
+     * Sends a Redis command over a Unix socket in the volume. The engine's containers have no network, but their
+     * volumes are directories on this host.
+     */
     private static String ask(DockerEngine engine, String command) {
         try (SocketChannel channel = SocketChannel.open(UnixDomainSocketAddress.of(volume(engine).resolve(SOCKET)))) {
             channel.write(ByteBuffer.wrap((command + "\r\n").getBytes(StandardCharsets.UTF_8)));

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/** {@code mure demo} tells its story, and leaves nothing behind however it ends. */
+/** Tests that {@code mure demo} runs its script and leaves nothing behind, regardless of how it exits. */
 @Tag("long-1")
 @Isolated("it shows a cluster on a machine that does nothing else")
 class DemoIT {
@@ -29,7 +29,9 @@ class DemoIT {
     private static final Duration LIMIT = Duration.ofMinutes(5);
     private static final Pattern DIRECTORY = Pattern.compile("(/[^\0]*/mure-lab-demo-[^/\0]+)/");
 
-    /** All that the demo starts inherits it, except the tasks, which mention the demo's directory. */
+    /**
+     * Inherited by every process that the demo starts, except the tasks, which are recognized by the demo's directory.
+     */
     private final String mark = "demo-" + UUID.randomUUID();
     private final TestFolder home = TestFolder.create();
     private final MureCli mure = MureCli.withoutCluster(home).with("MURE_IT_MARK", mark);

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The docker command, as people type it, at a manager of Mure. */
+/** Tests the Docker CLI against a Mure manager, with commands as users would type them. */
 @Tag("long-3")
 class DockerClientIT {
 
@@ -35,7 +35,7 @@ class DockerClientIT {
         assumeTrue(DockerEngine.isRequired() || DockerEngine.hasClient(), "docker is not installed");
     }
 
-    /** At a manager that does not lead. */
+    /** Returns a shell whose Docker CLI connects to a follower. */
     private static MureCli docker() {
         return at(SHARED.get().follower());
     }

@@ -21,13 +21,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The docker command at the socket of a node: its engine with the swarm in it. */
+/** Tests the Docker CLI against a node's Docker socket, which combines the local engine's API with the swarm API. */
 @Tag("long-3")
 class DockerSocketIT {
 
     private static final String MOUNT = "type=bind,source=/var/run/docker.sock,target=/var/run/docker.sock";
 
-    /** What Traefik asks for again and again, in the words of the docker command. */
+    /** The requests that Traefik polls with, as Docker CLI commands. */
     private static final List<String> QUESTIONS = List.of("version", "service ls --quiet",
             "network ls --filter scope=swarm", "service ps proxy", "node inspect self");
 
@@ -77,7 +77,7 @@ class DockerSocketIT {
         docker.type("docker network rm all").succeeded();
     }
 
-    /** With the containerd image store, the engine notices a cancelled request; with the classic one it does not. */
+    /** The engine detects a cancelled request with the containerd image store, but not with the classic one. */
     @Test
     void runsContainersWhileTheManagerHangs() {
         MureCli docker = docker(nodeSocket());
@@ -100,7 +100,7 @@ class DockerSocketIT {
         SHARED.get().awaitComplete();
     }
 
-    /** Over SSH, docker-py runs exactly this command on the node, without a socket's path. */
+    /** Over SSH, docker-py runs exactly this command on the node, without a socket path. */
     @Test
     void isReachedOverSshThroughTheUsersContext(@TempDir Path configuration) {
         MureCli user = SHARED.get().cli().with("DOCKER_HOST", "").with("DOCKER_CONFIG", configuration.toString());
@@ -110,10 +110,10 @@ class DockerSocketIT {
                 .startsWith("HTTP/1.1 200 ").contains("\"Hostname\":\"m1\"");
     }
 
-    /** As proxies and dashboards do. */
+    /** Mounts the socket into a container, as proxies and dashboards do. */
     @Test
     void staysWithAContainerThoughTheAgentIsKilled() throws IOException {
-        // An engine may have other programs on its machine.
+        // Copy the client, because the engine's host may not have the same executables.
         Path client = Files.copy(DockerEngine.client(), nodeSocket().resolveSibling("docker"));
         MureCli docker = docker(nodeSocket());
         docker.type("docker service create --name proxy --update-monitor 1s --mount " + MOUNT

@@ -33,8 +33,9 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * What a swarm of Docker answered to the docker command, Mure answers too: with three managers and two workers as there, each on a host of its own
- * with an engine. The transcript comes last, for it changes the cluster.
+ * Tests that Mure responds to the Docker CLI as a recorded Docker Swarm did. As in the recording, there are three
+ * managers and two workers, each on its own host with an engine. The transcript is replayed last, because it changes
+ * the cluster.
  */
 @Tag("long-3")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
@@ -95,12 +96,12 @@ class DockerTranscriptIT {
         cluster.clear();
     }
 
-    /** The tutorial shows a line that Docker's client prints no more. */
+    /** The tutorial shows a line that the Docker CLI no longer prints. */
     private static GoldenText tutorial(String step) {
         return GoldenText.load("tutorial/" + step + ".txt").without(" Strategy:\tSpread");
     }
 
-    /** Traefik goes by the addresses of tasks and nodes, dashboards by the labels of containers. */
+    /** Traefik uses the addresses of tasks and nodes; dashboards use the labels of containers. */
     @Test
     @Order(2)
     void tellsProxiesAndDashboardsWhereTasksAre() {
@@ -144,11 +145,11 @@ class DockerTranscriptIT {
                 compare(recorded);
             }
         }
-        // With m3, which was demoted and promoted.
+        // Includes m3, which was demoted and promoted again.
         cluster.awaitComplete();
     }
 
-    /** What was done or waited for between the recorded commands. */
+    /** Repeats the actions and waits that happened between the recorded commands. */
     private void prepare(RecordedCommand next) throws IOException {
         if (next.is("service (scale|update|rollback) .*redis(=5)?|service inspect redis --format .*")) {
             await("redis has come to rest").atMost(LocalCluster.SETTLE_LIMIT)
@@ -176,12 +177,15 @@ class DockerTranscriptIT {
                 .isEqualTo(TRANSCRIPT.expected(onThisMachine(recorded)));
     }
 
-    /** What the recorded engine said of itself and its machine is replaced by what this one says when it is asked directly. */
+    /**
+     * Replaces the recorded details of the engine and its host with those that the local engine reports when queried
+     * directly.
+     */
     private RecordedCommand onThisMachine(RecordedCommand recorded) {
         if (!recorded.is("version|info")) {
             return recorded;
         }
-        // In a swarm the engine's name is the node's host name too.
+        // In a swarm, the engine's name is also the node's hostname.
         String own = type(at(HOSTS.engine("m1").socket()), recorded.command()).output()
                 .replaceFirst("(?m)^ Name: .*", " Name: m1");
         Matcher swarm = SWARM_IN_INFO.matcher(recorded.output());
@@ -189,7 +193,7 @@ class DockerTranscriptIT {
     }
 
     private RecordedCommand type(MureCli user, String command) {
-        // Commands were recorded without their quotes.
+        // The commands were recorded without their quotes.
         CliResult result = user.type("cd " + directory + " && " + command.replaceAll("\\{\\{.*}}", "'$0'") + " 2>&1");
         return new RecordedCommand(command, result.out(), result.exitCode());
     }

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** The tutorial with real containers. After each step the engine holds what the state says. */
+/** Runs the tutorial with real containers, and checks after each step that the engine matches the cluster state. */
 @Tag("ci")
 class DockerTutorialIT {
 
@@ -63,7 +63,7 @@ class DockerTutorialIT {
                 .untilAsserted(() -> assertThat(containers()).isEmpty());
     }
 
-    /** A container runs for each task that runs, and none is there of which the state knows no task. */
+    /** Asserts that every running task has a running container, and that every container belongs to a known task. */
     private static void assertEngineMatchesState() {
         await("the engine holds what the state says").atMost(LocalCluster.SETTLE_LIMIT)
                 .pollInterval(Duration.ofMillis(100)).untilAsserted(() -> {

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What somebody sees of a real manager's ports who has no certificate. */
+/** Tests what a real manager's ports expose to a client without a certificate. */
 class EncryptedPortsIT {
 
     @RegisterExtension
@@ -37,7 +37,7 @@ class EncryptedPortsIT {
             socket.getOutputStream().write(new byte[]{0, 0, 0, 4, 0, 0, 0, 0, 0});
             byte[] answer = new byte[9];
             int length = readOrNothing(socket, answer);
-            // An HTTP/2 server would begin with its settings: frame type 4 in the fourth byte.
+            // An HTTP/2 server would start with a SETTINGS frame: type 4 in the fourth byte.
             assertThat(length < answer.length || answer[3] != 4).isTrue();
         }
     }
@@ -58,7 +58,7 @@ class EncryptedPortsIT {
         assertThatThrownBy(() -> {
             try (SSLSocket socket = connect("raft")) {
                 socket.startHandshake();
-                // In TLS 1.3 the client hears of it after its part of the handshake.
+                // In TLS 1.3, the client receives the rejection only after its side of the handshake has completed.
                 int _ = socket.getInputStream().read();
             }
         }).isInstanceOf(IOException.class).hasMessageContaining("certificate");
@@ -97,7 +97,7 @@ class EncryptedPortsIT {
         return name.equals("grpc") ? manager.grpcPort() : manager.raftPort();
     }
 
-    /** Only looks. */
+    /** Trusts every server, because the test only inspects the certificates. */
     private static final class Anybody implements X509TrustManager {
         @Override
         public void checkClientTrusted(X509Certificate[] chain, String authType) {
@@ -106,7 +106,7 @@ class EncryptedPortsIT {
 
         @Override
         public void checkServerTrusted(X509Certificate[] chain, String authType) {
-            // Whoever it is.
+            // Accept any certificate.
         }
 
         @Override

@@ -25,7 +25,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** What must be secret lies in no file of a manager and in no log, whatever happens to the managers. */
+/**
+ * Tests that no secret appears in plaintext in a manager's files or logs, across key rotation, restarts, replacement
+ * and recovery.
+ */
 @Tag("long-3")
 class EncryptedStorageIT {
 
@@ -34,7 +37,7 @@ class EncryptedStorageIT {
 
     private static final String PLANTED = "correct-horse-battery-staple";
 
-    /** How the private key of an authority begins in the state: ECDSA on P-256 in PKCS #8, up to the key itself. */
+    /** The bytes that precede the CA's private key in the state: the PKCS #8 header of an ECDSA P-256 key. */
     private static final String KEY_HEAD = latin1(new byte[]{0x2a, (byte) 0x86, 0x48, (byte) 0xce, 0x3d, 3, 1, 7, 4,
         0x27, 0x30, 0x25, 2, 1, 1, 4, 0x20});
 
@@ -134,7 +137,7 @@ class EncryptedStorageIT {
         }
     }
 
-    /** All regular files below a directory with their bytes as characters. */
+    /** Returns the content of all regular files under a directory, decoded as Latin-1. */
     private static Map<Path, String> files(Path directory) {
         try (Stream<Path> all = Files.walk(directory)) {
             Map<Path, String> files = new HashMap<>();
@@ -146,7 +149,7 @@ class EncryptedStorageIT {
         }
     }
 
-    /** Empty if it disappeared meanwhile. */
+    /** Returns the file's content; empty if the file was deleted in the meantime. */
     private static Optional<String> content(Path file) {
         try {
             return Optional.of(latin1(Files.readAllBytes(file)));

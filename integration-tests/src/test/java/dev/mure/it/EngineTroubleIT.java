@@ -22,7 +22,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Two nodes with an engine each: that of {@code a1} dies, that of {@code a2} has a kernel that can't limit anything. */
+/**
+ * Tests two nodes with one engine each: the engine of {@code a1} is killed, and that of {@code a2} has a kernel that
+ * cannot enforce resource limits.
+ */
 @Order(1)
 @DisabledIfSystemProperty(named = "mure.docker", matches = "host", disabledReason = "kills its engine")
 @Tag("long-3")
@@ -84,7 +87,8 @@ class EngineTroubleIT {
                 () -> assertThat(nodes()).contains("a1 Ready \"the container engine is in trouble: ", "a2 Ready \n"));
         cluster.agent("a1").kill();
         cluster.agent("a1").start();
-        // Its successor runs later than any task would be replaced only because the engine does not answer.
+        // By the time this task's replacement runs, any task that is wrongly replaced because of the unresponsive
+        // engine would have been replaced too.
         ProcessSignals.send("KILL", pid(ends));
         await("what ended starts elsewhere").atMost(LocalCluster.SETTLE_LIMIT).until(() -> cluster.control()
                 .tasks("ends").stream().anyMatch(task -> runs(task) && task.getNodeName().equals("a2")));
@@ -113,7 +117,7 @@ class EngineTroubleIT {
         return mure.run("node", "ls", "--format", "{{.Hostname}} {{.Status}} {{.Error}}").succeeded();
     }
 
-    /** The same tasks with the same containers, whose processes live. */
+    /** Asserts that the same tasks run in the same containers, and that their processes are alive. */
     private void assertUntouched(List<TaskView> before) {
         List<TaskView> now = cluster.control().tasks(before.getFirst().getServiceName());
         assertThat(now).allMatch(EngineTroubleIT::runs).extracting(task -> task.getTask().getId(), EngineTroubleIT::pid)

@@ -16,11 +16,11 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** What people hear of what happens while managers are killed. */
+/** Tests the event stream while managers are killed. */
 class EventsIT {
 
     private static final Duration LIMIT = Duration.ofMinutes(1);
-    /** No other class uses this name: the cluster is handed on with the events of those before. */
+    /** Unique to this class, because the shared cluster retains the events of earlier test classes. */
     private static final String SERVICE = "eventful";
     private static final int CHANGES = 12;
     private static final Pattern SCALED = Pattern.compile("update=([0-9]+)");
@@ -28,7 +28,7 @@ class EventsIT {
     @RegisterExtension
     static final SharedCluster SHARED = SharedCluster.handedOn();
 
-    /** Each change counts, so that a lost event and a repeated one are seen. */
+    /** Each update sets the next replica count, so that both a lost and a duplicated event are detected. */
     @Test
     void whoFollowsThemNoticesNothingOfAKilledLeader() {
         LocalCluster cluster = SHARED.get();

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** What a user is told of troubles that are really there: the words come all the way from agents and managers. */
+/** Tests {@code mure explain} end to end with real failures, whose messages originate in agents and managers. */
 @Tag("long-1")
 class ExplainIT {
 
@@ -60,7 +60,7 @@ class ExplainIT {
         explained("picky", "not met: node.labels.disk==ssd", "mure node update --label-add disk=ssd ");
         explained("missing", "exec: \"no-such-program\": executable file not found", "--entrypoint COMMAND missing");
         explained("door4", "port 18080 is held by door", "published=18081");
-        // The task that crashes runs for a moment at each restart.
+        // Poll, because the crashing task runs briefly after each restart.
         CommandWaits.awaiting("all causes at once")
                 .untilAsserted(() -> assertThat(mure.run("explain", "--format", "{{.Cause}}").succeeded().lines())
                         .contains("image-missing", "program-ended", "no-cpus", "constraint-not-met", "command-missing",

@@ -16,10 +16,13 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** An empty directory outside the checkout, of somebody who has the archive and copies from the manual: its blocks of code have titles. */
+/**
+ * A project directory outside the checkout, for a user who has the release archive and copies code blocks from the
+ * manual. The blocks are identified by their titles.
+ */
 final class ExternalProject implements AutoCloseable {
 
-    /** Compilers run, and libraries may have to be fetched. */
+    /** Generous, because compilers run and dependencies may have to be downloaded. */
     static final Duration LIMIT = Duration.ofMinutes(5);
 
     private static final Path ARCHIVE = Path.of("../archive/target/for-programs").toAbsolutePath().normalize();
@@ -29,7 +32,11 @@ final class ExternalProject implements AutoCloseable {
     private final Map<String, String> environment = new HashMap<>();
     private final List<Process> started = new ArrayList<>();
 
-    /** @param home is empty, and deleted by the caller */
+    /**
+     * Creates an empty project.
+     *
+     * @param home an empty directory, which the caller deletes
+     */
     ExternalProject(Path home) throws IOException {
         directory = Files.createDirectories(home.resolve("src/update"));
         output = home.resolve("output");
@@ -38,11 +45,14 @@ final class ExternalProject implements AutoCloseable {
                 + " -XX:TieredStopAtLevel=1 -Dmaven.repo.local=" + repositoryWithoutMure(home.resolve("repository")));
         Path java = oldestJava();
         environment.put("JAVA_HOME", java.toString());
-        // The system's own programs first: its packages of libraries are for those.
+        // Put the system's executables first, because the system's library packages are installed for them.
         environment.put("PATH", java.resolve("bin") + ":/usr/bin:" + System.getenv("PATH"));
     }
 
-    /** Shares with the user's local repository all but Mure, of which nothing may be found there or left there. */
+    /**
+     * Creates a Maven repository that shares everything with the user's local one except Mure, whose artifacts must be
+     * neither resolved from it nor installed into it.
+     */
     private static Path repositoryWithoutMure(Path repository) throws IOException {
         Files.createDirectory(repository);
         Path usual = Path.of(System.getProperty("user.home"), ".m2/repository");
@@ -54,7 +64,7 @@ final class ExternalProject implements AutoCloseable {
         return repository;
     }
 
-    /** A JDK 17 where the machine has one. */
+    /** Returns a JDK 17 if the host has one, otherwise the current JDK. */
     private static Path oldestJava() throws IOException {
         return entries(Path.of("/usr/lib/jvm")).stream()
                 .filter(jdk -> jdk.toString().contains("-17") && Files.isExecutable(jdk.resolve("bin/javac")))
@@ -67,7 +77,7 @@ final class ExternalProject implements AutoCloseable {
         }
     }
 
-    /** What a page of the manual has under that title. */
+    /** Returns the code block with the given title from a page of the manual. */
     static String block(String page, String title) throws IOException {
         Matcher block = Pattern.compile("(?ms)^```\\w+ title=\"" + Pattern.quote(title) + "\"\n(.*?)^```$")
                 .matcher(Files.readString(Path.of("../docs", page)));
@@ -83,7 +93,7 @@ final class ExternalProject implements AutoCloseable {
         environment.put(variable, value);
     }
 
-    /** Saves the blocks whose titles are those names. */
+    /** Saves the code blocks with the given titles as files of the same names. */
     void copy(String page, String... files) throws IOException {
         for (String name : files) {
             Path file = directory.resolve(name);
@@ -92,7 +102,7 @@ final class ExternalProject implements AutoCloseable {
         }
     }
 
-    /** Types lines into a shell, which ends with the first that fails. */
+    /** Starts a shell that runs the script and exits at the first failing command. */
     Process type(String lines) throws IOException {
         ProcessBuilder shell = new ProcessBuilder("sh", "-ec", lines).directory(directory.toFile())
                 .redirectErrorStream(true).redirectOutput(output.toFile());
@@ -101,13 +111,13 @@ final class ExternalProject implements AutoCloseable {
         return started.getLast();
     }
 
-    /** Waits for its end. */
+    /** Waits for the process to exit and returns its exit code. */
     int exitCode(Process process) throws IOException, InterruptedException {
         assertThat(process.waitFor(LIMIT)).as("it has ended; it wrote: %s", written()).isTrue();
         return process.exitValue();
     }
 
-    /** By what was typed last. */
+    /** Returns the output of the most recently started script. */
     String written() throws IOException {
         return new String(Files.readAllBytes(output), StandardCharsets.UTF_8);
     }

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What a new user does, on machines of their own: what is printed is copied as it is. */
+/** Follows a new user's first steps on separate hosts, running the printed commands verbatim. */
 @Tag("long-1")
 class FirstStepsIT {
 
@@ -70,7 +70,7 @@ class FirstStepsIT {
                 .untilAsserted(() -> assertThat(client("swarm", "status")).contains("2 of 2 managers online", address));
     }
 
-    /** The command for another machine, without {@code mure}. */
+    /** Returns the join command printed for another host, without the leading {@code mure}. */
     private String printed(String role) {
         return client("swarm", "join-token", role).lines().map(String::strip).filter(line -> line.startsWith("mure "))
                 .map(line -> line.substring("mure ".length())).findFirst().orElseThrow();

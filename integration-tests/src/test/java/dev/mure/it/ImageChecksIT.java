@@ -23,11 +23,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Images for another architecture and images with volumes, in a real registry and loaded by hand. */
+/**
+ * Tests the checks of images that are built for another architecture or declare volumes, both from a real registry and
+ * loaded locally.
+ */
 @Tag("long-3")
 class ImageChecksIT {
 
-    /** No emulator handles it, so the test also passes on a machine that has some. */
+    /** No emulator handles this architecture, so the test also works on a host with emulators installed. */
     private static final String FOREIGN = "sparc64";
     private static final String OWN = Architecture.normalize(Platform.architecture());
     private static final int ELF_MACHINE = 18;
@@ -118,7 +121,10 @@ class ImageChecksIT {
                 .with("DOCKER_HOST", "unix://" + SHARED.get().awaitLeader().dataDir().resolve("mure.sock"));
     }
 
-    /** Loads a sleeping busybox that declares the volume /data. For a foreign architecture its ELF header says so too. */
+    /**
+     * Loads an image with a sleeping busybox that declares the volume /data. For the foreign architecture, also patches
+     * the ELF header.
+     */
     private void load(String name, String architecture) throws IOException {
         byte[] program = Files.readAllBytes(Path.of("/bin/busybox"));
         if (architecture.equals(FOREIGN)) {

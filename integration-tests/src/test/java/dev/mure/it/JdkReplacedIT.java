@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** An upgrade exchanges files of the JDK with which an agent runs. */
+/** Tests an agent whose JDK files are replaced by an upgrade. */
 @Timeout(300)
 @Tag("long-1")
 class JdkReplacedIT {
@@ -30,7 +30,7 @@ class JdkReplacedIT {
         directory.close();
     }
 
-    /** It has no token and so ends by itself; but before that it tries out what it starts processes with. */
+    /** The agent has no token and therefore exits, but only after it has tested its way of spawning processes. */
     @Test
     void anAgentStartsProgramsWithoutTheHelperOfItsJdk() throws Exception {
         Path jdk = copyOfJdk();
@@ -53,7 +53,10 @@ class JdkReplacedIT {
                 .doesNotContain("Cannot run program");
     }
 
-    /** Mostly links. A JVM takes the directory for its home in which its own library really lies. */
+    /**
+     * Returns a copy of the JDK that consists mostly of symlinks. A JVM derives its home directory from the real
+     * location of its own library.
+     */
     private Path copyOfJdk() throws IOException {
         Path original = Path.of(System.getProperty("java.home"));
         Path copy = directory.folder("jdk");

@@ -14,7 +14,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Whatever happens while a job runs, all its runs get done, each once, and never more at a time than asked for. */
+/**
+ * Tests that a job reaches all its completions despite disruptions, runs each exactly once, and never exceeds its
+ * concurrency limit.
+ */
 @Tag("long-1")
 class JobIT {
 

@@ -13,7 +13,10 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The first test of docs/fault-testing.md as it stands there, in a project that has nothing of Mure but the archive's Maven directory. */
+/**
+ * Runs the first test in docs/fault-testing.md verbatim, in a project whose only source of Mure is the archive's Maven
+ * directory.
+ */
 @Tag("long-2")
 class JunitTestkitIT {
 

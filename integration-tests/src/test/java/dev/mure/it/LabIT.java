@@ -24,7 +24,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** {@code mure lab} as people type it. */
+/** Tests {@code mure lab} with commands as users would type them. */
 @Tag("long-3")
 class LabIT {
 
@@ -45,7 +45,7 @@ class LabIT {
 
     @Test
     void withoutRootEachFaultShowsWhatItSaysAndSigkillLeavesNothing() {
-        // Unless this user is not root anyway, or nobody else may read the build.
+        // Drop privileges, unless the current user is not root or the build is unreadable for other users.
         if (mure.behind(AS_NOBODY).run("--version").exitCode() == 0) {
             mure = mure.behind(AS_NOBODY);
         }

@@ -20,8 +20,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * The leader is killed at five points of an update. Each time the update ends, every slot was replaced once, nothing beyond
- * the plan was stopped, and no acknowledged write is lost. The killed manager comes back each time.
+ * Kills the leader at five points of an update. Each time, the update must complete, every slot must be replaced
+ * exactly once, no other task may stop, and no acknowledged write may be lost. The killed manager is restarted after
+ * each test.
  */
 @Order(1)
 class LeaderKilledDuringUpdateIT {
@@ -33,7 +34,7 @@ class LeaderKilledDuringUpdateIT {
     @RegisterExtension
     static final SharedCluster SHARED = SharedCluster.handedOn();
 
-    /** What happens between the update's answer and the moment of the kill, and what after it. */
+    /** Defines what happens between the update's response and the kill, and what happens after the kill. */
     private interface Point {
 
         void reach(ObservedService service);
@@ -74,7 +75,7 @@ class LeaderKilledDuringUpdateIT {
 
     @Test
     void whileTheNewTaskIsOnItsWay() {
-        // Agents that stand still keep the new task between assigned and running.
+        // Pausing the agents holds the new task between ASSIGNED and RUNNING.
         List<MureProcess> agents = SHARED.get().agents();
         ServiceSpec spec = Specs.service("starting", OLD, REPLICAS);
         killLeaderAt(spec, new Point() {

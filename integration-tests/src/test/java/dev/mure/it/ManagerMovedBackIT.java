@@ -16,11 +16,14 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A manager is started as it was before its last start, and as most of its log has it. The port stands for the version too. */
+/**
+ * Restarts a manager with the settings from before its previous start, which are also those that most of its log
+ * records. The port stands in for the version too.
+ */
 @Tag("long-3")
 class ManagerMovedBackIT {
 
-    /** So many that it is still applying them when it looks how it is listed. */
+    /** Enough writes that the manager is still replaying them when it checks its own entry in the node list. */
     private static final int WRITES = 1500;
 
     @Test

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Managers are killed, all of them at once too, and come back with all that they knew. */
+/** Tests that killed managers restart with their full state, even if all are killed at the same time. */
 @Tag("ci")
 class ManagersKilledIT {
 
@@ -74,7 +74,7 @@ class ManagersKilledIT {
         cluster.awaitComplete();
     }
 
-    /** What a service was asked to be; how far it got may change at any time. */
+    /** Strips the services down to their desired state, because their progress can change at any time. */
     private static List<ServiceView> specsOnly(List<ServiceView> services) {
         return services.stream()
                 .map(service -> ServiceView.newBuilder().setId(service.getId()).setSpec(service.getSpec())

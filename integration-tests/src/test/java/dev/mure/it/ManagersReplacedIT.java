@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Managers die for good and are replaced, or leave. */
+/** Tests managers that fail permanently and are replaced, and managers that leave. */
 @Tag("long-3")
 class ManagersReplacedIT {
 

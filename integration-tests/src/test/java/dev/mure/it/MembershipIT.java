@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** How managers come into a cluster. */
+/** Tests how managers join a cluster. */
 @Tag("long-3")
 class MembershipIT {
 

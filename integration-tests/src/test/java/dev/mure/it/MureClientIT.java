@@ -31,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The library for programs, at ports and at sockets. */
+/** Tests the Java client library over TCP ports and Unix sockets. */
 @Tag("long-2")
 class MureClientIT {
 
@@ -50,7 +50,7 @@ class MureClientIT {
         return file;
     }
 
-    /** Begins with that manager. */
+    /** Returns a client that tries the given manager first. */
     private MureClient client(String way, ManagerNode first) {
         Stream<ManagerNode> managers = Stream.concat(Stream.of(first), SHARED.get().managers().stream()).distinct();
         return way.equals("ports")

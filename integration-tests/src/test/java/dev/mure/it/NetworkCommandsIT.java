@@ -10,7 +10,7 @@ import dev.mure.lab.MureCli;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Networks from making to removing one, as users do it. No node takes part: tasks are processes. */
+/** Tests the network commands from creation to removal. Tasks are plain processes, so no node joins the mesh. */
 class NetworkCommandsIT {
 
     @RegisterExtension

@@ -11,7 +11,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** What 'explain' advises is typed as it stands, in the state that it is for. Then all is as wanted. */
+/**
+ * Runs the commands that {@code mure explain} suggests, verbatim and in the state that they are meant for, and checks
+ * that they fix the problem.
+ */
 @Tag("long-2")
 class NextStepIT {
 
@@ -25,12 +28,12 @@ class NextStepIT {
     private final MureCli mure = cluster.cli();
 
     /**
-     * Something that is wrong.
+     * A problem that {@code mure explain} must diagnose.
      *
-     * @param subject who is asked about
-     * @param cause that must be found
-     * @param word in the advice that is the user's to choose
-     * @param chosen what the user takes for it
+     * @param subject the object to explain
+     * @param cause the expected cause
+     * @param placeholder the placeholder in the suggested command that the user must fill in
+     * @param replacement the value for the placeholder
      */
     private record Trouble(String subject, String cause, String word, String chosen) {
 
@@ -39,7 +42,7 @@ class NextStepIT {
         }
     }
 
-    /** Types lines of which each must succeed. */
+    /** Runs shell commands, each of which must succeed. */
     private void typed(String... lines) {
         for (String line : lines) {
             mure.type(line).succeeded();
@@ -57,11 +60,11 @@ class NextStepIT {
                 .findFirst()
                 .orElseThrow()
                 .substring(start.length());
-        // Nobody has to wait for the end of an update here.
+        // Detach, because the test need not wait for the update to finish.
         typed(command.replace(trouble.word(), trouble.chosen()).replace("mure service update", UPDATE.strip()));
     }
 
-    /** Has the program of a service end that is not this task's. */
+    /** Makes a running task of the service exit, other than the excluded one, and returns its id. */
     private String end(String service, String but, int exitCode) {
         Task task = new ObservedService(cluster, service).awaitTask("it runs",
                 running -> ObservedService.runs(running) && !running.getId().equals(but));
@@ -95,7 +98,7 @@ class NextStepIT {
         advised(new Trouble("crash", "program-ended", "IMAGE", "redis:3.0.6"));
         advised(Trouble.of("picky", "constraint-not-met"));
         advised(Trouble.of("away", "nodes-not-in-use"));
-        // That is to be seen only while its restart delay lasts.
+        // This problem is visible only during the restart delay.
         String _ = end("job", "", 0);
         advised(Trouble.of("job", "program-ended"));
         new ObservedService(cluster, "held").awaitRunning(1, 3);

@@ -22,7 +22,7 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** What three managers tell of themselves to somebody who watches over them. */
+/** Tests the metrics, health endpoints and request logs of three managers. */
 class ObservedIT {
 
     private static final Duration ANSWER = Duration.ofSeconds(5);
@@ -99,7 +99,7 @@ class ObservedIT {
         });
     }
 
-    /** The one line of a manager about a request. */
+    /** Returns the manager's single log line about a request. */
     private static String line(ManagerNode manager, String id) {
         List<String> lines = manager.process().log().lines().filter(line -> line.contains("request=" + id)).toList();
         assertThat(lines).as("lines of %s", manager.name()).singleElement().asString()

@@ -18,16 +18,15 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * A service as a test sees it: the tasks in the state on one side, the processes of the machine on the other.
+ * A test's view of a service: its tasks in the cluster state, and their processes on the host.
  *
- * @param name
- *            of the service
+ * @param name the service name
  */
 public record ObservedService(LocalCluster cluster, String name) {
 
     private static final Duration LOOK = Duration.ofMillis(20);
 
-    /** All its tasks, history too, ordered by slot, oldest first. */
+    /** Returns all tasks, including history, ordered by slot and then oldest first. */
     public List<Task> tasks() {
         return cluster.control().tasks(name).stream().map(TaskView::getTask)
                 .sorted(Comparator.comparingInt(Task::getSlot)
@@ -39,7 +38,7 @@ public record ObservedService(LocalCluster cluster, String name) {
         return tasks().stream().filter(task -> task.getRevision() == revision && runs(task)).toList();
     }
 
-    /** Waits until so many tasks of a revision run and no other is meant to. */
+    /** Waits until {@code count} tasks of the revision are running and no other task is desired. */
     public void awaitRunning(long revision, int count) {
         await(name + " runs " + count + " tasks of revision " + revision).atMost(LocalCluster.SETTLE_LIMIT)
                 .pollDelay(Duration.ZERO).pollInterval(LOOK)
@@ -50,7 +49,7 @@ public record ObservedService(LocalCluster cluster, String name) {
                 });
     }
 
-    /** Waits until so many runs of a job have done their work. */
+    /** Waits until {@code count} tasks of a job have completed. */
     void awaitCompleted(int count) {
         await(name + " has done its work " + count + " times").atMost(LocalCluster.SETTLE_LIMIT)
                 .pollDelay(Duration.ZERO).pollInterval(LOOK)
@@ -59,7 +58,7 @@ public record ObservedService(LocalCluster cluster, String name) {
                         .hasSize(count));
     }
 
-    /** Waits until all that is to stop has ended. */
+    /** Waits until every task that was asked to stop has reached a terminal state. */
     public void awaitStops() {
         await(name + " has stopped what it replaced").atMost(LocalCluster.SETTLE_LIMIT)
                 .pollDelay(Duration.ZERO).pollInterval(LOOK)
@@ -67,14 +66,14 @@ public record ObservedService(LocalCluster cluster, String name) {
                         .allMatch(task -> task.getStatus().getState().compareTo(TaskState.TASK_STATE_RUNNING) > 0));
     }
 
-    /** Waits until some task meets a condition, and returns the first that does. */
+    /** Waits until a task matches the condition, and returns the first match. */
     public Task awaitTask(String what, Predicate<Task> condition) {
         return await(what).atMost(LocalCluster.SETTLE_LIMIT).pollDelay(Duration.ZERO).pollInterval(LOOK)
                 .until(() -> tasks().stream().filter(condition).findFirst(), java.util.Optional::isPresent)
                 .orElseThrow();
     }
 
-    /** Waits until its rollout says so. */
+    /** Waits until the rollout reaches the given state. */
     public void awaitRollout(RolloutState state) {
         await("rollout of " + name + " is " + state).atMost(LocalCluster.SETTLE_LIMIT)
                 .pollDelay(Duration.ZERO).pollInterval(LOOK)
@@ -85,7 +84,10 @@ public record ObservedService(LocalCluster cluster, String name) {
         return cluster.control().service(name).getRollout().getState();
     }
 
-    /** By task id: the leading processes of those tasks that the state says are running. Fails if one of them has none. */
+    /**
+     * Returns the process group leaders of the tasks that are running according to the state, by task id. Fails if such
+     * a task has no process.
+     */
     public Map<String, SortedSet<Long>> processes() {
         Map<String, SortedSet<Long>> all = cluster.taskProcesses();
         Map<String, SortedSet<Long>> own = new TreeMap<>();
@@ -99,11 +101,10 @@ public record ObservedService(LocalCluster cluster, String name) {
     }
 
     /**
-     * After an update: each slot has the task that it had before, stopped as told, and one new task, which runs. Nothing
-     * else was ever started or stopped.
+     * Asserts that after an update each slot has exactly two tasks: the previous one, shut down, and a new running one.
+     * No other task was ever started or stopped.
      *
-     * @param before
-     *            its tasks before the update, one per slot
+     * @param before the tasks before the update, one per slot
      */
     public void assertEachSlotReplacedOnce(List<Task> before, long newRevision) {
         Map<Integer, List<Task>> slots = tasks().stream().collect(Collectors.groupingBy(Task::getSlot));
@@ -119,7 +120,7 @@ public record ObservedService(LocalCluster cluster, String name) {
         }
     }
 
-    /** The machine runs what the state says, and nothing more. */
+    /** Waits until the host runs exactly the tasks that are running according to the state. */
     public static void assertMachineMatchesState(LocalCluster cluster) {
         await("the machine runs what the state says").atMost(LocalCluster.SETTLE_LIMIT).pollDelay(Duration.ZERO)
                 .pollInterval(LOOK).untilAsserted(() -> {

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A container engine for the tests of a class where there can be one; elsewhere they run on processes. */
+/** Starts a container engine for a test class if one is available; otherwise tasks run as plain processes. */
 final class OptionalEngine implements BeforeAllCallback, AfterAllCallback {
 
     private static final Logger log = LoggerFactory.getLogger(OptionalEngine.class);

@@ -8,7 +8,7 @@ import dev.mure.lab.ManagerNode;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** The leader is told to stop and hands leadership over first. */
+/** Tests that a leader transfers leadership before a graceful shutdown. */
 class PlannedStopIT {
 
     @RegisterExtension
@@ -26,7 +26,7 @@ class PlannedStopIT {
             String log = leader.process().log().substring(before);
             assertThat(log).contains("Leadership transferred")
                     .doesNotContain("not transferred; an election will follow", "Leadership ended with uncommitted changes");
-            // On a machine that is too busy it gives up after a second, and says so.
+            // On an overloaded host, the manager stops waiting for requests in flight after one second, and logs that.
             if (!log.contains("HTTP requests still in flight")) {
                 underWay.assertNoneWasDoneWithoutAnAnswer(cluster.control());
             }

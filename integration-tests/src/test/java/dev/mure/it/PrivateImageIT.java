@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A service whose image only a registry with a password has. */
+/** Tests services whose image is available only from a password-protected registry. */
 @Tag("long-3")
 class PrivateImageIT {
 

@@ -38,7 +38,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** The programs of docs/clients.md as they stand there. Each talks to the leader, which is killed in the middle of the update. */
+/**
+ * Runs the example programs in docs/clients.md verbatim. Each connects to the leader, which is killed in the middle of
+ * the update.
+ */
 @Tag("long-1")
 class ProgramsIT {
 
@@ -121,7 +124,7 @@ class ProgramsIT {
             throws IOException, InterruptedException {
         LocalCluster cluster = SHARED.get();
         cluster.clear();
-        // The delay holds the update after its first task, until the leader is dead.
+        // The delay holds the update after its first task until the leader has been killed.
         cluster.control().create(Specs.withDelay(Specs.service("web", "redis:3.0.6", 2), 300_000));
         ObservedService web = new ObservedService(cluster, "web");
         web.awaitRunning(1, 2);
@@ -145,7 +148,7 @@ class ProgramsIT {
 
     @Test
     void saysThatACertificateIsOfAnotherCluster() throws IOException {
-        // With its own certificate in the place of the root it knows no manager.
+        // With its own certificate in place of the root, the client trusts no manager.
         Path file = project.directory().resolve("deploy.pem");
         String[] blocks = Files.readString(file).split("(?=-----BEGIN)");
         Files.writeString(file, blocks[0] + blocks[0] + blocks[2]);
@@ -203,7 +206,7 @@ class ProgramsIT {
             assertThat(timer.type(renew).err()).contains("the certificate of reader was revoked");
             assertThatThrownBy(mure::nodes).hasMessage("PERMISSION_DENIED: the certificate of reader was revoked");
 
-            // As a shell of Windows saves it.
+            // Save the file as a Windows shell would: UTF-16 with CRLF.
             Files.writeString(file, Files.readString(project.directory().resolve("deploy.pem")).replace("\n", "\r\n"),
                     StandardCharsets.UTF_16);
             assertThat(mure.nodes()).isNotEmpty();

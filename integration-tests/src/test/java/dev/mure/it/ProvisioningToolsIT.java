@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The unmodified OpenTofu and Ansible find their work done when they run again. */
+/** Tests that unmodified OpenTofu and Ansible are idempotent against Mure: a second run changes nothing. */
 @Tag("long-2")
 class ProvisioningToolsIT {
 
@@ -40,7 +40,7 @@ class ProvisioningToolsIT {
     @Test
     void openTofuPlansNothingAfterAnApply() throws IOException {
         String tofu = ThirdParty.program("tofu") + " -chdir=" + directory;
-        // With only this method of installation, no registry is contacted.
+        // With a filesystem mirror as the only installation method, no registry is contacted.
         Path settings = Files.writeString(directory.resolve("tofurc"), """
                 provider_installation {
                   filesystem_mirror { path = "%s" }

@@ -15,12 +15,15 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Two of three managers are dead or stand still: the third one says so at once, and tells what it knows on request. */
+/**
+ * Kills or pauses two of three managers. The third must report the loss of quorum immediately, and still serve stale
+ * reads.
+ */
 @Tag("long-2")
 class QuorumLostIT {
 
     private static final int UNREACHABLE = 3;
-    /** A client that tried on for a leader would do so for ten seconds. */
+    /** A client that kept retrying for a leader would take ten seconds. */
     private static final Duration AT_ONCE = Duration.ofSeconds(9);
 
     @RegisterExtension

@@ -16,7 +16,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Two of three managers are gone for good: a new cluster is made of the third one, and no container stops. */
+/**
+ * Tests forced recovery after two of three managers are permanently lost: the third forms a new cluster, and no
+ * container stops.
+ */
 @Tag("long-2")
 class RecoverIT {
 

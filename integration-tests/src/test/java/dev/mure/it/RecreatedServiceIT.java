@@ -17,12 +17,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** A service is removed and created again at once, while its task takes its time to stop. */
+/** Removes a service and recreates it immediately, while its old task is still stopping. */
 @Tag("long-3")
 @DisabledIfSystemProperty(named = "mure.docker", matches = "host", disabledReason = "mounts a directory of the test")
 class RecreatedServiceIT {
 
-    /** Logs its start and its end, and after the stop signal ends only when the test lets it. */
+    /** Logs its start and its exit. After the stop signal, exits only when the test allows it. */
     private static final String PROGRAM =
             "stop() { until /bin/busybox rm /data/go; do /bin/busybox sleep 0.1; done; echo end >>/data/log; exit; };"
                     + " trap stop TERM; echo start >>/data/log; /bin/busybox sleep 3600 & wait";

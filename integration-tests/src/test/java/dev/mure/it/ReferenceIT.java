@@ -13,7 +13,10 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** The manual of a distribution, which alone has the command lines of all three programs. */
+/**
+ * Tests the command reference and help of the distribution, because only the distribution has the commands of all three
+ * programs.
+ */
 class ReferenceIT {
 
     private static final Path REFERENCE = Path.of("../docs/reference");

@@ -22,7 +22,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The docker command on another machine: over TLS, with what {@code mure swarm client-certificate --docker} gave and said. */
+/**
+ * Tests a remote Docker CLI over TLS, using the files and the instructions from
+ * {@code mure swarm client-certificate --docker}.
+ */
 @Tag("long-2")
 class RemoteDockerClientIT {
 
@@ -37,7 +40,7 @@ class RemoteDockerClientIT {
     @TempDir
     Path directory;
 
-    /** It had its certificate before it was told of another name. */
+    /** The manager's certificate was issued before the additional name was configured. */
     @BeforeAll
     static void openATcpDoorAtOneThatFollows() {
         assumeTrue(DockerEngine.isRequired() || DockerEngine.hasClient(), "docker is not installed");
@@ -51,7 +54,7 @@ class RemoteDockerClientIT {
         cluster.awaitComplete();
     }
 
-    /** All versions that are installed. */
+    /** Returns all Docker CLI executables on the PATH. */
     private static List<Path> clients() {
         return Stream.of(System.getenv("PATH").split(File.pathSeparator, -1))
                 .map(place -> Path.of(place, "docker"))
@@ -59,7 +62,7 @@ class RemoteDockerClientIT {
                 .toList();
     }
 
-    /** Somebody with an own home and a certificate; the lines that were printed for it. */
+    /** Issues a certificate into a directory of its own, and returns the setup commands that were printed. */
     private List<String> certificate(String name, String role) {
         String said = SHARED.get().cli(manager.host())
                 .run("swarm", "client-certificate", "--role", role, "--docker", directory.resolve(name).toString(),

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Workers become managers and managers workers, while services run on them. */
+/** Tests promotion and demotion of nodes while services run on them. */
 @Tag("long-3")
 class RolesIT {
 

@@ -26,8 +26,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * A rollout under a user's hand, and one that goes wrong, each with the leader killed in the middle. Real containers where an engine
- * can be had, else processes.
+ * Tests manually controlled and failing rollouts, with the leader killed in the middle. Uses real containers if an
+ * engine is available, otherwise processes.
  */
 @Order(1)
 @Tag("long-1")
@@ -188,7 +188,7 @@ class RolloutControlIT {
         return cluster.control().service("web").getRollout();
     }
 
-    /** Those that were told to run, whether they do yet or not. */
+    /** Counts the tasks with desired state RUNNING, whether or not they are running yet. */
     private long begun(long revision) {
         return web.tasks().stream()
                 .filter(task -> task.getRevision() == revision

@@ -16,7 +16,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** The cluster's root certificate is replaced under load, while an agent is dead, and the leader dies in the middle of it. */
+/**
+ * Rotates the cluster's root certificate under load, while an agent is down, and kills the leader during the rotation.
+ */
 @Tag("long-3")
 class RootRotationIT {
 
@@ -46,7 +48,7 @@ class RootRotationIT {
             cluster.awaitLeader();
             leader.process().start();
             awaitWords(cluster, "4 of 5 nodes have new certificates, waiting for a2 (down)");
-            // Begins anew, with yet another root, and does not wait for the dead.
+            // Restarts the rotation with yet another root, without waiting for the node that is down.
             cluster.cli().run("swarm", "ca", "--rotate", "--wait-for-down", "0s", "--quiet").succeeded();
             rotation = rotating.await(LocalCluster.SETTLE_LIMIT);
             writes.assertAllThere();
@@ -63,7 +65,7 @@ class RootRotationIT {
                 .until(() -> away.log().contains("which requires a new join token"));
         away.kill();
         cluster.withFreshToken(away).start();
-        // Its command holds the token that it joined with, which says nothing about the new root.
+        // The manager's command line still has its original join token, which does not pin the new root.
         ManagerNode restarted = cluster.follower();
         restarted.process().kill();
         restarted.process().start();

@@ -24,7 +24,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A secret that changes while the leader is killed, and where it can be read: in its containers and nowhere else. */
+/**
+ * Tests updating a secret while the leader is killed, and that the secret is readable in its containers and nowhere
+ * else.
+ */
 @Tag("long-1")
 class SecretsIT {
 
@@ -77,7 +80,7 @@ class SecretsIT {
                 mure.run("secret", "inspect", "db").succeeded() + mure.run("service", "inspect", "web").succeeded()
                         + mure.run("service", "ps", "web").succeeded();
         assertThat(shown).contains("\"SecretName\": \"db\"").doesNotContain(PLANTED);
-        // Data directories and logs of managers and agents; the engine's data and its log of every call.
+        // Covers the data directories and logs of managers and agents, and the engine's data and API call log.
         assertThat(holders(cluster.managers().getFirst().dataDir().resolve("..").normalize(),
                 ENGINE.get().socket().resolve("..").normalize(),
                 directory)).isEmpty();
@@ -106,7 +109,7 @@ class SecretsIT {
         return ENGINE.get().api().containers(EngineContainer.TASK_LABEL);
     }
 
-    /** Files that hold a secret. */
+    /** Returns the files that contain a secret. */
     private static List<String> holders(Path... directories) throws IOException, InterruptedException {
         List<String> command = new ArrayList<>(List.of("grep", "-rlF", "--devices=skip", PLANTED));
         for (Path searched : directories) {

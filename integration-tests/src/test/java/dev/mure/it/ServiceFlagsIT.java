@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** What a service asks of its engine is in its containers, and stays there when something else is changed. */
+/** Tests that a service's flags reach its containers, and survive an unrelated update. */
 class ServiceFlagsIT {
 
     @RegisterExtension
@@ -26,7 +26,7 @@ class ServiceFlagsIT {
     @Order(2)
     static final SharedCluster SHARED = SharedCluster.ofDocker(ClusterShape.of(1, 1), () -> ENGINE.get().socket());
 
-    /** Flag by flag, with where the engine says so. */
+    /** Maps each flag to the expected fragment of the engine's inspect output. */
     private static final Map<String, String> FLAGS = Map.ofEntries(
             Map.entry("--cap-add=NET_ADMIN", "\"CapAdd\":[\"CAP_NET_ADMIN\"]"),
             Map.entry("--cap-drop=MKNOD", "\"CapDrop\":[\"CAP_MKNOD\"]"),
@@ -45,7 +45,7 @@ class ServiceFlagsIT {
             Map.entry("--log-driver=json-file", "\"Type\":\"json-file\""),
             Map.entry("--log-opt=max-size=1m", "\"max-size\":\"1m\""),
             Map.entry("--memory-swap=1m", "\"MemorySwap\":68157440"),
-            // The second version of control groups has no word for it, and engines leave it out.
+            // cgroup v2 does not support this setting, so engines omit it.
             Map.entry("--memory-swappiness=40",
                     Files.exists(Path.of("/sys/fs/cgroup/memory")) ? "\"MemorySwappiness\":40" : ""),
             Map.entry("--mount=type=tmpfs,target=/scratch", "\"/scratch\""),

@@ -20,8 +20,8 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.TestExecutionExceptionHandler;
 
 /**
- * One cluster for all tests of a class: its own, or one that it hands on to the next class. A failure says where the processes' logs are
- * kept, and shows their last lines.
+ * JUnit extension that provides one cluster for all tests of a class: either a dedicated one, or a pooled one that the
+ * next class reuses. On a failure, reports where the processes' logs are saved and shows their last lines.
  */
 public final class SharedCluster
         implements
@@ -30,7 +30,7 @@ public final class SharedCluster
             AfterAllCallback,
             TestExecutionExceptionHandler {
 
-    /** What is handed on; one node is a manager and an agent. */
+    /** The shape of pooled clusters; one node is both a manager and an agent. */
     private static final ClusterShape COMMON = new ClusterShape(3, 2, true).withElectionTimeout(Lab.ELECTION_TIMEOUT);
 
     private final ClusterShape shape;
@@ -49,8 +49,8 @@ public final class SharedCluster
     }
 
     /**
-     * Three managers and three agents, for classes that change nothing but services and hurt nothing but processes: they use it one after
-     * the other, and each finds it without services.
+     * Returns a pooled cluster of three managers and three agents, for classes that change only services and inject
+     * only process faults. Classes use the cluster one at a time, and each starts without services.
      */
     public static SharedCluster handedOn() {
         return new SharedCluster(COMMON, AgentRuntime.Processes::new, Network.Loopback::new, true);
@@ -72,7 +72,7 @@ public final class SharedCluster
         return own(shape, runtime, Network.Loopback::new);
     }
 
-    /** Of agents with an engine each, on hosts of their own. */
+    /** Returns a dedicated cluster for agents that each have their own host and engine. */
     public static SharedCluster of(ClusterShape shape, Supplier<AgentRuntime> runtime,
             Supplier<? extends Network> network) {
         return own(shape, runtime, network);
@@ -131,7 +131,7 @@ public final class SharedCluster
                 .computeIfAbsent(Left.class);
     }
 
-    /** Clusters that nobody uses at the moment. JUnit closes it when all tests are over. */
+    /** Idle clusters. JUnit closes the pool after all tests have finished. */
     static final class Left implements AutoCloseable {
 
         private final Queue<LocalCluster> clusters = new ConcurrentLinkedQueue<>();

@@ -12,7 +12,10 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** One container engine for all tests of a class, which are skipped where there can't be one, unless it is required. */
+/**
+ * JUnit extension that provides one container engine for all tests of a class. Skips the class if no engine is
+ * available, unless one is required.
+ */
 final class SharedEngine implements ExecutionCondition, BeforeAllCallback, AfterAllCallback {
 
     private static final Logger log = LoggerFactory.getLogger(SharedEngine.class);

@@ -7,12 +7,15 @@ import dev.mure.v1.Share;
 import dev.mure.v1.UpdateConfig;
 import java.util.concurrent.TimeUnit;
 
-/** Services of the fault tests. */
+/** Service specs for the fault-injection tests. */
 public final class Specs {
 
     private Specs() {}
 
-    /** With delay 0 and a monitor time of one second, so that a test is short where it is not about them. */
+    /**
+     * Returns a spec with no delays and a monitor period of one second, to keep tests fast that are not about these
+     * settings.
+     */
     public static ServiceSpec service(String name, String image, int replicas) {
         ServiceSpec.Builder spec = ServiceSpec.newBuilder().setName(name);
         spec.getTaskBuilder().getContainerBuilder().setImage(image);

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Stack files of the kinds that people have, deployed by the docker command, and a migration deployed by ours. */
+/** Deploys realistic stack files with the Docker CLI, and a stack with a migration job with the Mure CLI. */
 @Tag("long-1")
 class StackFilesIT {
 
@@ -97,7 +97,7 @@ class StackFilesIT {
                 """.formatted(script));
     }
 
-    /** Who goes on with our own command has nothing restarted. */
+    /** Asserts that switching to {@code mure stack deploy} would restart nothing. */
     private static void assertUnchanged(MureCli mure, String file, String stack) {
         assertThat(mure.run("stack", "deploy", "--plan", "--resolve-image", "changed", "-c", file, stack).succeeded()
                 .lines())

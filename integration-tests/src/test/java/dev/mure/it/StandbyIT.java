@@ -15,7 +15,7 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The manager of a worker is started again, with options that are of no use any more. */
+/** Tests restarting a worker's standby manager with flags that have become obsolete. */
 @Tag("long-2")
 class StandbyIT {
 

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** What people see and do in running tasks while managers, agents and clients are killed. */
+/** Tests logs, exec and port forwarding while managers, agents and clients are killed. */
 @Tag("long-2")
 class TaskStreamsIT {
 
@@ -34,7 +34,7 @@ class TaskStreamsIT {
     @RegisterExtension
     static final SharedCluster SHARED = SharedCluster.handedOn();
 
-    /** Each task counts, so that a gap and a repeated line are seen. */
+    /** Each task prints consecutive numbers, so that both a gap and a duplicate line are detected. */
     @Test
     void whoFollowsALogNoticesNothingOfAKilledManager() {
         LocalCluster cluster = SHARED.get();
@@ -54,7 +54,7 @@ class TaskStreamsIT {
         Map<String, List<String>> byTask = followed.out()
                 .lines()
                 .map(line -> line.split(" +\\| ", 2))
-                // A shell that is stopped may have a word to say about its sleep.
+                // A shell that is stopped may report that its sleep was terminated.
                 .filter(parts -> !parts[1].equals("Terminated"))
                 .collect(Collectors.groupingBy(parts -> parts[0], TreeMap::new,
                         Collectors.mapping(parts -> parts[1], Collectors.toList())));
@@ -64,7 +64,7 @@ class TaskStreamsIT {
                         .isEqualTo(IntStream.rangeClosed(1, lines.size()).mapToObj(Integer::toString).toList()));
     }
 
-    /** Until each task has written so many lines more. */
+    /** Waits until each task has written the given number of additional lines. */
     private static void awaitMore(MureCli mure, int lines) {
         int before = least(mure);
         await().atMost(LIMIT).until(() -> least(mure) > before + lines);
@@ -75,7 +75,10 @@ class TaskStreamsIT {
                 .mapToInt(Integer::parseInt).min().orElse(0);
     }
 
-    /** As all commands do. One that changes something does not claim then that it has seen how that went. */
+    /**
+     * Applies to all commands. A command that changes something then reports the outcome as unknown, instead of
+     * claiming success.
+     */
     @Test
     void aCommandEndsWhenItsReaderHasGone() {
         MureCli mure = SHARED.get().cli();
@@ -149,7 +152,7 @@ class TaskStreamsIT {
         awaitEnd("100003");
     }
 
-    /** One that would take a day, and starts another. */
+    /** Starts a command that would run for about a day and spawns a child process. */
     private static RunningCli command(MureCli mure, String seconds) {
         awaitCommands(mure, "web");
         RunningCli command = mure.start("exec", "web.1", "sh", "-c", "sleep " + seconds + " & sleep " + seconds);

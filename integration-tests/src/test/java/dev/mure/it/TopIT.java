@@ -22,11 +22,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code mure top} on a real terminal, which {@code script} gives it. */
+/** Tests {@code mure top} on a real terminal, provided by {@code script}. */
 class TopIT {
 
     private static final Duration LIMIT = Duration.ofMinutes(1);
-    /** Says how the terminal is set before and after. What would give the command a session of its own is dropped. */
+    /**
+     * Prints the terminal settings before and after the command. Drops the leading arguments that would give the
+     * command its own session.
+     */
     private static final String ON_A_TERMINAL = """
             shift 3
             exec script -qfc "stty rows 40 cols 120; echo set=\\$(stty -g); \

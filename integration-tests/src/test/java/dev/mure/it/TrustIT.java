@@ -15,7 +15,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Who is let into a cluster, and what those are told who are not. */
+/** Tests which nodes are admitted to a cluster, and the errors that rejected nodes report. */
 @Tag("long-3")
 class TrustIT {
 
@@ -89,7 +89,7 @@ class TrustIT {
         return cluster.stranger(program, name, all);
     }
 
-    /** The one line with which it ends. */
+    /** Starts the process, waits for it to fail, and returns its single error line. */
     private static String refusal(String program, MureProcess stranger) {
         stranger.start();
         assertThat(stranger.awaitExit()).as("exit code; %s", stranger.log()).isNotZero();

@@ -16,17 +16,20 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Docker's tutorial on rolling updates, step by step with its own words, and the pages before and after it. */
+/**
+ * Follows Docker's rolling update tutorial and the pages before and after it step by step, comparing with the
+ * tutorial's output.
+ */
 @Order(1)
 class TutorialIT {
 
     private static final Duration UPDATE_LIMIT = Duration.ofSeconds(90);
 
-    /** One node is a manager and an agent, as on the machines of the tutorial. */
+    /** One node is both a manager and an agent, as on the tutorial's hosts. */
     @RegisterExtension
     static final SharedCluster SHARED = SharedCluster.handedOn();
 
-    /** A shell on a machine that runs a manager. */
+    /** A shell on a host that runs a manager. */
     private final MureCli mure = SHARED.get().cli(SHARED.get().manager("m1").host());
 
     @Test

@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 
-/** Clients of one manager that create services one after the other until it is gone, and try nothing twice. */
+/** Clients that create services on one manager in a loop, without retries, until the manager is gone. */
 final class UnretriedWrites {
 
     private static final int CLIENTS = 4;
@@ -31,7 +31,7 @@ final class UnretriedWrites {
         this.api = api;
     }
 
-    /** Returns when the manager has answered each of them. */
+    /** Starts the clients, and returns once as many responses have arrived as there are clients. */
     static UnretriedWrites start(ManagerNode manager) throws InterruptedException {
         UnretriedWrites writes = new UnretriedWrites(manager.api());
         for (int i = 1; i <= CLIENTS; i++) {
@@ -50,7 +50,7 @@ final class UnretriedWrites {
                         CreateServiceRequest.newBuilder().setSpec(Specs.service(name, "redis:3.0.6", 0)).build(),
                         CreateServiceResponse.parser(), LIMIT);
             } catch (ControlException e) {
-                // An answer too.
+                // An error counts as a response too.
             } catch (IOException e) {
                 return;
             }
@@ -59,7 +59,10 @@ final class UnretriedWrites {
         }
     }
 
-    /** Once the manager is gone: whoever got no answer had not been heard, so that trying again elsewhere makes nothing twice. */
+    /**
+     * Asserts, after the manager has exited, that no write was applied without a response, so that a retry on another
+     * manager creates no duplicate.
+     */
     void assertNoneWasDoneWithoutAnAnswer(MureClient control) throws InterruptedException {
         for (Thread client : clients) {
             client.join();

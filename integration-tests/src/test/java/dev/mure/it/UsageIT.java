@@ -14,7 +14,7 @@ import dev.mure.v1.UnmeasuredNode;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** What real processes use comes all the way from their agents, whichever manager is asked. */
+/** Tests end to end that the resource usage of real processes is reported by their agents, through any manager. */
 class UsageIT {
 
     @RegisterExtension

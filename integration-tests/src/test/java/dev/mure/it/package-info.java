@@ -1,4 +1,4 @@
-/** Tests of whole clusters: real processes of the distribution, killed and cut off. */
+/** Integration tests of whole clusters, in which real processes of the distribution are killed and partitioned. */
 @NullMarked
 package dev.mure.it;
 

@@ -81,7 +81,7 @@ class RelayNetworkTest {
         }
     }
 
-    /** As that node does, by its hosts file. */
+    /** Connects to m1 as the given node would, using that node's hosts file. */
     private Socket call(String from) throws IOException {
         String name = network.host("m1").address();
         String line = Files.readAllLines(directory.resolve(from)).stream().filter(one -> one.endsWith(name)).findFirst()

@@ -5,8 +5,9 @@ import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
- * Test classes run side by side, and Ratis' threads throw when a member of another one is closed: who waits for something is not to fail for that.
- * Found by JUnit, so that no class has to name it.
+ * Stops Awaitility from failing on uncaught exceptions in other threads. Test classes run in parallel, and Ratis
+ * threads throw when another class closes a Raft member. JUnit auto-detects this extension, so no class has to declare
+ * it.
  */
 public final class IgnoreForeignExceptions implements BeforeAllCallback {
 

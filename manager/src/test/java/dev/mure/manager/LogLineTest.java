@@ -17,7 +17,7 @@ import java.util.Objects;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** The lines that a manager writes, as logback.xml has them. */
+/** Tests the format of a manager's log lines, as configured in logback.xml. */
 class LogLineTest {
 
     private final LoggerContext context = new LoggerContext();

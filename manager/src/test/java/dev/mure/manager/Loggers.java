@@ -4,12 +4,15 @@ import ch.qos.logback.classic.Logger;
 import org.awaitility.Awaitility;
 import org.slf4j.LoggerFactory;
 
-/** The real loggers. While another class is just the first that logs there are only stand-ins for them. */
+/**
+ * Provides the real Logback loggers. While another test class is initializing logging, SLF4J returns only substitute
+ * loggers.
+ */
 public final class Loggers {
 
     private Loggers() {}
 
-    /** Of that name, which is mostly that of a class. */
+    /** Returns the logger with the given name, usually a class name. */
     public static Logger named(String name) {
         return (Logger) Awaitility.await().until(() -> LoggerFactory.getLogger(name), Logger.class::isInstance);
     }

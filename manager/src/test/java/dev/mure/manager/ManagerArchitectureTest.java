@@ -18,11 +18,11 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** The order of docs/developers/architecture.md: who may know whom inside the manager. */
+/** Enforces the dependency rules that docs/developers/architecture.md defines for the manager's packages. */
 class ManagerArchitectureTest {
 
     private static final String ROOT = "dev.mure.manager";
-    /** Each knows only those before it. */
+    /** Each layer may depend only on the layers before it. */
     private static final List<String> GROUPS = List.of("state", "planning", "replication", "api", "lifecycle");
     private static final int MOST_FILES = 30;
 
@@ -46,7 +46,7 @@ class ManagerArchitectureTest {
         slices().matching(ROOT + ".(**)").should().beFreeOfCycles().check(MANAGER);
     }
 
-    /** More is not found again. */
+    /** Larger packages are hard to navigate. */
     @Test
     void packagesStaySmall() {
         Map<String, Long> files = MANAGER.stream()

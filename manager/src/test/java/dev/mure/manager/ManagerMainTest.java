@@ -23,7 +23,7 @@ import org.junit.jupiter.api.parallel.Resources;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** A manager that can't start says so in one line, and has made nothing. */
+/** A manager that cannot start prints a one-line error and creates no files. */
 @ResourceLock(Resources.SYSTEM_ERR)
 class ManagerMainTest {
 
@@ -64,7 +64,7 @@ class ManagerMainTest {
         DataDirectory directory = DataDirectory.open(dir.resolve("worker"));
         new CredentialFile(directory)
                 .write(new TestTrust("0cluster00000000000000000").credentials("w1", NodeRole.WORKER));
-        // A process that got as far as this ends its JVM itself.
+        // Use a subprocess, because a manager that gets this far exits its JVM.
         Process manager = new ProcessBuilder(Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "--enable-native-access=ALL-UNNAMED", "-cp", System.getProperty("java.class.path"),
                 ManagerMain.class.getName(), "--data-dir", directory.path().toString(), "--advertise", "127.0.0.1",

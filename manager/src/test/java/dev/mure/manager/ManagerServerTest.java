@@ -30,7 +30,7 @@ class ManagerServerTest {
 
     private final SecureRandom random = new SecureRandom();
 
-    /** Nobody else could, and its own door does not take it either. */
+    /** No other manager could sign it, and the manager's own gRPC server rejects the expired certificate too. */
     @Test
     void aManagerThatIsAloneSignsItselfANewCertificateWhenTheOldOneHasExpired(@TempDir Path dir) throws Exception {
         DataDirectory directory = DataDirectory.open(dir);
@@ -53,7 +53,7 @@ class ManagerServerTest {
         }
     }
 
-    /** A signal may come while a manager ends because its node was made a worker. */
+    /** A signal may arrive while the manager is already stopping because its node was demoted. */
     @Test
     void aManagerThatStopsMayBeToldToStopAgain(@TempDir Path dir) throws Exception {
         RunningManager manager = RunningManager.start(dir);

@@ -46,7 +46,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What users of released builds have on their disks opens whole. {@code stored/*.sh} made it. */
+/**
+ * Verifies that data directories and backups written by released versions load completely. {@code stored/*.sh}
+ * generated the fixtures.
+ */
 class ManagerStoredFormatsTest {
 
     private static final String ADDRESS = "127.73.7.1";
@@ -84,7 +87,7 @@ class ManagerStoredFormatsTest {
                 object -> assertThat(UnknownFields.findFirst("it", object)).isEmpty());
     }
 
-    /** Secrets, configs, volumes, logins and networks of feature level 4. */
+    /** Contains secrets, configs, volumes, registry logins and networks at feature level 4. */
     @Test
     void aBackupOfFormat2() throws Exception {
         ClusterState saved = backup("format-2.mure");
@@ -109,7 +112,7 @@ class ManagerStoredFormatsTest {
                 object -> assertThat(UnknownFields.findFirst("it", object)).isEmpty());
     }
 
-    /** They are there while the cluster's level is 1, and older builds pass over them. */
+    /** Events are stored even at feature level 1, and older versions ignore them. */
     @Test
     void aBackupWithEvents() throws Exception {
         ClusterState saved = backup("events.mure");
@@ -122,7 +125,7 @@ class ManagerStoredFormatsTest {
                 tuple("replicas.new", "3"));
     }
 
-    /** In the middle of its third deployment. */
+    /** The backup was taken during the stack's third deployment. */
     @Test
     void aBackupWithAStack() throws Exception {
         ClusterState saved = backup("stack.mure");

@@ -28,14 +28,14 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What a running manager tells of itself, held against docs/metrics.md. */
+/** Checks the metrics of a running manager against docs/metrics.md. */
 class MetricsTest {
 
     private static final Path DOCUMENT = Path.of("../docs/metrics.md");
     private static final Duration SOON = Duration.ofSeconds(30);
     private static final Pattern ROW = Pattern.compile("\\| `(mure_\\w+)` \\| (\\w+) \\|[^|]*\\| [^|]+ \\|");
     private static final Pattern SELECTOR = Pattern.compile("\\b((?:mure|process|jvm)_\\w+)(\\{[^}]*})?");
-    /** Not one that Prometheus adds. */
+    /** Matches a label selector, except for the labels that Prometheus adds. */
     private static final Pattern OWN_LABEL = Pattern.compile("\\b(?!cluster|job)(\\w+)=~?\"([^\"]*)\"");
     private static final Pattern TYPE = Pattern.compile("# TYPE (\\w+) (\\w+)");
     private static final Pattern HELP = Pattern.compile("# HELP (\\w+) (.*)");
@@ -50,7 +50,7 @@ class MetricsTest {
         create("migrate", "\"replicatedJob\": {\"totalCompletions\": 1}");
     }
 
-    /** No node is there to run it. */
+    /** Creates a service, whose tasks never run because there is no agent. */
     private static void create(String name, String mode) throws IOException {
         RawHttp.Whole answer = manager.call("CreateService", """
                 {"request": {"id": "create-%1$s"}, "spec": {"name": "%1$s", %2$s, "task": {"container": {"image": "web:1"}}}}
@@ -71,7 +71,7 @@ class MetricsTest {
         assertThat(written).containsAllEntriesOf(told);
         assertThat(written.keySet()).containsAll(told.keySet());
         written.keySet().removeAll(told.keySet());
-        // It is alone, nobody has called it, and a snapshot is not due: these have no value yet.
+        // These have no samples yet: there are no followers, no calls have been made, and no snapshot is due.
         assertThat(written.keySet()).as("named in the document and not measured")
                 .isSubsetOf("mure_calls_total", "mure_call_seconds", "mure_raft_follower_lag_entries",
                         "mure_snapshot_bytes", "mure_snapshot_index",
@@ -83,7 +83,7 @@ class MetricsTest {
     void whatPeopleCopyAsksForWhatIsMeasured(String file) throws IOException {
         String copied = Files.readString(Path.of("../docs/prometheus", file)).replace("\\\"", "\"");
         List<MatchResult> selectors = SELECTOR.matcher(copied).results().toList();
-        // Calls are measured from the first on.
+        // The call metrics appear only after the first call.
         manager.get("/services");
 
         assertThat(selectors).isNotEmpty();
@@ -172,7 +172,7 @@ class MetricsTest {
         return answer.text();
     }
 
-    /** This manager has no nodes. */
+    /** Returns usage metrics rendered from sample data, because this manager has no agents. */
     private static String usage() throws IOException {
         Usage some = Usage.newBuilder().setMemoryBytes(1_000).setNanoCpus(250_000_000).setTasks(1).build();
         ServiceUsage.Builder web = ServiceUsage.newBuilder().setServiceName("web").setUsage(some);

@@ -7,7 +7,7 @@ import dev.mure.v1.OpenSession;
 import dev.mure.v1.PutNode;
 import dev.mure.v1.SetManagerRole;
 
-/** What makes nodes of a state. */
+/** Mutations that add nodes, manager roles and sessions to a state. */
 public final class NodeMutations {
 
     private NodeMutations() {}
@@ -26,7 +26,7 @@ public final class NodeMutations {
                 .build();
     }
 
-    /** An agent on the node has a session with a manager. */
+    /** Opens a session between the node's agent and a manager. */
     public static Mutation session(String id, String manager) {
         return Mutation.newBuilder()
                 .setOpenSession(OpenSession.newBuilder().setNodeId(id).setSessionId("s-" + id).setManagerId(manager))

@@ -31,7 +31,7 @@ class ReadinessTest {
                 .contains("this manager is catching up: 1204 committed entries are not applied yet");
     }
 
-    /** It is the last thing that it says, and what is true besides does not matter any more. */
+    /** Stopping is the manager's final state, so other reasons no longer matter. */
     @Test
     void aManagerThatStopsSaysSoBeforeAnythingElse() {
         assertThat(new Readiness(true, false, LOST, NOON, 5_000).notReadyReason()).contains("this manager is stopping");

@@ -52,7 +52,7 @@ class RestoreCommandTest {
     private Path data = Path.of("");
     private Path file = Path.of("");
 
-    /** What a run said and how it ended. */
+    /** The exit code and output of a command. */
     private record Run(int exitCode, String out, String err) {}
 
     @BeforeEach
@@ -80,7 +80,7 @@ class RestoreCommandTest {
         assertThat(identity.peerId()).startsWith(nodeId + "-");
     }
 
-    /** The service runs as a user of its own, and these commands are typed by root. */
+    /** The manager service runs as its own user, but root runs these commands. */
     @Test
     @EnabledIfSystemProperty(named = "user.name", matches = "root")
     void whatIsRestoredAndRecoveredBelongsToTheOwnerOfTheDirectory() throws IOException {
@@ -89,7 +89,7 @@ class RestoreCommandTest {
 
         assertThat(restore().exitCode()).isZero();
         assertThat(ownersIn(data)).containsExactly(owner);
-        // It is alone, so there is nothing to recover; but the look at its log wrote something.
+        // A single manager has nothing to recover, but inspecting its log still writes files.
         assertThat(run(List.of("recover", "--data-dir", data.toString())).err()).contains("leads the cluster");
         assertThat(ownersIn(data)).containsExactly(owner);
     }

@@ -47,7 +47,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three managers start again, and none of them has a certificate that is good. */
+/** Restarts three managers after all their certificates have expired. */
 class ReturningManagersTest {
 
     private static final String LOOPBACK = "127.0.0.1";
@@ -58,10 +58,10 @@ class ReturningManagersTest {
     @TempDir
     private Path dir;
 
-    /** What there is of a manager as long as it runs. */
+    /** The components of a manager that exist only while it runs. */
     private record Running(NodeTls tls, RaftMember raft, ManagerServer manager) {}
 
-    /** A manager in this process, from one start to the next. */
+    /** An in-process manager that can be restarted. */
     private final class Member {
 
         private final DataDirectory directory;
@@ -100,7 +100,7 @@ class ReturningManagersTest {
             RaftMember with(PeerTls peers, ManagerChannels channels) throws Exception;
         }
 
-        /** As {@link ManagerProcess} puts it together. */
+        /** Assembles and starts the manager as {@link ManagerProcess} does. */
         private Running run(Credentials credentials, DataKeys keys, Begin begin) throws Exception {
             NodeTls tls = new NodeTls(credentials);
             ManagerChannels channels = new ManagerChannels(GrpcTls.client(tls), System::nanoTime);
@@ -129,7 +129,7 @@ class ReturningManagersTest {
             now = run(credentials, keys, (peers, _) -> RaftBootstrap.restart(settings(), peers, keys));
         }
 
-        /** A certificate for the same key, but of that time. */
+        /** Replaces the certificate with one for the same key, issued at the given time. */
         void date(Instant issued) throws Exception {
             CredentialFile file = new CredentialFile(directory);
             Credentials present = file.read().orElseThrow();
@@ -146,7 +146,7 @@ class ReturningManagersTest {
             return new StoredKeys(directory, random).open(credentials.identity().clusterId(), Optional.empty());
         }
 
-        /** Patient, for a machine whose cores are all busy. */
+        /** Uses a long election timeout, for hosts whose cores are all busy. */
         private RaftSettings settings() {
             return RaftSettings.of(directory.path(), LOOPBACK, options.raftPort(), options.raftAddress())
                     .withElectionTimeout(Duration.ofSeconds(1), Duration.ofSeconds(2));

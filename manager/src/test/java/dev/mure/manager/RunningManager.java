@@ -28,7 +28,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/** A whole manager in this process, alone in its cluster. */
+/** A complete in-process manager that is the only member of its cluster. */
 final class RunningManager {
 
     private static final String LOOPBACK = "127.0.0.1";
@@ -41,7 +41,7 @@ final class RunningManager {
         this.socket = socket;
     }
 
-    /** On an empty directory, with a good certificate. */
+    /** Bootstraps a cluster in an empty directory, with a valid certificate. */
     static RunningManager start(Path dir) throws Exception {
         SecureRandom random = new SecureRandom();
         DataDirectory directory = DataDirectory.open(dir);
@@ -70,7 +70,7 @@ final class RunningManager {
         return new RunningManager(manager, directory.resolve(ManagerSocket.NAME));
     }
 
-    /** What its HTTP door answers. */
+    /** Sends a GET request to the manager's HTTP API. */
     RawHttp.Whole get(String path, String... headers) throws IOException {
         try (RawHttp client = new RawHttp(UnixDomainSocketAddress.of(socket))) {
             return client.get(path, headers);

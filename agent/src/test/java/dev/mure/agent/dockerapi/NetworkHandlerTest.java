@@ -26,7 +26,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Overlay networks through the proxy. The engine has a bridge for the network {@code shop}, whose id is {@code s1d}. */
+/**
+ * Tests overlay networks through the Docker socket proxy. The engine has a bridge for the network {@code shop}, whose
+ * cluster id is {@code s1d}.
+ */
 @Timeout(60)
 class NetworkHandlerTest {
 

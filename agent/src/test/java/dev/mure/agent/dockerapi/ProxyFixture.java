@@ -13,16 +13,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** A running proxy in front of a stub engine. The node is a worker until {@link #manager} is called. */
+/** A running Docker socket proxy in front of a stub engine. The node is a worker until {@link #manager} is called. */
 final class ProxyFixture implements AutoCloseable {
 
-    /** Longer than any test. */
+    /** A timeout longer than any test. */
     static final Duration NEVER = Duration.ofHours(1);
     static final ProxyTimeouts NO_TIMEOUTS = new ProxyTimeouts(NEVER, NEVER, NEVER, NEVER, NEVER);
 
     final StubBackend engine;
     final DockerSocketProxy proxy;
-    /** The bridge of network ID is named {@code bridge-of-ID}. */
+    /** Names the bridge of network ID {@code bridge-of-ID}. */
     final OverlayNetworks overlays = new OverlayNetworks((id, _) -> "bridge-of-" + id);
 
     private final Path directory;
@@ -62,7 +62,7 @@ final class ProxyFixture implements AutoCloseable {
         return call(request, "");
     }
 
-    /** In the body and in the response, single quotes stand for double quotes. */
+    /** Sends a request with a JSON body and returns the raw response. In both, single quotes replace double quotes. */
     String call(String request, String json) throws IOException {
         return exchange(request + " HTTP/1.1\r\nConnection: close\r\nContent-Length: "
                 + json.getBytes(StandardCharsets.UTF_8).length + "\r\n\r\n" + json.replace('\'', '"'))

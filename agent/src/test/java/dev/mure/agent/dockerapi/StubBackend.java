@@ -21,7 +21,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** An engine or a manager with scripted responses. It works on bytes, so that tests see what the proxy really sends. */
+/**
+ * A stub engine or manager with scripted responses. Works on raw bytes, so that tests see exactly what the proxy sends.
+ */
 final class StubBackend implements AutoCloseable {
 
     private static final Pattern LENGTH = Pattern.compile("(?i)content-length: (\\d+)");
@@ -31,7 +33,11 @@ final class StubBackend implements AutoCloseable {
         void run(Call call) throws IOException;
     }
 
-    /** @param number of the request on its connection */
+    /**
+     * A received request and its connection.
+     *
+     * @param number the position of the request on its connection, starting at 1
+     */
     record Call(String head, int number, SocketChannel channel, InputStream in, OutputStream out) {
 
         String body() throws IOException {
@@ -44,7 +50,7 @@ final class StubBackend implements AutoCloseable {
             out.write(text.getBytes(StandardCharsets.UTF_8));
         }
 
-        /** Single quotes stand for double quotes. */
+        /** Sends a JSON response, replacing single quotes with double quotes. */
         void reply(int status, String json) throws IOException {
             send("HTTP/1.1 " + status + " X\r\nContent-Length: " + json.getBytes(StandardCharsets.UTF_8).length
                     + "\r\n\r\n" + json.replace('\'', '"'));
@@ -53,7 +59,7 @@ final class StubBackend implements AutoCloseable {
             }
         }
 
-        /** Returns when the proxy closes the connection. */
+        /** Blocks until the proxy closes the connection. */
         void hang() throws IOException {
             long _ = in.transferTo(OutputStream.nullOutputStream());
         }
@@ -74,12 +80,16 @@ final class StubBackend implements AutoCloseable {
                     Thread _ = Thread.ofVirtual().start(() -> serve(client));
                 }
             } catch (IOException e) {
-                // Closed.
+                // The server socket was closed.
             }
         });
     }
 
-    /** @param request method and path; an asterisk stands for all others, which are otherwise not found */
+    /**
+     * Registers the script for a request.
+     *
+     * @param request the method and path, or an asterisk for all other requests, which otherwise get a 404
+     */
     StubBackend on(String request, Script script) {
         scripts.put(request, script);
         return this;
@@ -97,7 +107,7 @@ final class StubBackend implements AutoCloseable {
         return on(request, call -> call.reply(201, call.body()));
     }
 
-    /** Method and decoded URI of each request so far. */
+    /** Returns the method and decoded URI of each request received so far. */
     List<String> requests() {
         return requests;
     }

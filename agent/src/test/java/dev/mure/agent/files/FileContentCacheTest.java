@@ -12,7 +12,7 @@ import dev.mure.v1.Label;
 import dev.mure.v1.TaskSpec;
 import org.junit.jupiter.api.Test;
 
-/** What an agent remembers of secrets and configs. */
+/** Tests the agent's cache of secret and config contents. */
 class FileContentCacheTest {
 
     private final FileContentCache contents = new FileContentCache("n1");

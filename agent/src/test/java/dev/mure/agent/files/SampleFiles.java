@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.mure.v1.FileTarget;
 import java.util.Optional;
 
-/** Secrets and configs to begin a test with. */
+/** Factory for sample secrets and configs. */
 public final class SampleFiles {
 
     private SampleFiles() {}

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class SelinuxLabelTest {
 
-    /** As policies for containers name what volumes with `:z` have. */
+    /** The expected label is the one that container policies give to volumes mounted with `:z`. */
     @Test
     void aProgramForContainersHasTheLabelOfSharedVolumes(@TempDir Path directory) throws Exception {
         Assumptions.assumeTrue(System.getProperty("user.name").equals("root"), "only root may label files");

@@ -16,7 +16,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class ImageCleanupTest {
 
-    /** A disk with room for ten images, of which one in use can't be removed and one is beyond repair. */
+    /**
+     * An image store on a disk with capacity for ten images. The image {@code used} cannot be removed, and removing
+     * {@code broken} throws.
+     */
     private static final class Store implements ImageStore, ImageCleanup.Disk {
 
         private final List<String> images = new ArrayList<>();

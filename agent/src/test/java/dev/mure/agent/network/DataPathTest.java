@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What a node should have, by what managers say. */
+/** Tests the desired network state of a node, computed from the mesh and routes that managers send. */
 class DataPathTest {
 
     private static final HostNetworkState BARE = new HostNetworkState(List.of(), List.of());
@@ -75,7 +75,7 @@ class DataPathTest {
                 "10.64.1.0/26");
     }
 
-    /** What somebody wants, and what becomes of it where the mesh takes 1420 bytes. */
+    /** Each row has the MTU option and the resulting MTU when the mesh's MTU is 1420. */
     @ParameterizedTest
     @CsvSource({"1400,1400", "9000,1420", "large,1420", "10,1420", "'',1420"})
     void packetsAreAsSmallAsSomebodyWants(String option, int mtu) {
@@ -92,7 +92,7 @@ class DataPathTest {
         assertThat(path.routes()).hasSize(3);
     }
 
-    /** Each service as it is told, and what becomes of a packet to its address. */
+    /** Each row has a service's route and the nftables verdict for a packet to its virtual IP. */
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             10.64.0.5  | 10.64.0.200            | true  | dnat to 10.64.0.200;

@@ -7,7 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** With what `nft` prints of firewalld 2.5. */
+/** Tests {@link FirewalldZone} against `nft` output recorded with firewalld 2.5. */
 class FirewalldZoneTest {
 
     private final Machine machine = new Machine();

@@ -26,7 +26,7 @@ class MeshKeyTest {
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file))).isEqualTo("rw-------");
     }
 
-    /** What `wg pubkey` makes of the same. */
+    /** The expected value is the output of `wg pubkey` for the same private key. */
     @Test
     void thePublicKeyIsThatOfWireGuard() throws IOException {
         HexFormat hex = HexFormat.of();

@@ -16,7 +16,10 @@ class MeshLinkTest {
     @TempDir
     private Path directory;
 
-    /** Else the interface would lose its key and all peers with an agent that is killed right then. */
+    /**
+     * Otherwise the interface would lose its key and all peers if the agent were killed while writing the
+     * configuration.
+     */
     @Test
     void configuresNothingWhenTheAgentDiesBeforeItHasSaidAll() throws Exception {
         assertThat(configured("[Interface]\nListenPort = 1\n" + MeshLink.END_MARKER))
@@ -25,7 +28,7 @@ class MeshLinkTest {
         assertThat(configured("[Interface]\n")).isEqualTo("nothing");
     }
 
-    /** What `wg` gets. */
+    /** Runs the sync script with the given input, and returns the configuration that `wg` receives. */
     private String configured(String said) throws IOException, InterruptedException {
         Path got = directory.resolve("got");
         Files.writeString(got, "nothing");

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Machines by their rights, programs and files, and what they lack. */
+/** Tests which networking prerequisite is reported missing, given a host's capabilities, executables and files. */
 class NetworkCapabilityProbeTest {
 
     @TempDir
@@ -37,7 +37,7 @@ class NetworkCapabilityProbeTest {
                 .isEqualTo(trouble);
     }
 
-    /** As Ubuntu 20.04 does, whose programs are all there. */
+    /** The error is that of Ubuntu 20.04, which has all the required executables. */
     @Test
     void aMachineIsTriedUntilItsKernelTakesOurRules() throws Exception {
         write("proc/self/status", "CapEff:\t000001ffffffffff\n");

@@ -41,7 +41,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** With WireGuard, container engines and packet filters of three hosts. */
+/** Tests overlay networks on three hosts with real WireGuard, container engines and packet filters. */
 @Order(1)
 @Tag("long-2")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
@@ -98,7 +98,7 @@ class NodeNetworksTest {
         follow(web(SHOP1, SHOP2));
     }
 
-    /** What others have on their machines. */
+    /** Creates networks, containers and firewall rules that do not belong to Mure. */
     private static void haveOthers() throws Exception {
         for (TestHost host : lan.hosts()) {
             String _ = host.docker("network", "create", "--subnet", "10.9." + host.number() + ".0/24", "mine");
@@ -138,7 +138,7 @@ class NodeNetworksTest {
         return MeshNetwork.newBuilder().setId(id).setName(name).setNetwork(Network.newBuilder().setSubnet(subnet));
     }
 
-    /** A service in the shop. */
+    /** Builds the route of a service in the network {@code shop}. */
     private static Route web(String... tasks) {
         Route.Builder route = Route.newBuilder().setServiceId("web")
                 .addNetworks(RouteNetwork.newBuilder().setNetworkId(SHOP).setVirtualIp(WEB));
@@ -167,7 +167,7 @@ class NodeNetworksTest {
         assertThat(lan.host(1).download("shop1", SHOP2)).as("large packets").isEqualTo(TestHost.LARGE);
     }
 
-    /** An agent passes connections to published ports on from there. */
+    /** An agent proxies connections to published ports from the host's network namespace. */
     @Test
     void aHostReachesItsOwnTasks() throws Exception {
         assertThat(lan.host(1).ask(SHOP1)).contains("shop1 10.64.0.129");
@@ -204,7 +204,10 @@ class NodeNetworksTest {
         assertThat(lan.host(1).ask("shop1", BACK2)).isEmpty();
     }
 
-    /** As they filter for a network with the options that they get from us, in place of the rules of this machine's engine. */
+    /**
+     * Replaces the rules of the installed engine with the rules that newer engines create for a network with Mure's
+     * options.
+     */
     @ParameterizedTest
     @CsvSource({"engine-28.rules,iptables-restore", "engine-29-nftables.rules,nft -f -"})
     void theNewestEnginesLetMembersMeetAndNobodyElse(String rules, String program) throws Exception {
@@ -259,7 +262,7 @@ class NodeNetworksTest {
         assertThat(lan.host(2).ask("back2", servers.get(1), 53)).get().asString().endsWith(" " + BACK2);
     }
 
-    /** As `ufw` does it, as people write it themselves, and as some distributions do. */
+    /** The firewalls are in the style of `ufw`, of hand-written rules, and of some distributions' defaults. */
     @ParameterizedTest
     @ValueSource(strings = {"iptables -P INPUT DROP",
         "nft table inet own { chain in { type filter hook input priority 0; policy drop; }; }",
@@ -279,7 +282,7 @@ class NodeNetworksTest {
         }
     }
 
-    /** They were told of no name server but ask one of the world's. */
+    /** Manually attached containers are not configured with Mure's DNS server, so they query an external one. */
     @Test
     void whoeverJoinsByHandFindsServicesAsWell() throws Exception {
         assertThat(lan.host(1).ask("attached1", SHOP2)).contains("shop2 10.64.0.128");
@@ -309,7 +312,7 @@ class NodeNetworksTest {
                 .withMessageContaining("Connection refused");
     }
 
-    /** Whoever sends over UDP would go on sending to a task that is gone. */
+    /** Otherwise a UDP client would keep sending to a task that is gone. */
     @Test
     void flowsToATaskThatServesNoLongerAreForgotten() throws Exception {
         follow(web(SHOP2));
@@ -355,7 +358,7 @@ class NodeNetworksTest {
         await().atMost(SOON).until(() -> lan.host(2).ask("back2", BACK3).isPresent());
     }
 
-    /** Containers keep the size of packets that their network was made with. */
+    /** Containers keep the MTU with which their network was created. */
     @Test
     void aWayMayTakeSmallerPacketsThanBefore() throws Exception {
         TestHost host = lan.host(3);
@@ -384,7 +387,7 @@ class NodeNetworksTest {
         assertThat(without).contains("shop", "back").doesNotContain("short");
     }
 
-    /** Else it would take packets that are for somebody else. */
+    /** Otherwise the network would capture packets for the existing subnet. */
     @Test
     void aNetworkIsNotMadeWhereItsAddressesAreTaken() {
         assertThatExceptionOfType(ContainerRuntimeException.class)
@@ -393,7 +396,7 @@ class NodeNetworksTest {
                         + " is not on this node: 10.9.0.0/16 overlaps 10.9.1.0/24 \\(br-[0-9a-f]+\\)");
     }
 
-    /** An engine knows networks by name, and this one has another that is called so. */
+    /** An engine identifies networks by name, and this engine already has a different network with the same name. */
     @Test
     void aNetworkGetsAnotherNameWhereItsOwnIsTaken() throws Exception {
         assertThat(lan.host(3).networks().join(SHOP, SOON)).isEqualTo("shop-" + SHOP);
@@ -430,7 +433,10 @@ class NodeNetworksTest {
         assertThat(host.traces()).containsExactlyElementsOf(made);
     }
 
-    /** As VPNs bring them, and Tailscale in a table of its own. The last one takes the step that `mure explain` advises. */
+    /**
+     * VPNs add such routes, Tailscale in a separate routing table. The last row applies the fix that `mure explain`
+     * advises.
+     */
     @ParameterizedTest
     @CsvSource({"10.64.0.0/20,,ip route del 10.64.0.0/20", "10.64.0.0/20,table 52,ip route flush table 52",
         "0.0.0.0/0,table 52,ip rule add priority 100 lookup main suppress_prefixlength 0"})
@@ -457,7 +463,7 @@ class NodeNetworksTest {
         }
     }
 
-    /** Engines from 28 on close to other nodes what an older one made. */
+    /** Engines from version 28 on block traffic from other nodes into networks that an older engine created. */
     @Test
     void aNetworkOfAnOlderEngineIsMadeAnewWhenNothingIsInIt() throws Exception {
         TestHost host = lan.host(2);

@@ -28,7 +28,7 @@ class PortFirewallTest {
     private static final Port TCP = new Port(Protocol.TCP, 8080);
     private static final Port UDP = new Port(Protocol.UDP, 8080);
 
-    /** All tasks that it knows are of the first node, whose only addresses are of `eth0`. */
+    /** Locates every task on the first node, whose only addresses are on `eth0`. */
     private static final PortLocator PLACES = new PortLocator() {
 
         @Override

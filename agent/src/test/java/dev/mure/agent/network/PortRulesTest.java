@@ -22,7 +22,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** On a host of its own, with a container engine and the packet filter. */
+/** Tests the rules for published ports on an isolated host with a real container engine and packet filter. */
 @Tag("long-2")
 class PortRulesTest {
 
@@ -80,7 +80,7 @@ class PortRulesTest {
                 Optional.of("task " + from)::equals);
     }
 
-    /** A container's program that sends datagrams back. */
+    /** Starts a UDP echo server in the task container's network namespace. */
     private static Process echo() throws Exception {
         String container = host.docker("inspect", "-f", "{{.State.Pid}}", "task").strip();
         return new ProcessBuilder("nsenter", "-n", "-t", container,
@@ -99,14 +99,14 @@ class PortRulesTest {
                     port(8083).setOnlyAt(host.address()), port(8084).setOnlyAt("192.0.2.1"),
                     port(8085).setProtocol(PortConfig.Protocol.UDP)));
             awaitAnswer(8080, "10.9.1.1");
-            // As systemd-networkd does it when it starts.
+            // Delete the policy routing, as systemd-networkd does when it starts.
             int mended = rules.repairCount();
             String _ = host.run("ip", "rule", "del", "priority", "7373");
             String _ = host.run("ip", "route", "flush", "table", "7373");
             await().atMost(SOON).until(() -> rules.repairCount() > mended);
             assertThat(host.run("ip", "rule", "show", "priority", "7373")).contains("lookup 7373");
             assertThat(host.run("ip", "route", "show", "table", "7373")).contains("local default");
-            // New connections go past whoever listens, before it ends to do so.
+            // New connections bypass the listeners before the listeners are closed.
             rules.closePorts(() -> awaitAnswer(53, "10.9.1.1"));
         }
         awaitAnswer(8080, "10.9.1.1");

@@ -11,7 +11,7 @@ import dev.mure.v1.RouteNetwork;
 import dev.mure.v1.RouteTarget;
 import java.util.List;
 
-/** What managers may say. */
+/** Builds sample meshes and routes, as managers send them. */
 final class SampleNetworkTables {
 
     static final String SHOP = "shop567890123456789012345";
@@ -19,7 +19,7 @@ final class SampleNetworkTables {
 
     private SampleNetworkTables() {}
 
-    /** Of as many nodes, `node1` and so on. */
+    /** Builds a mesh with the given number of nodes, named `node1`, `node2` and so on. */
     static Mesh mesh(int nodes, MeshNetwork... networks) {
         Mesh.Builder mesh = Mesh.newBuilder().setSubnet("10.127.240.0/20").addAllNetworks(List.of(networks));
         for (int number = 1; number <= nodes; number++) {
@@ -39,7 +39,7 @@ final class SampleNetworkTables {
         return network(id, subnet, Network.newBuilder());
     }
 
-    /** A service in one network, with the addresses of its tasks. */
+    /** Builds the route of a service in one network, from the addresses of its tasks. */
     static Route route(String networkId, String virtualIp, String... tasks) {
         Route.Builder route = Route.newBuilder().setServiceId("service-" + virtualIp)
                 .addNetworks(RouteNetwork.newBuilder().setNetworkId(networkId).setVirtualIp(virtualIp));

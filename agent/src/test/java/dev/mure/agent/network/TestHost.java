@@ -17,24 +17,27 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** A machine of its own as far as networks go: a namespace with an address in a common LAN, a container engine and our networks. */
+/**
+ * A simulated host for network tests: a network namespace with an address in a shared LAN, a container engine and a
+ * {@link NodeNetworks}.
+ */
 final class TestHost {
 
-    /** Has a shell, a web server and its client. */
+    /** An image with a shell, an HTTP server and a client. */
     static final String IMAGE = "mure-test/tools";
 
-    /** Bytes of a file that servers have. */
+    /** Size in bytes of the large file that each server offers. */
     static final int LARGE = 5_000_000;
 
     private static final Duration START_LIMIT = Duration.ofSeconds(60);
     private static final int PORT = 7373;
 
-    /** Answers with its own name and the address of whoever asks. */
+    /** Script of an HTTP server that responds with its own name and the client's address. */
     private static final String SERVER = "mkdir -p $1/cgi-bin; echo '#!/bin/sh' > $1/cgi-bin/who;"
             + " echo \"echo; echo $0 \\$REMOTE_ADDR\" >> $1/cgi-bin/who; chmod +x $1/cgi-bin/who;"
             + " dd if=/dev/zero of=$1/large bs=" + LARGE + " count=1 2> /dev/null;"
             + " exec busybox httpd -f -p $2 -h $1";
-    /** BusyBox's `wget` needs libraries that containers don't have. */
+    /** Script of an HTTP client. Uses `nc` because BusyBox's `wget` needs libraries that the containers lack. */
     private static final String CLIENT = "printf 'GET /cgi-bin/who HTTP/1.0\\r\\n\\r\\n' | busybox nc -w 2 $0 $1";
     private static final Pattern ANSWER = Pattern.compile("(?m)^(\\S+) \\[?(?:::ffff:)?([0-9.]+)]?$");
 
@@ -49,14 +52,14 @@ final class TestHost {
     private TestHost(String prefix, int number, Path directory) throws IOException {
         this.namespace = "mure-path-" + prefix + number;
         this.number = number;
-        // The sockets of wireguard-go are known by this name on the whole machine.
+        // The name must be unique across namespaces, because wireguard-go names its host-wide socket after the device.
         this.device = "mure-" + prefix + number;
         this.directory = directory;
         this.engine = launch();
         this.networks = open();
     }
 
-    /** Begins to start one, whose namespace is there. */
+    /** Starts a host in an existing namespace, without waiting for its engine. */
     static TestHost start(String prefix, int number, Path directory) throws IOException {
         return new TestHost(prefix, number, Files.createDirectories(directory.resolve("host" + number)));
     }
@@ -73,7 +76,7 @@ final class TestHost {
                 .start();
     }
 
-    /** As the next agent does it, or another one on the same machine. */
+    /** Creates a {@link NodeNetworks}, as a restarted agent or a second agent on the same host would. */
     NodeNetworks open() {
         return new NodeNetworks(new NodeNetworks.Settings(nodeId(), directory.resolve("mesh-key"), () -> PORT, device),
                 HostCommandRunner.inNamespace(namespace), Optional.of(new DockerNetworks(socket())));
@@ -102,12 +105,12 @@ final class TestHost {
         return number;
     }
 
-    /** Which its own server says. */
+    /** Returns the name with which the host's own server responds. */
     String name() {
         return namespace;
     }
 
-    /** In the LAN. */
+    /** Returns the host's address in the LAN. */
     String address() {
         return "192.168.77." + number;
     }
@@ -116,7 +119,7 @@ final class TestHost {
         return device;
     }
 
-    /** Where other nodes send to. */
+    /** Returns the WireGuard endpoint to which other nodes send. */
     String place() {
         return address() + ":" + PORT;
     }
@@ -125,19 +128,19 @@ final class TestHost {
         return networks;
     }
 
-    /** Ends our part as the end of an agent does, and begins anew. */
+    /** Closes and reopens the {@link NodeNetworks}, as an agent restart does. */
     void restartNetworks() {
         networks.close();
         networks = open();
     }
 
-    /** A container that answers at port 80. Its address is the engine's choice if it is empty. */
+    /** Runs a container with an HTTP server on port 80. If the address is empty, the engine chooses one. */
     void serve(String name, String network, String address, String... options)
             throws IOException, InterruptedException {
         make(List.of("run", "-d"), name, network, address, options);
     }
 
-    /** The same, which `docker start` starts. */
+    /** Like {@link #runServer}, but only creates the container, for a later `docker start`. */
     void prepare(String name, String network, String address) throws IOException, InterruptedException {
         make(List.of("create"), name, network, address);
     }
@@ -154,13 +157,16 @@ final class TestHost {
         String _ = docker(command.toArray(String[]::new));
     }
 
-    /** The host itself answers where name servers do. */
+    /** Starts an HTTP server on the host's port 53, in place of a DNS server. */
     void serveNames() throws IOException {
         servers.add(new ProcessBuilder("ip", "netns", "exec", namespace, "sh", "-c", SERVER, namespace,
                 directory.resolve("www").toString(), "53").start());
     }
 
-    /** What a container hears from a web server: `NAME ADDRESS`, where the address is its own as it is seen there. */
+    /**
+     * Sends an HTTP request from a container. Returns `NAME ADDRESS`: the server's name and the client address that the
+     * server saw.
+     */
     Optional<String> ask(String container, String address, int port) throws IOException, InterruptedException {
         return answer(List.of("docker", "-H", socket(), "exec", container), address, port);
     }
@@ -169,14 +175,14 @@ final class TestHost {
         return ask(container, address, 80);
     }
 
-    /** How much of a large file a container gets from a server. */
+    /** Downloads the large file from a server into a container, and returns the number of bytes received. */
     int download(String container, String address) throws IOException, InterruptedException {
         return Integer.parseInt(docker("exec", container, "sh", "-c",
                 "printf 'GET /large HTTP/1.0\\r\\n\\r\\n' | nc " + address + " 80 | tail -c " + LARGE + " | wc -c")
                 .strip());
     }
 
-    /** The same to a program of the host. */
+    /** Sends the HTTP request from the host itself instead of a container. */
     Optional<String> ask(String address) throws IOException, InterruptedException {
         return answer(List.of("ip", "netns", "exec", namespace), address, 80);
     }
@@ -190,7 +196,7 @@ final class TestHost {
                 .map(found -> found.group(1) + " " + found.group(2));
     }
 
-    /** Whether a program in a container waits for a connection. */
+    /** Returns true if a process in the container has a TCP connection in state SYN_SENT. */
     boolean isConnecting(String container) throws IOException, InterruptedException {
         return docker("exec", container, "cat", "/proc/net/tcp", "/proc/net/tcp6").lines()
                 .anyMatch(line -> line.trim().split("\\s+", -1)[3].equals("02"));
@@ -202,7 +208,7 @@ final class TestHost {
         var _ = exec(command);
     }
 
-    /** Gets another address in the LAN. */
+    /** Changes the host's address in the LAN. */
     void move(String from, String to) throws IOException, InterruptedException {
         String _ = run("ip", "addr", "del", from + "/24", "dev", "eth0");
         String _ = run("ip", "addr", "add", to + "/24", "dev", "eth0");
@@ -213,12 +219,12 @@ final class TestHost {
         return Files.exists(directory.resolve("mesh-key"));
     }
 
-    /** What can be seen of networks: interfaces, routes, rules, and what the engine has. */
+    /** Returns the observable network state: interfaces, routes, rules and the engine's networks. */
     List<String> traces() throws IOException, InterruptedException {
         List<String> traces = new ArrayList<>();
         for (String look : List.of("ip -br link", "ip route", "ip rule", "nft list tables", "iptables -S",
                 "iptables -t nat -S")) {
-            // An engine from 28 on makes this one with its first container, and leaves it.
+            // Engines from version 28 on create this table with the first container and never delete it.
             traces.addAll(
                     run(look.split(" ", -1)).lines().filter(line -> !line.equals("table ip raw")).sorted().toList());
         }
@@ -227,7 +233,7 @@ final class TestHost {
         return traces;
     }
 
-    /** Whether its engine lets nothing of other nodes into networks that were not made for that. */
+    /** Returns true if the engine blocks traffic from other nodes into networks that were not created to allow it. */
     boolean closesOldNetworks() throws IOException, InterruptedException {
         return Integer
                 .parseInt(docker("version", "--format", "{{.Server.APIVersion}}").strip().split("\\.", -1)[1]) >= 48;
@@ -239,14 +245,14 @@ final class TestHost {
         return run(command);
     }
 
-    /** Runs a program of the host. */
+    /** Runs a command in the host's namespace. */
     String run(String... words) throws IOException, InterruptedException {
         List<String> command = new ArrayList<>(List.of("ip", "netns", "exec", namespace));
         command.addAll(List.of(words));
         return run(command);
     }
 
-    /** Gives a program of the host something to read. */
+    /** Runs a command in the host's namespace with the given standard input. */
     void pipe(String text, String program) throws IOException, InterruptedException {
         String _ = run("sh", "-c", "printf %s \"$0\" | " + program, text);
     }
@@ -268,7 +274,7 @@ final class TestHost {
         }
     }
 
-    /** Ends what runs, also when a test has failed in the middle of something. */
+    /** Stops all processes and containers, even if a test failed midway. */
     void halt() throws IOException, InterruptedException {
         networks.close();
         servers.forEach(Process::destroy);
@@ -276,7 +282,7 @@ final class TestHost {
         engine.destroy();
     }
 
-    /** Takes away what is left when it has ended. */
+    /** Deletes the remaining devices, mounts and files after {@link #stop}. */
     void delete() throws IOException, InterruptedException {
         if (!engine.waitFor(30, TimeUnit.SECONDS)) {
             engine.destroyForcibly().waitFor();

@@ -13,7 +13,10 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Assumptions;
 
-/** Hosts in network namespaces, joined by a bridge in another one. The machine's own network stays out of it. Needs root. */
+/**
+ * Simulated hosts in network namespaces, connected by a bridge in another namespace. Does not touch the real host's
+ * network. Requires root.
+ */
 final class TestLan {
 
     private static final List<String> PROGRAMS =
@@ -29,7 +32,10 @@ final class TestLan {
         this.directory = directory;
     }
 
-    /** Skips the calling test where that can't be, or fails it with {@code -Dmure.docker=required}. */
+    /**
+     * Starts the LAN. If a prerequisite is missing, skips the calling test, or fails it with
+     * {@code -Dmure.docker=required}.
+     */
     static TestLan startOrSkip(int hosts) throws Exception {
         Optional<String> obstacle = obstacle();
         if (obstacle.isPresent()) {
@@ -71,7 +77,8 @@ final class TestLan {
             ip("-n", host, "addr", "add", "192.168.77." + number + "/24", "dev", "eth0");
             ip("-n", host, "link", "set", "eth0", "up");
             ip("-n", host, "route", "add", "default", "via", "192.168.77.254");
-            // So the engine drops what it does not know; and the newest ones leave bridges unfiltered.
+            // With forwarding off, the engine enables it and sets the forward policy to drop. The newest engines leave
+            // bridged traffic unfiltered.
             String _ = TestHost.run(List.of("ip", "netns", "exec", host, "sh", "-c", "cd /proc/sys/net;"
                     + " echo 0 > ipv4/ip_forward; echo 0 > bridge/bridge-nf-call-iptables"));
             hosts.add(TestHost.start(prefix, number, directory));
@@ -123,7 +130,7 @@ final class TestLan {
         return List.copyOf(hosts);
     }
 
-    /** What can be seen of networks on the hosts. */
+    /** Returns the observable network state of all hosts. */
     List<String> traces() throws IOException, InterruptedException {
         List<String> traces = new ArrayList<>();
         for (TestHost host : hosts) {
@@ -132,19 +139,22 @@ final class TestLan {
         return traces;
     }
 
-    /** What a machine of the same LAN, which is no node, hears from a web server. */
+    /** Sends an HTTP request from a host in the LAN that is not a node. */
     Optional<String> askFromOutside(String address, int port) throws IOException, InterruptedException {
         return TestHost.answer(List.of("ip", "netns", "exec", namespaces.getFirst()), address, port);
     }
 
-    /** What comes back for a datagram of that machine within a second; empty if nothing does. */
+    /**
+     * Sends a datagram from a host that is not a node. Returns the reply, or an empty string if none arrives within a
+     * second.
+     */
     String sendFromOutside(String address, int port, String text) throws IOException, InterruptedException {
         return TestHost.run(List.of("ip", "netns", "exec", namespaces.getFirst(), "bash", "-c",
                 "exec 3<> /dev/udp/$0/$1; printf %s \"$2\" >&3; timeout 1 head -c ${#2} <&3 || true", address,
                 Integer.toString(port), text));
     }
 
-    /** The same from one that looks for it behind a host. */
+    /** Like {@link #requestFromOutside}, but routes the request through the given host. */
     Optional<String> askFromOutsideBy(TestHost way, String address) throws IOException, InterruptedException {
         ip("-n", namespaces.getFirst(), "route", "replace", address + "/32", "via", way.address());
         return askFromOutside(address, 80);

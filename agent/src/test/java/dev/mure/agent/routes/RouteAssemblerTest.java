@@ -45,7 +45,7 @@ class RouteAssemblerTest {
         return RouteTarget.newBuilder().setTaskId("t" + slot).setSlot(slot).setTrafficAddress(address).build();
     }
 
-    /** Else services would vanish for a moment with each session. */
+    /** Otherwise services would briefly disappear at the start of each session. */
     @Test
     void aCompleteListCountsWhenItHasComeWhole() {
         assertThat(ports(Routes.newBuilder().setComplete(true).addChanged(route("a", 80)))).containsExactly(80);

@@ -19,17 +19,20 @@ import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What supervision relies on, whatever runs the containers. */
+/** Contract tests for the behaviour that task supervision requires of every {@link ContainerRuntime}. */
 @Timeout(120)
 public abstract class ContainerRuntimeContract extends RuntimeTests {
 
-    /** The same with the check {@link #CHECK}, every 100 ms, unhealthy after two failures. */
+    /**
+     * Returns an image like {@link #image} with the health check {@link #HEALTH_CHECK}, which runs every 100 ms and is
+     * unhealthy after two failures.
+     */
     protected abstract String imageWithCheck();
 
-    /** A path where a task can write a file that no other one writes. */
+    /** Returns a path at which a task can write a file that no other task writes. */
     protected abstract String scratchFile();
 
-    /** An image that whoever knows says does not exist. */
+    /** Returns an image that its registry or store reports as nonexistent. */
     protected abstract String missingImage();
 
     @Test
@@ -131,7 +134,7 @@ public abstract class ContainerRuntimeContract extends RuntimeTests {
         assertThat(runtime.await(container)).isEqualTo(new ContainerState.Exited(9, ""));
     }
 
-    /** A signal must not get lost between shim, shell and command. */
+    /** The signal must not be lost between the shim, the shell and the command. */
     @Test
     void stopReachesACommandThatWasJustStarted() throws Exception {
         for (int i = 0; i < 10; i++) {
@@ -192,7 +195,7 @@ public abstract class ContainerRuntimeContract extends RuntimeTests {
         assertThat(runtime.logs(container, 1)).containsExactly("/proc");
     }
 
-    /** Also those that a shell on the way would not pass on, or use itself. */
+    /** Includes variables that an intermediate shell would drop or use itself. */
     @Test
     void variablesArriveWhateverTheirNamesAndValues() throws Exception {
         List<String> given = List.of("discovery.type=single-node", "a-b=1", "folder=/srv", "pid=7", "IFS=:", "-i=",
@@ -425,15 +428,15 @@ public abstract class ContainerRuntimeContract extends RuntimeTests {
     }
 
     /**
-     * Of the image that has one: healthy as long as the last line of the file that the variable F names says `ok`. Lines are added, so
-     * that it is never read half written.
+     * The check of {@link #imageWithHealthCheck}: passes while the last line of the file named by the variable F is
+     * `ok`. Tests append lines, so that the check never reads a half-written file.
      */
     public static final String CHECK =
             "while read line; do x=$line; done <\"$F\"; [ \"$x\" = ok ] || { echo \"not ok: $x\"; exit 1; }";
 
     private ContainerRef startChecked(String check, String script) throws Exception {
         return startChecked(check, script, _ -> {
-            // as it is
+            // Keep the defaults.
         });
     }
 
@@ -485,7 +488,7 @@ public abstract class ContainerRuntimeContract extends RuntimeTests {
         return com.google.protobuf.Duration.newBuilder().setNanos(millis * 1_000_000).build();
     }
 
-    /** Runs on until it is asked to end. */
+    /** A script that runs until it receives SIGTERM. */
     protected static final String UNTIL_TOLD = "trap 'exit 0' TERM; while :; do sleep 0.1; done";
 
     private ContainerState state(ExistingContainer held) throws Exception {

@@ -17,12 +17,12 @@ import java.util.concurrent.ExecutionException;
 import java.util.function.Consumer;
 
 /**
- * Containers that exist only here. A test makes calls block, or fail, ends containers, and reads what was called. Outlives
- * the agents that use it, as engines do.
+ * An in-memory {@link ContainerRuntime}. Tests can block or fail calls, terminate containers, and inspect the recorded
+ * calls. Like a real engine, it outlives the agents that use it.
  */
 public final class FakeRuntime implements ContainerRuntime {
 
-    // All guarded by this.
+    // All fields are guarded by {@code this}.
     private final Map<String, Fake> containers = new HashMap<>();
     private final List<String> calls = new ArrayList<>();
     private final Map<String, CompletableFuture<Void>> gates = new HashMap<>();
@@ -48,19 +48,19 @@ public final class FakeRuntime implements ContainerRuntime {
         }
     }
 
-    // --- For tests
+    // --- Test controls
 
-    /** All changing calls so far, for example `start a`. */
+    /** Returns the recorded calls, for example `start a`. Most read-only calls are not recorded. */
     public synchronized List<String> calls() {
         return List.copyOf(calls);
     }
 
-    /** What clients have open with a task. */
+    /** Sets the client connections that are open to a task. */
     public synchronized void connections(String taskId, OpenConnections open) {
         connections.put(taskId, open);
     }
 
-    /** Makes such calls, for example `prepare a`, block from now on until {@link #open}. */
+    /** Blocks matching calls, for example `prepare a`, until {@link #unblock}. */
     public synchronized void block(String call) {
         gates.put(call, new CompletableFuture<>());
     }
@@ -69,7 +69,7 @@ public final class FakeRuntime implements ContainerRuntime {
         Objects.requireNonNull(gates.remove(call), call).complete(null);
     }
 
-    /** Makes such calls fail from now on. */
+    /** Fails matching calls until {@link #clearFailure}. */
     public synchronized void fail(String call, ContainerRuntimeException failure) {
         failures.put(call, failure);
     }
@@ -78,7 +78,7 @@ public final class FakeRuntime implements ContainerRuntime {
         failures.remove(call);
     }
 
-    /** Why registries give nothing from now on. */
+    /** Sets the registry problem that later prepare calls report; empty for none. */
     public synchronized void registryTrouble(String why) {
         registryTrouble = why;
     }
@@ -87,17 +87,17 @@ public final class FakeRuntime implements ContainerRuntime {
         return registryTrouble;
     }
 
-    /** What the registry says of an image from now on. */
+    /** Sets the digest that the registry returns for an image. */
     public synchronized void digest(String image, String digest) {
         digests.put(image, digest);
     }
 
-    /** What the task's container has written when it is asked. */
+    /** Sets the log lines of the task's container. */
     public synchronized void output(String taskId, List<String> lines) {
         outputs.put(taskId, lines);
     }
 
-    /** The health of the task's container, from its start on. */
+    /** Sets the health of the task's container, effective from its start. */
     public synchronized void health(String taskId, ContainerHealth health) {
         healths.put(taskId, health);
         Fake fake = containers.get(taskId);
@@ -107,22 +107,22 @@ public final class FakeRuntime implements ContainerRuntime {
         notifyAll();
     }
 
-    /** What the task's container publishes while it runs. */
+    /** Sets the ports that the task's container publishes while it runs. */
     public synchronized void ports(String taskId, List<PortConfig> published) {
         ports.put(taskId, published);
     }
 
-    /** Where the task's container listens on a port. */
+    /** Sets the address at which a port of the task's container is reachable. */
     public synchronized void endpoint(String taskId, int port, InetSocketAddress address) {
         endpoints.put(taskId + ":" + port, address);
     }
 
-    /** All that were prepared so far. */
+    /** Returns the requests of all containers prepared so far. */
     public synchronized List<ContainerRequest> requests() {
         return List.copyOf(requests);
     }
 
-    /** As if an earlier agent had left it. */
+    /** Adds a container, as if an earlier agent had left it behind. */
     public synchronized void put(NodeScope scope, String taskId, ContainerState state) {
         Fake fake = new Fake(scope);
         fake.health = healths.getOrDefault(taskId, fake.health);
@@ -130,7 +130,7 @@ public final class FakeRuntime implements ContainerRuntime {
         become(fake, state);
     }
 
-    /** The container ends, or vanishes. */
+    /** Makes the container exit or disappear. */
     public synchronized void end(String taskId, ContainerState state) {
         Fake fake = Objects.requireNonNull(containers.get(taskId), taskId);
         if (state instanceof ContainerState.Absent) {
@@ -139,7 +139,7 @@ public final class FakeRuntime implements ContainerRuntime {
         become(fake, state);
     }
 
-    /** Somebody else starts the ended container again. */
+    /** Simulates an external restart of an exited container. */
     public synchronized void restart(String taskId) {
         Fake fake = Objects.requireNonNull(containers.get(taskId), taskId);
         fake.end = new CompletableFuture<>();
@@ -151,7 +151,7 @@ public final class FakeRuntime implements ContainerRuntime {
         return fake == null ? new ContainerState.Absent() : fake.state;
     }
 
-    // --- The port
+    // --- ContainerRuntime
 
     @Override
     public RuntimeDescription describe() {
@@ -170,7 +170,7 @@ public final class FakeRuntime implements ContainerRuntime {
         return held;
     }
 
-    /** Each has the volume {@code data}. */
+    /** Reports the volume {@code data} for each container. */
     @Override
     public synchronized List<NeighbourContainer> listNeighbours(NodeScope own) {
         List<NeighbourContainer> found = new ArrayList<>();
@@ -342,7 +342,7 @@ public final class FakeRuntime implements ContainerRuntime {
 
     @Override
     public void close() {
-        // Nothing to let go of.
+        // Nothing to release.
     }
 
     private void enter(String call) throws ContainerRuntimeException, InterruptedException {

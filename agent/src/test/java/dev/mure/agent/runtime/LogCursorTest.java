@@ -16,7 +16,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class LogCursorTest {
 
-    /** `SECOND TEXT` to standard output, `SECOND!TEXT` to standard error; a piece that ends with / has no line end. */
+    /**
+     * Parses one chunk per line: `SECOND TEXT` for standard output, `SECOND!TEXT` for standard error. A chunk that ends
+     * with / has no line terminator.
+     */
     private static List<LogLine> pieces(String log) {
         return log.lines().map(line -> {
             int mark = line.indexOf('!') > 0 ? line.indexOf('!') : line.indexOf(' ');
@@ -49,7 +52,10 @@ class LogCursorTest {
         return Optional.of(LogPosition.newBuilder().setAt(line.getAt()).setNumber(line.getNumber()).build());
     }
 
-    /** A clock that was set back, lines of one time, and both outputs with long lines at the same time. */
+    /**
+     * The logs cover a clock that was set back, lines with equal timestamps, and interleaved split lines on both
+     * streams.
+     */
     @ParameterizedTest
     @ValueSource(strings = {
         "3601 a\n3602 b\n1 c\n2 d\n3602 e\n",

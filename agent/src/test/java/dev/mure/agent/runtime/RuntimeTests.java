@@ -13,7 +13,7 @@ import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 
-/** A runtime of either kind with which tests run containers; those that are left are removed. */
+/** Base class for tests that run containers on a real runtime. Removes leftover containers after each test. */
 public abstract class RuntimeTests {
 
     protected static final Duration SOON = Duration.ofSeconds(20);
@@ -24,10 +24,10 @@ public abstract class RuntimeTests {
     protected ContainerRuntime runtime;
     private int tasks;
 
-    /** Opens the runtime as an agent of that node does at its start. */
+    /** Opens the runtime as the given node's agent does at startup. */
     protected abstract ContainerRuntime open(NodeScope node) throws Exception;
 
-    /** An image with a shell. */
+    /** Returns an image with a shell. */
     protected abstract String image();
 
     @BeforeEach

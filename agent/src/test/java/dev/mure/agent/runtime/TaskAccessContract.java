@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What people rely on who look into a task, whatever runs it. */
+/** Contract tests for the logs, exec and resource usage of tasks, which every runtime must pass. */
 @Timeout(60)
 public abstract class TaskAccessContract extends RuntimeTests {
 
@@ -43,7 +43,7 @@ public abstract class TaskAccessContract extends RuntimeTests {
         assertThat(lines).extracting(line -> LogCursor.instant(line.getAt())).isSorted();
     }
 
-    /** The work is done by a child, and the memory is held by another. */
+    /** One child process uses the CPU and another holds the memory. */
     @Test
     void whatAllProcessesOfATaskUseIsMeasured() throws Exception {
         ContainerRef idle = start("echo ready; exec sleep 1000");
@@ -95,7 +95,7 @@ public abstract class TaskAccessContract extends RuntimeTests {
         }
     }
 
-    /** Engines cut them at 16 KB, and count the pieces. */
+    /** Engines split long lines at 16 KB and count each chunk as a line. */
     @Test
     void longLinesAreWhole() throws Exception {
         ContainerRef container = ended("""
@@ -141,7 +141,7 @@ public abstract class TaskAccessContract extends RuntimeTests {
         await().atMost(SOON).until(() -> texts(heard).equals(List.of("before\n")));
         runtime.stop(container, LONG_GRACE);
         assertThat(follower.join(SOON)).isTrue();
-        // A shell may have a word to say about its sleep.
+        // The shell may print a message about its terminated sleep.
         assertThat(texts(heard)).startsWith("before\n").endsWith("after\n");
     }
 
@@ -189,7 +189,7 @@ public abstract class TaskAccessContract extends RuntimeTests {
         }
     }
 
-    /** Editors look at it once. */
+    /** Editors read the terminal size only once. */
     @RepeatedTest(8)
     void aTerminalHasItsSizeFromTheStart() throws Exception {
         ContainerRef container = start("sleep 1000");
@@ -213,7 +213,7 @@ public abstract class TaskAccessContract extends RuntimeTests {
                 .build();
         try (RunningCommand command = runtime.access().exec(container, wanted)) {
             assertThat(command.read().getData().toStringUtf8()).isNotBlank();
-            // One that is just becoming another program shows no variables.
+            // A process in the middle of an exec shows no environment, so poll.
             await().atMost(SOON).until(() -> processes.count() == 2);
         }
         CommandProcesses.ofNode("node-" + container.taskId()).terminate();
@@ -221,7 +221,7 @@ public abstract class TaskAccessContract extends RuntimeTests {
         assertThat(stateOf(container)).isInstanceOf(ContainerState.Running.class);
     }
 
-    /** As `docker exec` has it. */
+    /** The exit codes match those of `docker exec`. */
     @ParameterizedTest
     @CsvSource({"no-such-program,127", "/no/such/program,127", "/bin,126"})
     void aCommandThatCantBeStartedSaysWhy(String program, int exitCode) throws Exception {

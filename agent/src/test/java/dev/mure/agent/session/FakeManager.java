@@ -46,7 +46,9 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** A manager in this process. The test is its mind: it takes sessions and reads and answers each message. */
+/**
+ * An in-process manager that the test controls: the test takes each session, and reads and responds to its messages.
+ */
 public final class FakeManager implements AutoCloseable {
 
     private static final Duration SOON = Duration.ofSeconds(60);
@@ -68,7 +70,7 @@ public final class FakeManager implements AutoCloseable {
         this.server = server.addService(new Dispatcher()).addService(new Enrolment()).build().start();
     }
 
-    /** One that only this process can reach. */
+    /** Creates a manager on the in-process gRPC transport. */
     FakeManager(String address, String clusterId) throws IOException {
         this(address, clusterId, authority(clusterId), InProcessServerBuilder.forName(address));
     }
@@ -77,7 +79,7 @@ public final class FakeManager implements AutoCloseable {
         return CertificateAuthority.create(clusterId, RANDOM, Instant.now());
     }
 
-    /** One on a port of this machine. */
+    /** Creates a manager that listens on a loopback port with TLS. */
     public static FakeManager onLoopback(String clusterId) throws IOException {
         CertificateAuthority authority = authority(clusterId);
         NodeTls tls = new NodeTls(Credentials.ofFirstManager(authority,
@@ -87,19 +89,19 @@ public final class FakeManager implements AutoCloseable {
                         .sslContext(GrpcTls.server(tls)));
     }
 
-    /** Gives the node of a data directory a certificate of this manager's cluster. */
+    /** Issues a certificate of this manager's cluster to the node of a data directory. */
     public void letIn(Path dataDir) throws IOException {
         letIn(dataDir, Instant.now());
     }
 
-    /** At that time. */
+    /** Like {@link #enroll(Path)}, with the given time of issue. */
     public void letIn(Path dataDir, Instant then) throws IOException {
         DataDirectory directory = DataDirectory.open(dataDir);
         new CredentialFile(directory).write(Credentials.ofFirstManager(authority,
                 new NodeIdentity(directory.nodeId(RANDOM), NodeRole.WORKER, clusterId), RANDOM, then));
     }
 
-    /** HOST:PORT. */
+    /** Returns HOST:PORT. */
     public String hostAndPort() {
         return "127.0.0.1:" + server.getPort();
     }
@@ -108,7 +110,7 @@ public final class FakeManager implements AutoCloseable {
         return InProcessChannelBuilder.forName(address).build();
     }
 
-    /** Ends all streams from now on with that status. */
+    /** Rejects all later streams with the given status. */
     void refuse(Status status) {
         refusal = Optional.of(status);
     }
@@ -117,12 +119,12 @@ public final class FakeManager implements AutoCloseable {
         refusal = Optional.empty();
     }
 
-    /** Streams that were opened, refused ones included. */
+    /** Returns the number of streams opened so far, including rejected ones. */
     int attempts() {
         return attempts.get();
     }
 
-    /** The next session of an agent, past hello and welcome. */
+    /** Waits for the next agent session that has completed the hello and welcome handshake. */
     public FakeSession session() throws InterruptedException {
         FakeSession session = sessions.poll(SOON.toSeconds(), TimeUnit.SECONDS);
         if (session == null) {
@@ -140,7 +142,7 @@ public final class FakeManager implements AutoCloseable {
         server.shutdownNow();
     }
 
-    /** One stream. */
+    /** The manager's side of one agent stream. */
     public static final class FakeSession {
 
         private final StreamObserver<ManagerMessage> agent;
@@ -203,7 +205,7 @@ public final class FakeManager implements AutoCloseable {
             send(ManagerMessage.newBuilder().setRoutes(routes).build());
         }
 
-        /** The index that the next confirmation names. */
+        /** Waits for the next route acknowledgement and returns its index. */
         public long routesTaken() throws InterruptedException {
             Long index = routesTaken.poll(SOON.toSeconds(), TimeUnit.SECONDS);
             if (index == null) {
@@ -225,7 +227,7 @@ public final class FakeManager implements AutoCloseable {
         }
     }
 
-    /** Knows no node by its key. */
+    /** Rejects every certificate request, as if the node's key were unknown. */
     private static final class Enrolment extends EnrolmentGrpc.EnrolmentImplBase {
 
         @Override
@@ -273,7 +275,7 @@ public final class FakeManager implements AutoCloseable {
 
                 @Override
                 public void onError(Throwable error) {
-                    // The agent went away.
+                    // The agent disconnected.
                 }
 
                 @Override

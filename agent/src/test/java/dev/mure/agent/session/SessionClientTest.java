@@ -127,7 +127,7 @@ class SessionClientTest {
         return AgentQuestion.newBuilder().setId(id).setLookUpImage(LookUpImage.newBuilder().setImage(image)).build();
     }
 
-    /** Others wait with the end of a task until no connection is on its way to it. */
+    /** Other nodes delay stopping a task until no connection to it is in flight. */
     @Test
     void routesAreConfirmedWhenNoConnectionGoesByOlderOnes() throws Exception {
         CompletableFuture<Void> arrived = new CompletableFuture<>();
@@ -163,7 +163,7 @@ class SessionClientTest {
         before.close();
         runtime.put(new NodeScope("cluster", "neighbour"), "foreign", new ContainerState.Running(1));
 
-        agent(two); // Nobody is there; it knows the other one.
+        agent(two); // Unreachable; the agent has stored the first address.
 
         FakeSession second = manager.session();
         assertThat(second.hello().getClusterId()).isEqualTo("cluster");

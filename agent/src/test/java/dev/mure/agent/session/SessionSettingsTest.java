@@ -21,7 +21,7 @@ class SessionSettingsTest {
         assertThat(settings.maxRetryDelay(6, 3)).isEqualTo(settings.minRetryDelay().multipliedBy(4));
     }
 
-    /** Else the node is given up while its agent still tries managers that are gone. */
+    /** Otherwise the node would be marked down while its agent still tries managers that are gone. */
     @ParameterizedTest
     @ValueSource(ints = {1, 3, 5, 7})
     void afterALongOutageAllManagersAreTriedTwiceWithinTheGrace(int managers) {

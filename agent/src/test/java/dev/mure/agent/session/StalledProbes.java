@@ -8,7 +8,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import java.util.concurrent.TimeUnit;
 
-/** A channel to a manager that keeps its streams open but answers no question: as seen when its process is stopped. */
+/** A channel on which streams stay open but unary calls time out, as with a manager whose process is suspended. */
 final class StalledProbes extends ManagedChannel {
 
     private final ManagedChannel channel;
@@ -69,23 +69,23 @@ final class StalledProbes extends ManagedChannel {
 
         @Override
         public void request(int messages) {
-            // Never answered.
+            // No response is ever delivered.
         }
 
         @Override
         public void cancel(@org.jspecify.annotations.Nullable String message,
                 @org.jspecify.annotations.Nullable Throwable cause) {
-            // Over already.
+            // The call is already closed.
         }
 
         @Override
         public void halfClose() {
-            // Over already.
+            // The call is already closed.
         }
 
         @Override
         public void sendMessage(I message) {
-            // Never read.
+            // The message is discarded.
         }
     }
 }

@@ -42,7 +42,7 @@ class UsageCollectorTest {
                 trouble);
     }
 
-    /** With half a core. */
+    /** Advances the clock, with the task using half a core. */
     private void busyFor(Duration time) {
         now = now.plus(time);
         cpuTime = cpuTime.plus(time.dividedBy(2));

@@ -32,7 +32,7 @@ class ClusterFileTest {
         }
     }
 
-    /** Else the upgrade of an agent would look like the arrival of a node. */
+    /** Otherwise an upgraded agent would be treated as a newly joined node. */
     @Test
     void theFileOfAnAgentThatDidNotAskWhatOthersLeftIsOfASettledNode() throws Exception {
         Files.writeString(directory.resolve("cluster"), "cluster=c\nepoch=2\nindex=30\nmanagers=a:1,b:2\n");

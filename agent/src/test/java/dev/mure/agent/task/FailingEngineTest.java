@@ -12,10 +12,10 @@ import dev.mure.v1.TaskState;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** An engine that refuses, or does not answer. */
+/** Tests task supervision with an engine that rejects calls or does not respond. */
 class FailingEngineTest extends SupervisedTasks {
 
-    /** An agent that was restarted while its engine is away, which it may be for long. */
+    /** The agent restarts while its engine is unreachable, which may last a long time. */
     @Test
     void whatRunsIsLeftAloneUntilTheEngineAnswers() throws Exception {
         ContainerRuntimeException away =
@@ -103,7 +103,7 @@ class FailingEngineTest extends SupervisedTasks {
         assertThat(last("a").getFailure()).isEqualTo(FailureKind.FAILURE_KIND_INFRASTRUCTURE);
     }
 
-    /** As a nightly `docker container prune` does with what waits for its start. */
+    /** A nightly `docker container prune` removes containers that are waiting to be started. */
     @Test
     void aContainerThatWasTakenAwayBeforeItsStartIsMadeAnew() throws Exception {
         table.adopt("cluster");
@@ -140,7 +140,7 @@ class FailingEngineTest extends SupervisedTasks {
         awaitState("a", TaskState.TASK_STATE_FAILED);
     }
 
-    /** As containers do while an engine with live-restore is upgraded. */
+    /** Containers keep running while an engine with live-restore is upgraded. */
     @Test
     void whileTheEngineIsAwayTheProcessTellsWhetherAContainerRuns() throws Exception {
         Process process = new ProcessBuilder("sleep", "100000").start();

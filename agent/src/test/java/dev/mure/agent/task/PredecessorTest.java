@@ -8,7 +8,7 @@ import dev.mure.v1.Assignments;
 import dev.mure.v1.TaskState;
 import org.junit.jupiter.api.Test;
 
-/** A task that waits for the end of another one. */
+/** Tests tasks that start only after their predecessor has terminated. */
 class PredecessorTest extends SupervisedTasks {
 
     @Test

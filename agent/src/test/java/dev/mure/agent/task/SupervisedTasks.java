@@ -23,7 +23,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Timeout;
 
-/** Supervision as a whole, on containers that exist only in memory. */
+/** Base class for tests of task supervision as a whole, on a {@link FakeRuntime}. */
 @Timeout(60)
 abstract class SupervisedTasks {
 
@@ -40,7 +40,7 @@ abstract class SupervisedTasks {
     final Map<String, List<TaskStatus>> reports = new ConcurrentHashMap<>();
     final Map<String, ReportPriority> urgencies = new ConcurrentHashMap<>();
     final List<String> volumes = new CopyOnWriteArrayList<>();
-    /** What happens when the engine lacks a network. */
+    /** Called when the engine reports a missing network. */
     volatile Runnable onMissingNetwork = () -> {};
     TaskRegistry table;
 
@@ -113,7 +113,7 @@ abstract class SupervisedTasks {
                 .build();
     }
 
-    /** An order to run a task of which the managers know that. */
+    /** Builds an assignment with desired state RUNNING and the given observed state. */
     static Assignment known(String taskId, TaskState observed) {
         return assignment(taskId, TaskState.TASK_STATE_RUNNING).toBuilder().setObserved(observed).build();
     }

@@ -10,7 +10,7 @@ import dev.mure.v1.TaskState;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** What follows from the health of a task. */
+/** Tests how a container's health affects the state of its task. */
 class TaskHealthTest extends SupervisedTasks {
 
     @Test

@@ -31,10 +31,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Test;
 
-/** Orders, whatever comes between. */
+/** Tests that the agent carries out assignments despite restarts, races and external interference. */
 class TaskRegistryTest extends SupervisedTasks {
 
-    /** Two programs might write to one volume. */
+    /** Otherwise two processes might write to the same volume. */
     @Test
     void nothingStartsBeforeWhatIsLeftOfFormerNodesHasEnded() throws Exception {
         runtime.put(new NodeScope("cluster", "old"), "old-db", new ContainerState.Running(7));
@@ -86,7 +86,7 @@ class TaskRegistryTest extends SupervisedTasks {
                 .containsExactly("preparing", "prepared", "starting", "started", "shutdown");
     }
 
-    /** Other nodes' agents get no further than this. */
+    /** Agents of other nodes can reach only these ports. */
     @Test
     void aTaskServesAtItsPublishedPortsWhileItRuns() throws Exception {
         table.adopt("cluster");
@@ -149,7 +149,7 @@ class TaskRegistryTest extends SupervisedTasks {
         assertThat(last("b").getFailure()).isEqualTo(FailureKind.FAILURE_KIND_APPLICATION);
     }
 
-    /** As `docker restart` does it. */
+    /** Simulates `docker restart`. */
     @Test
     void aContainerThatSomebodyStartsAgainIsStopped() throws Exception {
         table.adopt("cluster");
@@ -177,7 +177,7 @@ class TaskRegistryTest extends SupervisedTasks {
         assertThat(runtime.calls()).containsExactly("stop a");
     }
 
-    /** They were restored from a backup that is older than the report. */
+    /** The managers were restored from a backup that is older than the report. */
     @Test
     void managersThatKnowLessThanTheyWereToldAreToldAgain() throws Exception {
         table.adopt("cluster");
@@ -425,7 +425,7 @@ class TaskRegistryTest extends SupervisedTasks {
         assertThat(last("a").getError()).hasSize(1_000).endsWith("…");
     }
 
-    /** Orders that overtake each other at every point of a task's way. */
+    /** The stop assignments race with every stage of a task's startup. */
     @RepeatedTest(20)
     void aThousandTasksRunAndStop() throws Exception {
         table.adopt("cluster");
@@ -482,7 +482,7 @@ class TaskRegistryTest extends SupervisedTasks {
         runtime.fail("delete volume data",
                 new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE, "volume is in use"));
         table.apply(Assignments.newBuilder().addVolumesToDelete("data").addVolumesToDelete("log").build());
-        // Again while the first order is not done.
+        // Repeat the request while the first deletion is still pending.
         table.apply(Assignments.newBuilder().addVolumesToDelete("data").build());
         await().atMost(SOON).until(() -> runtime.calls().stream().filter("delete volume data"::equals).count() > 2);
         await().atMost(SOON).untilAsserted(

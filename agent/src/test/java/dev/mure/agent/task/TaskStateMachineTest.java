@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The rules of a task's life, one per line. */
+/** Tests the transitions of the task lifecycle, one per table row. */
 class TaskStateMachineTest {
 
     private static final List<ContainerState> CONTAINERS =
@@ -186,7 +186,6 @@ class TaskStateMachineTest {
         }
     }
 
-    /** The invariants, over all facts there can be. */
     @Test
     void invariantsHoldForAllFacts() {
         allFacts().forEach(facts -> {
@@ -207,11 +206,11 @@ class TaskStateMachineTest {
             assertThat(step.action() != WAIT && facts.desired() == TaskState.TASK_STATE_NEW).as(what).isFalse();
             assertThat(step.action() == LOOK && !(facts.container() instanceof ContainerState.Unknown)).as(what)
                     .isFalse();
-            // States only move forward, and an end is reported once.
+            // States only move forward, and a terminal state is reported only once.
             step.report().ifPresent(
                     report -> assertThat(TaskStateOrder.isBefore(facts.observed(), report.state())).as(what).isTrue());
             step.report().ifPresent(_ -> assertThat(facts.isTerminal()).as(what).isFalse());
-            // Having reported, it has nothing more to report.
+            // After a report, evaluating again produces no further report.
             step.report().ifPresent(report -> assertThat(TaskStateMachine
                     .next(new TaskSnapshot(facts.desired(), report.state(),
                             facts.container(), facts.neverRan(), facts.health(), facts.mayStart(), facts.failure()))

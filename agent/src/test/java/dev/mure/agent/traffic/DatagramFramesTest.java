@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What agents say to each other on a connection for datagrams. */
+/** Tests the framing of datagrams on a tunnel connection between agents. */
 class DatagramFramesTest {
 
     private final EmbeddedChannel writer = new EmbeddedChannel(new TunnelFrameEncoder());

@@ -28,13 +28,13 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Datagrams to published ports, over real sockets and through several agents' doors. */
+/** Tests UDP traffic to published ports, over real sockets and through tunnels between agents. */
 @Timeout(120)
 class DatagramTrafficTest {
 
     private static final InetAddress LOCAL = InetAddress.getLoopbackAddress();
     private static final int MILLIS = 20_000;
-    /** For what is not expected, or is said again if it is lost. */
+    /** Timeout for a response that is not expected, or whose request is resent if it is lost. */
     private static final int SHORT_MILLIS = 200;
 
     private final TestNodes cluster = new TestNodes();
@@ -113,7 +113,7 @@ class DatagramTrafficTest {
         }
     }
 
-    /** A client hears only what comes from where it asked, and most machines have several addresses. */
+    /** A client accepts responses only from the address that it sent to, and most hosts have several addresses. */
     @Test
     void answersComeFromTheAddressThatWasAsked() throws Exception {
         port = port.toBuilder().clearOnlyAt().build();
@@ -126,7 +126,10 @@ class DatagramTrafficTest {
         }
     }
 
-    /** Container engines come and go on this machine, and their bridges with them. */
+    /**
+     * Returns true if the address no longer exists: container engines on this host create and delete bridges during the
+     * test.
+     */
     private static boolean isGone(InetAddress address) throws SocketException {
         return NetworkInterface.getByInetAddress(address) == null;
     }
@@ -143,7 +146,7 @@ class DatagramTrafficTest {
         }
     }
 
-    /** What a program has begun it ends. */
+    /** A task finishes the requests that it has already received. */
     @Test
     void theAnswerOfATaskThatLeftStillComes() throws Exception {
         try (DatagramSocket slow = new DatagramSocket(0, LOCAL)) {

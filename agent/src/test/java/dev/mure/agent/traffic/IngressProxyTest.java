@@ -53,7 +53,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Connections to published ports, over real sockets and through several agents' doors. */
+/** Tests TCP connections to published ports, over real sockets and through tunnels between agents. */
 @Timeout(120)
 class IngressProxyTest {
 
@@ -81,7 +81,7 @@ class IngressProxyTest {
         }
     }
 
-    /** A port, and a node whose task is behind it: in each way in which connections are passed on. */
+    /** A published port and the node that runs its task. {@link #proxyPaths} has one for each kind of proxying. */
     private record Way(IngressPort port, TestNode node) {}
 
     private List<Way> ways() throws IOException {
@@ -108,11 +108,11 @@ class IngressProxyTest {
         for (int i = 0; i < 30; i++) {
             assertThat(ask(connect(port), "hello " + i)).matches("[abc]: hello " + i);
         }
-        // The connection that looked whether the port is open had its turn as well.
+        // The connection that probed whether the port is open also took part in the round robin.
         assertThat(List.of(a.heard(), b.heard(), c.heard())).allSatisfy(heard -> assertThat(heard).isBetween(8, 12));
     }
 
-    /** A hundred megabytes each way at the same time, whole and in order. */
+    /** Sends 100 MB in both directions concurrently, and checks that the data arrives complete and in order. */
     @Test
     void muchGoesThroughBothWays() throws Exception {
         long bytes = 100 << 20;
@@ -125,7 +125,7 @@ class IngressProxyTest {
         }
     }
 
-    /** Sends bytes that follow from a seed, and answers with the checksum of what comes until the end. */
+    /** Sends bytes generated from a seed, and returns the checksum of all bytes received until end of stream. */
     private static long exchange(Socket socket, int seed, long bytes) throws Exception {
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
             Future<?> sent = threads.submit((Callable<Void>) () -> {
@@ -201,7 +201,7 @@ class IngressProxyTest {
         }
     }
 
-    /** As when a service's port is taken back to its tasks' own nodes. */
+    /** This happens when a service's port is changed back to host mode. */
     @Test
     void aPortIsLeftToTheEngineWhileATaskHasItThere() throws Exception {
         TestServer server = opened(new TestServer(Socket::close));
@@ -215,7 +215,7 @@ class IngressProxyTest {
         here.open(route(port, here.runs("a", server.address())));
     }
 
-    /** Each side may say all that it has to say before the other one begins. */
+    /** Either side may send all its data and half-close before the other side starts sending. */
     @Test
     void eitherSideMayEndFirst() throws Exception {
         BlockingQueue<Integer> said = new LinkedBlockingQueue<>();
@@ -304,13 +304,13 @@ class IngressProxyTest {
         }
     }
 
-    /** Half an answer must not pass for a whole one. */
+    /** A truncated response must not appear complete. */
     @Test
     void whatBreaksOffIsNoRegularEnd() throws Exception {
         TestServer server = opened(new TestServer(client -> {
             client.getOutputStream().write(new byte[10]);
             int _ = client.getInputStream().read();
-            client.setSoLinger(true, 0); // Resets it.
+            client.setSoLinger(true, 0); // Closing now sends a reset.
         }));
         for (Way way : ways()) {
             here.open(route(way.port, way.node.runs("a", server.address())));
@@ -322,7 +322,10 @@ class IngressProxyTest {
         }
     }
 
-    /** What one side does not take the other one keeps, and not the agents. */
+    /**
+     * Backpressure: data that the reader does not consume stays with the writer instead of being buffered in the
+     * agents.
+     */
     @Test
     void aSlowReaderSlowsTheWriter() throws Exception {
         long bytes = 200 << 20;
@@ -336,7 +339,7 @@ class IngressProxyTest {
             }
         }));
         here.open(route(port, there.runs("a", server.address())));
-        await().atMost(SOON).until(() -> written.getAndSet(0) == 0); // Of the connection that looked whether it is open.
+        await().atMost(SOON).until(() -> written.getAndSet(0) == 0); // Wait out the writes to the port probe.
         try (Socket socket = connect(port)) {
             InputStream in = socket.getInputStream();
             assertThat(in.read()).isZero();
@@ -346,7 +349,7 @@ class IngressProxyTest {
         }
     }
 
-    /** Such as a client of HTTP/1.0 on a slow line. */
+    /** An example is an HTTP/1.0 client on a slow link. */
     @Test
     void whoHasSaidAllMayTakeItsTimeWithTheAnswer() throws Exception {
         int bytes = 20 << 20;
@@ -376,7 +379,7 @@ class IngressProxyTest {
                 .until(() -> written.get() > 0 && written.get() == before.getAndSet(written.get()));
     }
 
-    /** A client whose cable was pulled says nothing, and would keep its place with the program for ever. */
+    /** Without keep-alive, a client that lost its link would occupy its connection to the task forever. */
     @Test
     void silentConnectionsAreWatchedOnEachPartOfTheWay() throws Exception {
         TestServer server =
@@ -387,7 +390,7 @@ class IngressProxyTest {
                 socket.getOutputStream().write(1);
                 assertThat(socket.getInputStream().read()).isOne();
                 Set<Integer> others = Set.of(socket.getLocalPort(), server.address().getPort());
-                // One that waits for a confirmation has another timer for a moment.
+                // Poll, because a socket that waits for an ACK briefly shows a different timer.
                 await().atMost(SOON).untilAsserted(() -> assertThat(KernelSocket.open().stream()
                         .filter(one -> !others.contains(one.localPort()))
                         .filter(one -> one.concerns(way.port.getPublishedPort())
@@ -400,7 +403,7 @@ class IngressProxyTest {
         }
     }
 
-    /** Idle clients must not keep the agent from its managers and its engine. */
+    /** Idle clients must not use up the file descriptors that the agent needs for its managers and its engine. */
     @Test
     void anAgentPassesOnNoMoreConnectionsThanItHasFilesFor() throws Exception {
         TestNode small = cluster.node("small", TransparentReturnPath.NONE, new FileDescriptorBudget(16));
@@ -424,7 +427,7 @@ class IngressProxyTest {
         }
     }
 
-    /** Each leaves a port that rests for a minute. */
+    /** Each connection leaves a port in TIME_WAIT for a minute. */
     @Test
     void thousandsOfShortConnectionsFindAPort() throws Exception {
         assumeTrue(System.getProperty("user.name").equals("root"), "a machine of its own needs root");
@@ -441,7 +444,10 @@ class IngressProxyTest {
         }
     }
 
-    /** A rolling update, as managers do it: out of the routes, confirmed, and only then stopped. */
+    /**
+     * Simulates a rolling update as managers perform it: remove the task from the routes, wait for the acknowledgement,
+     * then stop it.
+     */
     @Test
     void tasksThatLeaveUnderLoadLoseNoConnection() throws Exception {
         List<RouteTarget> targets = new ArrayList<>(List.of(run(0), run(1), run(2), run(3)));
@@ -453,7 +459,7 @@ class IngressProxyTest {
         });
     }
 
-    /** Of a service with one task, which stops before the next one starts. */
+    /** Simulates a service with one task, which stops before its replacement starts. */
     @Test
     void aGapBetweenTwoTasksLosesNoConnection() throws Exception {
         underLoad(route(port, run(0)), i -> {
@@ -467,7 +473,7 @@ class IngressProxyTest {
         void take(int number) throws Exception;
     }
 
-    /** Takes one step after the other while clients ask all the time; thousands are answered. */
+    /** Runs the step 30 times while clients send requests continuously, and checks thousands of responses. */
     private void underLoad(Route.Builder first, Step step) throws Exception {
         here.open(first);
         AtomicBoolean over = new AtomicBoolean();
@@ -495,13 +501,13 @@ class IngressProxyTest {
         }
     }
 
-    /** A task of this node or the other one, in turns. */
+    /** Starts a task on the local or the remote node, alternately. */
     private RouteTarget run(int number) throws IOException {
         servers.add(server("task" + number));
         return (number % 2 == 0 ? here : there).runs("task" + number, servers.get(number).address());
     }
 
-    /** As a program does that ends what it has begun: what the kernel took for it is accepted, then it listens no more. */
+    /** Stops a server gracefully: it accepts the connections in its backlog, and then stops listening. */
     private static void stop(TestServer server) throws Exception {
         assertThat(ask(new Socket(server.address().getAddress(), server.address().getPort()), "last"))
                 .endsWith(": last");

@@ -8,10 +8,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A TCP connection as the kernel sees it.
+ * A TCP connection as listed in the kernel's socket table.
  *
- * @param secondsToQuestion
- *            until the kernel asks whether the other side is still there; empty if it does not
+ * @param secondsToKeepAlive the time until the next keep-alive probe; empty if no keep-alive timer is running
  */
 record KernelSocket(int localPort, int remotePort, Optional<Integer> secondsToQuestion) {
 
@@ -19,7 +18,7 @@ record KernelSocket(int localPort, int remotePort, Optional<Integer> secondsToQu
     private static final String KEEPALIVE = "02";
     private static final int TICKS_A_SECOND = 100;
 
-    /** All that are open. */
+    /** Returns all established connections. */
     static List<KernelSocket> open() throws IOException {
         List<KernelSocket> found = new ArrayList<>();
         for (String table : List.of("/proc/self/net/tcp", "/proc/self/net/tcp6")) {

@@ -14,10 +14,16 @@ import java.net.Socket;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** Clients of a published port that end first, as those of HTTP/1.0 do. Runs on a machine of its own, with few ports for connections. */
+/**
+ * Opens many short connections to a published port and closes the client side first, as HTTP/1.0 clients do. Runs as a
+ * separate process, in a network namespace with few ephemeral ports.
+ */
 final class ShortConnections {
 
-    /** Has the machine's settings, and addresses that are not loopback: from there the kernel lends ports of its own accord. */
+    /**
+     * Sets up the namespace. Uses non-loopback addresses, because on loopback the kernel reuses ports in TIME_WAIT by
+     * itself.
+     */
     static final String MACHINE = """
             set -e
             ip link set lo up
@@ -30,7 +36,7 @@ final class ShortConnections {
     private static final int EACH = 300;
     private static final int FIRST_PORT = 10_000;
 
-    /** All addresses of this machine are its own. */
+    /** Needs no rules, because every address in the namespace is local. */
     private static final TransparentReturnPath COME_BACK = new TransparentReturnPath() {
 
         @Override
@@ -51,7 +57,7 @@ final class ShortConnections {
 
     private ShortConnections() {}
 
-    /** Says how many were served in each way. */
+    /** Prints the number of connections served for each kind of proxying. */
     public static void main(String[] words) throws Exception {
         try (TestNodes cluster = new TestNodes();
                 ServerSocket server = new ServerSocket(80, EACH, InetAddress.ofLiteral("10.73.0.2"))) {
@@ -63,7 +69,7 @@ final class ShortConnections {
             for (IngressPort each : List.of(port, port.toBuilder().setClientAddressKept(true).build())) {
                 for (TestNode node : each.getClientAddressKept() ? List.of(here) : List.of(here, there)) {
                     here.open(route(each, node.runs("a", (InetSocketAddress) server.getLocalSocketAddress()))
-                            .setTasksExpected(true)); // A busy machine may take long to connect.
+                            .setTasksExpected(true)); // Connecting may be slow on a busy host.
                     int served = 0;
                     for (int i = 0; i < EACH; i++) {
                         served += isServed(each, client++) ? 1 : 0;

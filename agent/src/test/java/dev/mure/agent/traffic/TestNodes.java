@@ -35,7 +35,9 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** The traffic of several nodes of a cluster in one process, whose tasks are servers on loopback. */
+/**
+ * The ingress proxies of several nodes of a cluster in one process. Their tasks are servers on the loopback interface.
+ */
 public final class TestNodes implements AutoCloseable {
 
     static final int TARGET_PORT = 80;
@@ -63,7 +65,7 @@ public final class TestNodes implements AutoCloseable {
         return node;
     }
 
-    /** Published on a port of its own for each test. */
+    /** Returns an ingress port with a free published port, so that each test has its own. */
     static IngressPort port() throws IOException {
         try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             return IngressPort.newBuilder()
@@ -96,7 +98,7 @@ public final class TestNodes implements AutoCloseable {
         public final RouteAssembler routes;
         private final Map<String, InetSocketAddress> tasks = new ConcurrentHashMap<>();
         volatile Set<Integer> enginePorts = Set.of();
-        /** Done before a task is found. */
+        /** Called before each lookup of a task's address. */
         public volatile Runnable search = () -> {};
 
         private TestNode(String id, NodeTls tls, TransparentReturnPath answers, FileDescriptorBudget files)
@@ -118,7 +120,7 @@ public final class TestNodes implements AutoCloseable {
                     .filter(_ -> port == TARGET_PORT && tasks.containsKey(taskId));
         }
 
-        /** A task that listens there. */
+        /** Registers a task that listens at the given address, and returns its route target. */
         public RouteTarget runs(String taskId, InetSocketAddress address) {
             tasks.put(taskId, address);
             return target(taskId);
@@ -137,7 +139,7 @@ public final class TestNodes implements AutoCloseable {
             return routes.accept(Routes.newBuilder().addChanged(route).build()).orElseThrow();
         }
 
-        /** The same, and waits until the port is open. */
+        /** Applies the route and waits until its port is open. */
         void open(Route.Builder route) {
             follow(route).join();
             await().atMost(SOON).ignoreExceptions().until(() -> {

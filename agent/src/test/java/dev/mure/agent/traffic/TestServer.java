@@ -8,7 +8,7 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** A program that listens, with a thread for each connection. */
+/** A TCP server on the loopback interface, with a thread per connection. */
 public final class TestServer implements AutoCloseable {
 
     interface Talk {
@@ -27,17 +27,17 @@ public final class TestServer implements AutoCloseable {
                         try (client) {
                             talk.with(client);
                         } catch (Exception e) {
-                            // The test sees what becomes of its end.
+                            // The test observes the failure on its side of the connection.
                         }
                     });
                 } catch (IOException e) {
-                    return; // Closed.
+                    return; // The server socket was closed.
                 }
             }
         });
     }
 
-    /** Reads all that a client says, then answers with its own name and that. */
+    /** Starts a server that reads until end of stream, and then responds with its name and the request. */
     public static TestServer named(String name) throws IOException {
         TestServer[] made = new TestServer[1];
         made[0] = new TestServer(client -> {
@@ -54,7 +54,7 @@ public final class TestServer implements AutoCloseable {
         return (InetSocketAddress) socket.getLocalSocketAddress();
     }
 
-    /** How many clients have said something. */
+    /** Returns the number of non-empty requests received. */
     int heard() {
         return heard.get();
     }
@@ -64,7 +64,7 @@ public final class TestServer implements AutoCloseable {
         socket.close();
     }
 
-    /** Says something, ends that, and answers with all that the other side says. */
+    /** Sends a request, half-closes the socket, and returns the whole response. */
     static String ask(Socket server, String question) throws IOException {
         try (server) {
             server.getOutputStream().write(question.getBytes(StandardCharsets.UTF_8));

@@ -9,10 +9,10 @@ import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 
-/** Hears answers only from where it asks. */
+/** A UDP client that accepts responses only from the address that it sends to. */
 final class UdpTestClient implements AutoCloseable {
 
-    /** Not connected: from there Java sends no empty datagrams. */
+    /** Not connected, because Java sends no empty datagrams on a connected socket. */
     private final DatagramSocket socket = new DatagramSocket();
     private final InetSocketAddress server;
 
@@ -20,7 +20,7 @@ final class UdpTestClient implements AutoCloseable {
         server = new InetSocketAddress(address, port);
     }
 
-    /** Says something once; empty if there is no answer in time. */
+    /** Sends one datagram and returns the response; empty on timeout. */
     Optional<String> ask(String question, int millis) throws IOException {
         socket.send(new DatagramPacket(question.getBytes(StandardCharsets.US_ASCII), question.length(), server));
         return hear(millis);

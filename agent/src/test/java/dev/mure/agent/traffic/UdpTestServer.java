@@ -10,7 +10,10 @@ import java.nio.charset.StandardCharsets;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** A program that answers each datagram with its own name and what was said; with that alone if it is long; empty to "nothing". */
+/**
+ * A UDP server that responds to each datagram with its name and the request. Echoes a long request without the name,
+ * and responds to "nothing" with an empty datagram.
+ */
 final class UdpTestServer implements AutoCloseable {
 
     static final int LARGEST = 65_507;
@@ -34,7 +37,7 @@ final class UdpTestServer implements AutoCloseable {
                     socket.send(new DatagramPacket(answer.getBytes(StandardCharsets.US_ASCII), answer.length(),
                             packet.getSocketAddress()));
                 } catch (IOException e) {
-                    return; // Closed.
+                    return; // The socket was closed.
                 }
             }
         });
@@ -44,7 +47,7 @@ final class UdpTestServer implements AutoCloseable {
         return (InetSocketAddress) socket.getLocalSocketAddress();
     }
 
-    /** How many clients it can tell apart. */
+    /** Returns the number of distinct client addresses seen. */
     int clients() {
         return clients.size();
     }

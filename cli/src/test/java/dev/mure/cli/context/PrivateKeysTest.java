@@ -14,7 +14,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class PrivateKeysTest {
 
-    /** As {@code openssl ecparam -name prime256v1 -genkey} writes it. */
+    /** A key in the format of {@code openssl ecparam -name prime256v1 -genkey}. */
     private static final String OF_ECPARAM = """
             -----BEGIN EC PARAMETERS-----
             BggqhkjOPQMBBw==
@@ -25,7 +25,7 @@ class PrivateKeysTest {
             AkkaQ9gSYjIVCEgtteT6LVQqIBKasupn0g==
             -----END EC PRIVATE KEY-----
             """;
-    /** The same key as {@code openssl pkey} writes it. */
+    /** The same key in the format of {@code openssl pkey}. */
     private static final String OF_PKEY = """
             -----BEGIN PRIVATE KEY-----
             MIGHAgEAMBMGByqGSM49AgEGCCqGSM49AwEHBG0wawIBAQQgkyzSnvGBDYhqD85z

@@ -15,17 +15,17 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** What README and docs/ link to and tell people to type is there. */
+/** Checks that the link targets, commands and flags in the README and docs/ exist. */
 class DocsTest {
 
     private static final Path README = Path.of("../README.md");
     private static final Path DOCS = Path.of("../docs");
     private static final Path REFERENCE = DOCS.resolve("reference");
     private static final KnownCommands KNOWN = new KnownCommands(below(REFERENCE));
-    /** {@code mure} where a shell or a crontab takes it for a program, up to the end of that command. */
+    /** Matches {@code mure} where a shell or a crontab would run it as a command, up to the end of that command. */
     private static final Pattern COMMAND = Pattern.compile(
             "(?:^|[|;&($*]|=\\S*|\\broot|-u mure|ssh \\w+) *(?:\\./|[\\w/]*bin/)?(?<!-u )\\bmure ([^|;&)#>]*)");
-    /** Of other programs, and named without them. */
+    /** Flags of other programs that the docs mention without the program's name. */
     private static final List<String> FOREIGN_FLAGS = List.of("--plugin");
 
     static List<Path> pages() {
@@ -53,7 +53,7 @@ class DocsTest {
     void theReadmeLeadsToEveryPage() {
         List<Path> linked = Markdown.read(README).links().stream()
                 .map(link -> README.resolveSibling(link.replaceFirst("#.*", ""))).toList();
-        // That one is the design's former address.
+        // docs/architecture.md is only the former location of the architecture page.
         assertThat(writtenPages()).filteredOn(page -> linked.stream().noneMatch(page::startsWith))
                 .containsExactly(README, DOCS.resolve("architecture.md"));
     }

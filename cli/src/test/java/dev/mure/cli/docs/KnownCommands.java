@@ -11,18 +11,21 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** Commands and flags as {@code docs/reference} has them: that is made of all three programs, and {@code ReferenceIT} keeps it so. */
+/**
+ * The commands and flags listed in {@code docs/reference}, which is generated from all three programs.
+ * {@code ReferenceIT} checks that the reference is up to date.
+ */
 final class KnownCommands {
 
     private static final String ROOT = "mure";
     private static final Pattern HEADING = Pattern.compile("#+ (mure .*)");
     private static final Pattern FLAG_ROW = Pattern.compile("\\| `((?:-[\\w-]+(?:, )?)+)( [^`]+)?` \\|.*");
-    /** In no list of commands. */
+    /** Hidden commands, which appear in no command list. */
     private static final Set<String> UNLISTED = Set.of("mure aot-cache", "mure reference");
-    /** What follows their first argument is another program's. */
+    /** Commands where everything after the first argument belongs to another program. */
     private static final Set<String> RUN_OTHERS = Set.of("mure service create", "mure exec");
 
-    /** By command its flags, and whether each takes a value. */
+    /** Command to flag name to whether the flag takes a value. */
     private final Map<String, Map<String, Boolean>> commands = new HashMap<>();
 
     KnownCommands(List<Path> reference) {
@@ -43,17 +46,19 @@ final class KnownCommands {
         }
     }
 
-    /** Whether the words would name a command below a group if {@code mure} stood before them, as {@code service ls} does. */
+    /**
+     * True if the arguments name a subcommand of a group without the leading {@code mure}, as in {@code service ls}.
+     */
     boolean isShortForm(List<String> words) {
         return words.size() > 1 && commands.containsKey(ROOT + " " + words.get(0) + " " + words.get(1));
     }
 
-    /** Whether any command has it. */
+    /** True if any command has the flag. */
     boolean hasFlag(String word) {
         return commands.values().stream().anyMatch(flags -> flags.containsKey(name(word)));
     }
 
-    /** What is wrong with the words behind {@code mure}. */
+    /** Returns the first problem with the arguments that follow {@code mure}, if any. */
     Optional<String> fault(List<String> words) {
         String command = ROOT;
         for (Iterator<String> next = words.stream().flatMap(KnownCommands::unbundled).iterator(); next.hasNext();) {
@@ -85,7 +90,7 @@ final class KnownCommands {
         return commands.keySet().stream().anyMatch(other -> other.startsWith(command + " "));
     }
 
-    /** {@code -it} is {@code -i -t}. */
+    /** Splits combined short flags: {@code -it} becomes {@code -i -t}. */
     private static Stream<String> unbundled(String word) {
         return word.matches("-[a-z]{2,}")
                 ? word.chars().skip(1).mapToObj(letter -> "-" + (char) letter)

@@ -9,7 +9,7 @@ import java.util.Locale;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** As much of a page as is needed to check it. */
+/** A minimal Markdown parser that extracts only the parts that the docs checks need. */
 record Markdown(String text) {
 
     private static final Pattern BLOCK = Pattern.compile("(?ms)^ *```(\\w*)[^\n]*\n(.*?)^ *```$");
@@ -26,12 +26,12 @@ record Markdown(String text) {
         }
     }
 
-    /** Those within the repository. */
+    /** Returns the links within the repository. */
     List<String> links() {
         return found(LINK, SPAN.matcher(prose()).replaceAll("")).filter(link -> !link.contains("://")).toList();
     }
 
-    /** As GitHub makes them. */
+    /** Returns the heading anchors as GitHub generates them. */
     List<String> anchors() {
         return found(HEADING, prose())
                 .map(heading -> heading.toLowerCase(Locale.ROOT).replaceAll("[^\\w -]", "").replace(' ', '-')).toList();
@@ -41,7 +41,7 @@ record Markdown(String text) {
         return found(SPAN, prose()).map(span -> span.replaceAll("\\s+", " ")).toList();
     }
 
-    /** Of the blocks that may have commands; one that is continued is one. */
+    /** Returns the lines of the code blocks that may contain commands, with continuation lines joined. */
     List<String> codeLines() {
         return BLOCK.matcher(text).results().filter(block -> TYPED_LANGUAGES.contains(block.group(1)))
                 .flatMap(block -> block.group(2).replace("\\\n", " ").lines()).toList();

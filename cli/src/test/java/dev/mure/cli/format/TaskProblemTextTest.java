@@ -12,7 +12,7 @@ import dev.mure.v1.TaskView;
 import org.junit.jupiter.api.Test;
 
 class TaskProblemTextTest {
-    /** Prepared five seconds ago, at state time 100 s; may start at 140 s. */
+    /** Returns a task that was prepared five seconds ago, at state clock 100 s, and may start at 140 s. */
     private static TaskView waiting(int restartsInARow) {
         Task task = Task.newBuilder().setDesired(DesiredState.newBuilder().setState(TaskState.TASK_STATE_READY))
                 .setStatus(TaskStatus.newBuilder().setState(TaskState.TASK_STATE_READY).setClockMillis(100_000)

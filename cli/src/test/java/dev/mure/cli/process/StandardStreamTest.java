@@ -53,7 +53,7 @@ class StandardStreamTest extends TestWithManager {
                 .isEqualTo("mure: the output can't be written: No space left on device\n");
     }
 
-    /** Runs a command whose output leads nowhere any more. */
+    /** Runs a command whose standard output fails on every write. */
     private ExitCode run(String target, String... arguments) throws IOException {
         Path descriptor = Files.createSymbolicLink(directory.resolve("descriptor"), Path.of(target));
         OutputStream broken = new OutputStream() {

@@ -29,7 +29,7 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** When a service counts as stable, and what is shown until then. */
+/** Tests when a service counts as converged, and the progress shown until then. */
 class ConvergenceTest {
     private static final long SECOND = 1_000_000_000L;
 
@@ -276,7 +276,7 @@ class ConvergenceTest {
                         "see 'mure explain redis'"));
     }
 
-    /** Of a service whose tasks are not started again when they have ended with 0. */
+    /** Returns the progress of a service whose tasks are not restarted after they exit. */
     private static ServiceProgress job(TaskView... tasks) {
         ServiceProgress.Builder job = progress(1, tasks).toBuilder();
         job.getServiceBuilder().getSpecBuilder().setReplicated(ReplicatedMode.newBuilder().setReplicas(tasks.length))

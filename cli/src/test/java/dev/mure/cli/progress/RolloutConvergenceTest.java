@@ -23,7 +23,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.converter.ConvertWith;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** When a command that follows a rollout ends, and what it shows until then. */
+/** Tests when a command that follows a rollout exits, and the progress shown until then. */
 class RolloutConvergenceTest {
     private static final long SECOND = 1_000_000_000L;
     private static final String HINT = "continue with 'mure rollout resume web', roll back with 'mure rollout abort web'";

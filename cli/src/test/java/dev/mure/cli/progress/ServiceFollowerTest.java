@@ -21,7 +21,7 @@ class ServiceFollowerTest {
     private final FakeTime time = new FakeTime();
     private final List<ProgressSnapshot> shown = new ArrayList<>();
 
-    /** Gives events one after another; afterwards only time goes on. */
+    /** Returns the given events in order, and afterwards only advances the clock. */
     private final class Script implements ProgressSource {
         private final Queue<Event> events;
 

@@ -85,7 +85,7 @@ class ServiceWatchSourceTest {
         }
     }
 
-    /** The change was made, so it must not end as if nothing had been. */
+    /** The change was already committed, so the exit code must not suggest that nothing changed. */
     private void assertLost(StubHttpManager manager, Duration after) {
         try (ServiceWatchSource watched = watch(manager)) {
             assertThat(watched.next(LONG)).isInstanceOfSatisfying(ProgressSource.Failed.class, failed -> {

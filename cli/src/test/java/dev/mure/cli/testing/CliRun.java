@@ -14,11 +14,11 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * A run of the whole command line inside the test.
+ * The result of running the whole CLI in-process.
  *
- * @param exitCode how it ended
- * @param out what it wrote to standard output
- * @param err what it wrote to standard error
+ * @param exitCode the exit code
+ * @param out the standard output
+ * @param err the standard error output
  */
 public record CliRun(ExitCode exitCode, String out, String err) {
 
@@ -32,7 +32,7 @@ public record CliRun(ExitCode exitCode, String out, String err) {
         return onTerminal(Map.of("MURE_HOST", manager.address()), columns, arguments);
     }
 
-    /** The same with these environment variables. */
+    /** Runs a command on a terminal with the given environment variables. */
     public static CliRun onTerminal(Map<String, String> variables, int columns, String... arguments) {
         return of(variables, new FakeTime(), new Screen() {
             @Override
@@ -47,7 +47,7 @@ public record CliRun(ExitCode exitCode, String out, String err) {
         }, arguments);
     }
 
-    /** Runs a command with these environment variables. */
+    /** Runs a command with the given environment variables. */
     public static CliRun of(Map<String, String> variables, TimeSource time, String... arguments) {
         return of(variables, time, Screen.NONE, arguments);
     }

@@ -6,7 +6,7 @@ import org.junit.jupiter.api.extension.ParameterContext;
 import org.junit.jupiter.params.converter.ArgumentConversionException;
 import org.junit.jupiter.params.converter.ArgumentConverter;
 
-/** Lets tables name exit codes. */
+/** Converts a name in a parameterized test's table to an {@link ExitCode}. */
 public final class ExitCodeName implements ArgumentConverter {
     @Override
     public Object convert(@Nullable Object source, ParameterContext context) {

@@ -4,7 +4,7 @@ import dev.mure.cli.process.TimeSource;
 import java.time.Duration;
 import java.time.Instant;
 
-/** Time that goes on only when somebody waits for it. */
+/** A fake clock that advances only when a caller sleeps on it. */
 public final class FakeTime implements TimeSource {
     private long nanos;
 

@@ -22,7 +22,7 @@ import dev.mure.v1.UpdateConfig;
 import java.time.Instant;
 import java.util.stream.Stream;
 
-/** The service of the tutorial, as managers tell it. */
+/** Sample API views of the tutorial's service, as managers return them. */
 public final class SampleViews {
     public static final Instant NOW = Instant.parse("2026-11-23T02:49:20Z");
     public static final String REDIS_ID = "9mil5ulekirtd17q4sfn2puzz";
@@ -42,7 +42,10 @@ public final class SampleViews {
         return Duration.newBuilder().setSeconds(seconds).build();
     }
 
-    /** The completed spec of {@code create --replicas 3 --name redis --update-delay 2s redis:3.0.6}. */
+    /**
+     * Returns the spec of {@code create --replicas 3 --name redis --update-delay 2s redis:3.0.6}, with defaults
+     * applied.
+     */
     public static ServiceSpec redisSpec() {
         return ServiceSpec.newBuilder()
                 .setName("redis")
@@ -90,7 +93,7 @@ public final class SampleViews {
                 .build();
     }
 
-    /** A task as {@code service ps} and progress see it, up to date. */
+    /** Returns an up-to-date task, as {@code service ps} and the progress display receive it. */
     public static TaskView task(String id, int slot, int revision, TaskState desired, TaskState state, int secondsAgo,
             String error) {
         return TaskView.newBuilder()
@@ -116,7 +119,7 @@ public final class SampleViews {
                 TaskState.TASK_STATE_RUNNING, 4, "");
     }
 
-    /** The service at that revision; tasks of another one are out of date. */
+    /** Returns the service's progress at the given revision; tasks of other revisions are marked out of date. */
     public static ServiceProgress progress(int revision, TaskView... tasks) {
         return ServiceProgress.newBuilder()
                 .setService(redis().toBuilder().setRevision(revision))

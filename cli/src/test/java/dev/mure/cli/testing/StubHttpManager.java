@@ -23,15 +23,17 @@ import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 
-/** A manager's HTTP door that gives the answers it was told to, in their order; the last one of a method is kept. */
+/**
+ * A stub of a manager's HTTP API. Sends the responses configured for each method in order, and repeats the last one.
+ */
 public final class StubHttpManager implements AutoCloseable {
 
-    /** What to do with a request. */
+    /** Writes the response to a request. */
     public interface Answer {
         void send(OutputStream out, InputStream in) throws IOException;
     }
 
-    /** A request as it came. */
+    /** A recorded request. */
     public record Request(String method, Map<String, String> headers, ByteString body) {}
 
     private final ServerSocketChannel server;
@@ -61,7 +63,7 @@ public final class StubHttpManager implements AutoCloseable {
                 "http://127.0.0.1:" + ((InetSocketAddress) server.getLocalAddress()).getPort());
     }
 
-    /** As {@code --host} takes it. */
+    /** Returns the address in the format of {@code --host}. */
     public String address() {
         return address;
     }
@@ -79,12 +81,12 @@ public final class StubHttpManager implements AutoCloseable {
         return answer(method, error(status, code, message));
     }
 
-    /** All requests so far. */
+    /** Returns all requests received so far. */
     public synchronized List<Request> requests() {
         return List.copyOf(requests);
     }
 
-    /** The bodies of the requests to a method. */
+    /** Returns the bodies of the requests to a method. */
     public List<byte[]> bodies(String method) {
         List<byte[]> bodies = new ArrayList<>();
         for (Request request : requests()) {
@@ -99,7 +101,7 @@ public final class StubHttpManager implements AutoCloseable {
         return (out, _) -> send(out, "200 OK", "application/proto", message.toByteArray());
     }
 
-    /** The same in chunks of a few bytes, as a server may choose to send it. */
+    /** Like {@link #ok}, but sends the body in chunks of a few bytes, as a server is allowed to. */
     public static Answer okInChunks(MessageLite message) {
         return (out, _) -> {
             write(out, "HTTP/1.1 200 OK\r\ncontent-type: application/proto\r\ntransfer-encoding: chunked\r\n\r\n");
@@ -121,7 +123,7 @@ public final class StubHttpManager implements AutoCloseable {
                         .getBytes(StandardCharsets.UTF_8));
     }
 
-    /** What a manager says when too few managers answer. */
+    /** Returns the error that a manager sends when quorum is lost. */
     public static Answer quorumLost(String message) {
         return (out, _) -> send(out, "503 X", "application/json",
                 ("{\"code\":\"unavailable\",\"message\":\"" + message
@@ -129,12 +131,12 @@ public final class StubHttpManager implements AutoCloseable {
                         .getBytes(StandardCharsets.UTF_8));
     }
 
-    /** Takes the request and closes the connection. */
+    /** Reads the request and closes the connection without responding. */
     public static Answer breakOff() {
         return (_, _) -> {};
     }
 
-    /** Messages, then an end: JSON, or null for a stream that breaks. */
+    /** Streams the messages, followed by {@code end}: the end-of-stream JSON, or empty for a stream that breaks. */
     public static Answer stream(List<? extends MessageLite> messages, String end) {
         return (out, _) -> {
             write(out,
@@ -149,18 +151,21 @@ public final class StubHttpManager implements AutoCloseable {
         };
     }
 
-    /** Messages, then silence until the client goes. */
+    /** Streams the messages, then keeps the stream open until the client disconnects. */
     public static Answer openStream(List<? extends MessageLite> messages) {
         return (out, in) -> {
             stream(messages, "").send(out, in);
             out.flush();
             while (in.read() >= 0) {
-                // Only its end is of interest.
+                // Discard all input until EOF.
             }
         };
     }
 
-    /** Nobody is let in any more: the socket is closed for good only when its thread has seen that. */
+    /**
+     * Stops accepting connections. Waits for the accept thread, because the socket is fully closed only after that
+     * thread wakes up.
+     */
     @Override
     public void close() throws IOException {
         server.close();
@@ -179,7 +184,7 @@ public final class StubHttpManager implements AutoCloseable {
                 thread.setDaemon(true);
                 thread.start();
             } catch (IOException e) {
-                // Closed.
+                // The server socket was closed.
             }
         }
     }
@@ -191,7 +196,7 @@ public final class StubHttpManager implements AutoCloseable {
             Request request = read(in);
             next(request).send(out, in);
         } catch (IOException e) {
-            // The client went, as some tests want it to.
+            // The client disconnected, which some tests do on purpose.
         }
     }
 

@@ -7,7 +7,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A test of whole commands against one manager. */
+/** Base class for tests that run whole commands against one stub manager. */
 public abstract class TestWithManager {
     @TempDir
     protected Path directory;

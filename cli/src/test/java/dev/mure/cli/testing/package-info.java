@@ -1,4 +1,4 @@
-/** Stand-ins for what is outside: managers, time, the process. */
+/** Test doubles for the CLI's environment: managers, the clock and the process. */
 @NullMarked
 package dev.mure.cli.testing;
 

@@ -25,14 +25,14 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A backup comes out as it went in, and anything else is found. */
+/** Tests that a backup round-trips unchanged, and that corruption and tampering are detected. */
 class BackupFileTest {
 
     private static final BackupHeader HEADER =
             BackupHeader.newBuilder().setClusterId("c1").setIndex(42).setMureVersion("9").build();
     private static final Passphrase RIGHT = Passphrase.of("test", "correct horse");
     private static final int CHECKSUM = 32;
-    /** One that costs next to nothing. */
+    /** Memory cost that makes key derivation cheap. */
     private static final int LIGHT_KIB = 64;
 
     @TempDir
@@ -88,7 +88,7 @@ class BackupFileTest {
                 .isInstanceOf(UnreadableBackupException.class).hasMessageContaining("--passphrase-file");
     }
 
-    /** The first released builds took the mark for a part of the passphrase. */
+    /** The first releases treated a byte order mark as part of the passphrase. */
     @Test
     void whatWasSealedWithAMarkedFileOpensWithThatFile() throws IOException {
         Path sealed = write("b", content(10), Optional.of(Passphrase.of("test", "\uFEFFcorrect horse")));
@@ -116,7 +116,7 @@ class BackupFileTest {
         assertThatThrownBy(() -> BackupReader.open(file)).isInstanceOf(UnreadableBackupException.class);
     }
 
-    /** Somebody who can write the file but does not know the passphrase makes the checksum right again. */
+    /** Simulates an attacker who can write the file and recompute the checksum, but does not have the passphrase. */
     @Test
     void chunksCantBeChangedMovedOrCutOffBehindTheChecksum() throws IOException {
         int chunk = Integer.BYTES + 65_536 + 16;

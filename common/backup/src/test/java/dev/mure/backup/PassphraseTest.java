@@ -60,7 +60,7 @@ class PassphraseTest {
                 .hasMessage("--passphrase needs a terminal, and there is none: use --passphrase-file");
     }
 
-    /** The expected key was made by another implementation of RFC 9106 (that of Python's cryptography package). */
+    /** The expected key comes from an independent implementation of RFC 9106 (Python's cryptography package). */
     @Test
     void theKeyIsArgon2ids() {
         BackupSeal seal = SEAL.toBuilder().setPasses(3).setLanes(4).build();

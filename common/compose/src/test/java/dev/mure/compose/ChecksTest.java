@@ -13,7 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The managers' checks, run on files without a cluster. */
+/** Tests the managers' spec validation as applied to compose files, without a cluster. */
 class ChecksTest {
     private static final String WEB = "services:\n  web:\n    image: web\n";
 

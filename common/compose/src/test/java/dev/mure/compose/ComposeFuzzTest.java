@@ -28,7 +28,10 @@ class ComposeFuzzTest {
         FUZZ.fuzzStrings(texts(), yaml -> read(yaml, directory));
     }
 
-    /** Spoilt text is seldom YAML. Here it always is, with parts of other files in any place. */
+    /**
+     * Mutated text is rarely valid YAML. This test always generates valid YAML, by replacing random nodes with nodes
+     * from other files.
+     */
     @Test
     void takesOrRefusesAnythingInAnyPlace(@TempDir Path directory) throws IOException {
         List<YamlValue> documents =
@@ -54,7 +57,7 @@ class ComposeFuzzTest {
                 });
     }
 
-    /** Of what is taken, the config is taken too, and is its own config. */
+    /** Checks that the config of an accepted file is accepted too, and is a fixed point of {@code config()}. */
     private static void read(String yaml, Path directory) {
         ComposeProject project = SampleStack.piped(yaml, directory, SampleStack.SHELL);
         if (!yaml.contains("file")) {
@@ -65,7 +68,7 @@ class ComposeFuzzTest {
                 .doesNotThrowAnyException();
     }
 
-    /** Without those that name files: spoilt, they would have anything on the machine read. */
+    /** Omits samples that reference other files, because a mutated path could read any file on the host. */
     private static List<String> texts() throws IOException {
         List<String> texts = new ArrayList<>();
         for (SampleStack sample : SampleStack.all()) {

@@ -38,7 +38,7 @@ class ComposeWriterTest {
             List.of("a", "shop_", "$", "${A}", "\n", "\r\n", " ", "\t", ": ", " #", "'", "\"", "\\", "- ",
                     "null", "yes", "0444", "1.10", "<<", "~", "{{.Task.Slot}}", "é🙂", "\u0085", "\u2028", "\u001b",
                     "\uFEFF", "---", "=", "\u00a0");
-    /** Managers find these out from the name. */
+    /** Fields that managers derive from the name of the secret or config. */
     private static final Set<String> DERIVED = Set.of("secret_id", "config_id", "template_driver");
 
     private final Path directory;
@@ -122,12 +122,12 @@ class ComposeWriterTest {
     }
 
     private StackSpec again(StackSpec stack) {
-        // Random specs need not be valid ones.
+        // Skip validation: random specs need not be valid.
         return SampleStack.piped(ComposeWriter.write(stack), directory, Map.of("A", "from the shell"))
                 .stack("shop", (_, _) -> {});
     }
 
-    /** Anything, but for what no manager stores. */
+    /** Returns a random service, limited to values that a manager could store. */
     private static StackService.Builder service(String name, Random random) {
         ServiceSpec.Builder spec = ((ServiceSpec) any(ServiceSpec.newBuilder(), random)).toBuilder().setName(name);
         ContainerSpec.Builder container = spec.getTaskBuilder().getContainerBuilder().setImage("web");

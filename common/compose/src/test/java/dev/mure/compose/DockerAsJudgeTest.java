@@ -21,7 +21,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Docker's own client, where there is one of 23 or newer, says what the files mean. */
+/**
+ * Uses the Docker CLI as an oracle for how compose files are interpreted. Skipped unless version 23 or newer is
+ * installed.
+ */
 @Tag("long-1")
 class DockerAsJudgeTest {
     private static final Optional<Path> CLIENT = Stream.of(System.getenv().getOrDefault("PATH", "").split(":"))
@@ -57,7 +60,7 @@ class DockerAsJudgeTest {
     void printsAConfigThatMeansTheSame(SampleStack sample, @TempDir Path scratch) throws Exception {
         String config = docker(sample.directory(), scratch, List.of("-H", "unix://" + scratch.resolve("none"), "stack",
                 "config", "-c", String.join(",", sample.files())));
-        // It does not write dollar signs so that they can be read again.
+        // Docker does not escape dollar signs in its output, so it cannot be parsed again as is.
         String escaped =
                 YamlWriter.write(
                         Interpolation.escape(YamlReader.read("config", config, new ExpansionBudget()).getFirst()));
@@ -75,7 +78,7 @@ class DockerAsJudgeTest {
                             String.join(",", files), SampleStack.STACK));
             StackSpec.Builder stack = swarm.received().toBuilder();
             for (StackService.Builder service : stack.getServicesBuilderList()) {
-                // To managers an image is the same with and without it.
+                // Managers treat an image with and without ":latest" as the same.
                 ContainerSpec.Builder container = service.getSpecBuilder().getTaskBuilder().getContainerBuilder();
                 container.setImage(container.getImage().replace(":latest", ""));
             }

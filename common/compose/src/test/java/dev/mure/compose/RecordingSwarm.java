@@ -13,7 +13,10 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/** As much of Docker's API as {@code docker stack deploy} needs, which keeps the services that it is sent. All that they name is there. */
+/**
+ * A stub of the parts of Docker's API that {@code docker stack deploy} needs. Records the services that it receives,
+ * and reports every object that they reference as existing.
+ */
 final class RecordingSwarm implements AutoCloseable {
     private final HttpServer server =
             HttpServer.create(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0), 0);
@@ -36,7 +39,7 @@ final class RecordingSwarm implements AutoCloseable {
         return "tcp://127.0.0.1:" + server.getAddress().getPort();
     }
 
-    /** As a manager reads them. */
+    /** Returns the recorded services, parsed as a manager would parse them. */
     StackSpec received() throws InvalidFieldException {
         StackSpec.Builder stack = StackSpec.newBuilder();
         for (String json : services) {

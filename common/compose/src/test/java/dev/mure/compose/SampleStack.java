@@ -15,8 +15,9 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * A file under {@code stacks}: in {@code docker} those that mean the same to Docker, in {@code compose} the others. Its first lines say how it is read
- * ({@code then}, {@code profile}) and what comes of it ({@code has}, {@code lacks}, {@code warns}).
+ * A sample compose file under {@code stacks}. Directory {@code docker} has the files that Docker interprets the same
+ * way, and {@code compose} has the others. Directives in a file's leading comments specify how to load it
+ * ({@code then}, {@code profile}) and the expected result ({@code has}, {@code lacks}, {@code warns}).
  */
 record SampleStack(Path root, String directoryName, String name) {
     static final Path ROOT = Path.of("src/test/resources/stacks").toAbsolutePath();
@@ -34,14 +35,16 @@ record SampleStack(Path root, String directoryName, String name) {
         }
     }
 
-    /** A text that is piped in. */
+    /** Loads YAML as if it were piped to standard input. */
     static ComposeProject piped(String yaml, Path directory, Map<String, String> shell) {
         return ComposeProject.load(
                 new ComposeProject.Input(List.of("-"), new ByteArrayInputStream(yaml.getBytes(StandardCharsets.UTF_8)),
                         shell, directory, List.of(), List.of(), true));
     }
 
-    /** The specs by name, such that those are equal which managers store alike. */
+    /**
+     * Returns the specs sorted by name, and normalized so that specs that managers would store identically are equal.
+     */
     static List<ServiceSpec> specs(StackSpec stack) {
         return stack.getServicesList().stream().map(service -> MinimalSpec.of(service.getSpec()))
                 .sorted(Comparator.comparing(ServiceSpec::getName)).toList();
@@ -74,7 +77,7 @@ record SampleStack(Path root, String directoryName, String name) {
         return load(true).stack(STACK);
     }
 
-    /** In one line, without the quotes around texts. */
+    /** Returns the stack in protobuf text format, on one line and without quotes around strings. */
     String meaning() throws IOException {
         return TextFormat.printer().escapingNonAscii(false).emittingSingleLine(true).printToString(stack())
                 .replaceAll("(?<!\\\\)\"", "").replace("\t", "\\t").replace(root.toString(), "STACKS");

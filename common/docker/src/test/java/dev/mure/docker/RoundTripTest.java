@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** What a client of Docker's does not know of survives it. */
+/** Tests that fields unknown to a Docker client survive its read-modify-write cycle. */
 class RoundTripTest {
 
     private static final ServiceSpec STORED = spec("""
@@ -41,7 +41,7 @@ class RoundTripTest {
         }
     }
 
-    /** As a client reads it. */
+    /** Returns the spec as a Docker client receives it. */
     private static JsonObject json() {
         return JsonParser.parseString(JsonTreeWriter.compact(ServiceDocument.spec(SHOWN))).getAsJsonObject();
     }

@@ -21,7 +21,7 @@ class SpecJsonTest {
 
     private static final ServiceSpec EVERYTHING = (ServiceSpec) filled(ServiceSpec.newBuilder());
 
-    /** Sets every field that Docker has; of a choice the last one stays. */
+    /** Sets every field recursively; in a oneof, the last field wins. */
     private static Message filled(Message.Builder message) {
         for (FieldDescriptor field : message.getDescriptorForType().getFields()) {
             Object value = switch (field.getJavaType()) {
@@ -53,13 +53,13 @@ class SpecJsonTest {
         return paths;
     }
 
-    /** A field of the schema that ServiceTypes lacks would vanish from Docker's API. */
+    /** A schema field that is missing from ServiceTypes would disappear from Docker's API. */
     @Test
     void showsEveryFieldOfTheSchemaThatDockerHas() {
         Set<String> inSchema =
                 paths("", JsonParser
                         .parseString(JsonTreeWriter.compact(ServiceDocument.spec(RoundTrip.toDocker(EVERYTHING, 1)))));
-        // One message of the schema serves for limits and reservations.
+        // The schema uses one message for both limits and reservations.
         inSchema.removeIf(path -> path.contains("Limits.GenericResources") || path.contains("Reservations.Pids"));
 
         assertThat(paths("", JsonParser.parseString(SpecJson.of(EVERYTHING, 1).toString()))).containsAll(inSchema);

@@ -39,16 +39,16 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * The schema beside that of released builds: {@code schema/level-N.protoset}, as {@code protoc --include_imports --descriptor_set_out}
- * writes it from the protos of the last build of a level.
+ * Checks the schema against those of released versions. Each {@code schema/level-N.protoset} is the output of
+ * {@code protoc --include_imports --descriptor_set_out} for the protos of the last release at feature level N.
  */
 class SchemaTest {
 
     /**
-     * What the last build of a level knew.
+     * The schema of the last release at a feature level.
      *
-     * @param messages by name
-     * @param enums by name
+     * @param messages the message types by full name
+     * @param enums the enum types by full name
      */
     record Released(int level, Map<String, Descriptor> messages, Map<String, EnumDescriptor> enums) {
 
@@ -99,7 +99,7 @@ class SchemaTest {
         });
     }
 
-    /** What programs are promised beside the fields. */
+    /** Besides the fields, the methods are part of the compatibility guarantee to clients. */
     @ParameterizedTest
     @MethodSource("levels")
     void everyReleasedMethodOfTheControlApiStays(Released released) {
@@ -123,7 +123,7 @@ class SchemaTest {
                 + field.getName();
     }
 
-    /** Else a leader of an older build would store it, or an agent get it, without a word. */
+    /** Otherwise an older leader would silently store the new field, or an older agent silently ignore it. */
     @ParameterizedTest
     @MethodSource("levels")
     void whatCameLaterSaysSinceWhen(Released released) {
@@ -137,7 +137,7 @@ class SchemaTest {
 
     private static void check(Released released, Descriptor type, Set<Descriptor> seen) {
         Descriptor before = released.messages.get(type.getFullName());
-        // What a new message holds comes with the field that holds the message.
+        // The fields of a new message are covered by the level of the field that contains the message.
         if (before == null || !seen.add(type)) {
             return;
         }
@@ -158,7 +158,7 @@ class SchemaTest {
         }
     }
 
-    /** Else no agent would get a session as long as a manager is away, and a cluster would never go back to an older build. */
+    /** Otherwise no agent could open a session while a manager is down, and a cluster could never be downgraded. */
     @Test
     void whatAgentsSayOfThemselvesRaisesNoLevel() {
         assertOfFirstLevel(ReportRequest.getDescriptor(), new HashSet<>());

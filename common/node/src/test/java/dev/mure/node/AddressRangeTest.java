@@ -60,7 +60,7 @@ class AddressRangeTest {
 
     @ParameterizedTest
     @CsvSource({
-        // Prefix, attachable: nodes, tasks per node, services.
+        // Prefix, attachable; then the expected nodes, tasks per node and services.
         "8,  false, 4095, 4093, 4094",
         "12, false, 1020, 1021, 4094",
         "16, false, 240,  253,  4094",

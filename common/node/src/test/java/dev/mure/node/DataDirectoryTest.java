@@ -100,7 +100,7 @@ class DataDirectoryTest {
         }
     }
 
-    /** An agent runs as root, and the manager of its node does not. */
+    /** An agent runs as root, but the manager on the same node does not. */
     @Test
     @EnabledIf("isRoot")
     void whatRootWritesBelongsToTheOwnerOfTheDirectory() throws IOException {

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 
 class DeadlineTest {
 
-    /** The monotonic clock may be anywhere, and wraps. */
+    /** A monotonic clock can have any value, and can wrap around. */
     private final AtomicLong clock = new AtomicLong(Long.MAX_VALUE - 5);
     private final Deadline deadline = Deadline.after(Duration.ofNanos(10), clock::get);
 

@@ -9,7 +9,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class FatalErrorsTest {
 
-    /** A program that loses a thread and would go on for ever, or ends well a moment later. */
+    /**
+     * A program in which one thread dies. After an {@code Error} it would otherwise hang forever; after an exception it
+     * exits normally.
+     */
     public static final class Program {
 
         public static void main(String[] arguments) throws InterruptedException {

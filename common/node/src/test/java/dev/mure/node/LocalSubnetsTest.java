@@ -11,7 +11,7 @@ class LocalSubnetsTest {
     void onlyWhatNeedsNoGatewayIsThere() {
         assertThat(LocalSubnets.of(InetAddress.ofLiteral("127.1.2.3")))
                 .contains(AddressRange.parse("127.0.0.0/8").get());
-        // For documentation: nobody has it.
+        // Reserved for documentation, so no host has this address.
         assertThat(LocalSubnets.of(InetAddress.ofLiteral("203.0.113.7"))).isEmpty();
         assertThat(LocalSubnets.of(InetAddress.ofLiteral("::1"))).isEmpty();
     }

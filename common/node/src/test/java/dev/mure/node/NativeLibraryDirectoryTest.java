@@ -11,7 +11,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class NativeLibraryDirectoryTest {
 
-    /** Says where native code would be loaded from. */
+    /** Prints the directory from which native libraries would be loaded. */
     static final class Program {
 
         private Program() {}

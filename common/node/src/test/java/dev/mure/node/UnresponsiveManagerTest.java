@@ -33,7 +33,7 @@ class UnresponsiveManagerTest {
         assertThat(here.diagnose(root.resolve("srv"))).isEmpty();
     }
 
-    /** Members of its group use the service, and can't look into its directory. */
+    /** Members of the service's group can use the service, but cannot read its directory. */
     @Test
     void whoMayNotLookIntoTheDirectoryIsToldToStartTheService() throws IOException {
         UnresponsiveManager here = new UnresponsiveManager(root);

@@ -13,7 +13,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Constraints of a placement. */
+/** Tests placement constraints. */
 class ConstraintsTest {
 
     private static final Node WORKER = Node.newBuilder()

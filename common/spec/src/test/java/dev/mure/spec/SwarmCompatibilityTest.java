@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Specs that SwarmKit accepts. */
+/** Tests that specs accepted by SwarmKit are accepted. */
 class SwarmCompatibilityTest {
 
     @ParameterizedTest

@@ -137,7 +137,10 @@ class CertificateAuthorityTest {
         return generator.generateKeyPair();
     }
 
-    /** All roots of a cluster have the same name: without these ids OpenSSL would take the link between them for a root. */
+    /**
+     * All roots of a cluster have the same subject name. Without these key identifiers, OpenSSL would mistake the
+     * cross-signed certificate for a root.
+     */
     @Test
     void whatLinksTwoRootsNamesTheKeysOfBoth() {
         String subjectKey = "2.5.29.14";
@@ -150,7 +153,10 @@ class CertificateAuthorityTest {
         assertThat(cross.getExtensionValue(authorityKey)).isNotNull();
     }
 
-    /** Go counts every certificate between an authority and the peer's; others leave out those whose issuer has the same name. */
+    /**
+     * Go counts every intermediate certificate against a CA's path length limit, unlike other libraries, which skip
+     * self-issued ones.
+     */
     @Test
     void whileARootIsReplacedNoAuthorityHasMoreBelowItThanItAllows() {
         X509Certificate[] chain = cluster.credentials("m", NodeRole.MANAGER, cluster.successor()).chain();

@@ -74,7 +74,7 @@ class CredentialFileTest {
         assertThat(file.path()).doesNotExist();
     }
 
-    /** A token stays in a unit file for years. */
+    /** A join token can remain in a unit file for years. */
     @Test
     void knowsTheTokenItJoinedWithFromOneThatWasMadeWhileTheNodeWasAway() throws Exception {
         CertificateAuthority successor = cluster.successor();

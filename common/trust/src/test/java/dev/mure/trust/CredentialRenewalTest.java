@@ -64,7 +64,10 @@ class CredentialRenewalTest {
         }, told::add, cluster.random);
     }
 
-    /** One that only a signer can help that is not shown the certificate, and knows these keys. */
+    /**
+     * Returns a renewal for a node whose certificate is no longer accepted. Only the signer that requires no client
+     * certificate can renew it, and that signer accepts only the given key digests.
+     */
     private CredentialRenewal lockedOut(Instant now, byte[]... known) {
         return new CredentialRenewal(directory, tls, _ -> {
             throw new AssertionError("nobody accepts the certificate that was shown");
@@ -96,7 +99,7 @@ class CredentialRenewalTest {
         assertThat(renewal.keyRejected()).isNotDone();
     }
 
-    /** The cluster has noted the next key, and the node never heard of it. */
+    /** The cluster has recorded the next key, but the node never received the response. */
     @Test
     void aRenewalThatWasCutOffIsTakenUp() throws Exception {
         byte[] next = Certificates.sha256(file.getOrCreateRequestKeys().getPublic().getEncoded());
@@ -142,7 +145,9 @@ class CredentialRenewalTest {
 
     private static final ServerNames HOSTS = ServerNames.of(List.of("manager1", "10.0.0.1"));
 
-    /** One that was made by an older build, or before the manager was told of another name. */
+    /**
+     * Simulates a certificate issued by an older version, or before another host name was configured for the manager.
+     */
     private void enrolAsManagerWithoutHosts() throws IOException {
         first = cluster.credentials(MANAGER, issued);
         file.write(first);
@@ -263,7 +268,7 @@ class CredentialRenewalTest {
         assertThat(told).hasSize(1);
     }
 
-    /** Manager and agent of a node hear of it in the same moment, and one of them finds the directory locked. */
+    /** The manager and the agent of a node are notified at the same time, so one of them finds the directory locked. */
     @Test
     void looksAgainSoonWhileItStillTrustsAReplacedRoot() throws Exception {
         CertificateAuthority successor = cluster.successor();

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Real handshakes over loopback: who is let in, and what the other side learns of it. */
+/** Tests with real handshakes over loopback which peers are accepted, and the identity that the server sees. */
 class NodeTlsTest {
 
     private static final Set<NodeRole> MANAGERS = Set.of(NodeRole.MANAGER);
@@ -45,7 +45,10 @@ class NodeTlsTest {
                 .isEqualTo(new NodeIdentity("m2", NodeRole.MANAGER, TestAuthority.CLUSTER));
     }
 
-    /** All were off for longer than their certificates last, or a clock was wrong when they were made. */
+    /**
+     * All managers were down for longer than their certificates' lifetime, or a clock was wrong when the certificates
+     * were issued.
+     */
     @ParameterizedTest
     @ValueSource(strings = {"-P100D", "PT10H"})
     void whoIsKnownByItsKeyIsAcceptedWhateverItsCertificatesDates(Duration issued) throws Exception {
@@ -69,7 +72,10 @@ class NodeTlsTest {
         return node.trustManager(MANAGERS, known.credentials().certificate()::equals);
     }
 
-    /** Its clock was set to 1970 when the cluster was made. Only other programs take notice of a root's own dates. */
+    /**
+     * The clock was set to 1970 when the cluster was created. Only third-party programs check a root's own validity
+     * period.
+     */
     @Test
     void aRootWhoseTimeIsOverIsReplacedWithoutLockingAnybodyOut() throws Exception {
         CertificateAuthority old = CertificateAuthority.create(TestAuthority.CLUSTER, cluster.random, Instant.EPOCH);
@@ -128,11 +134,11 @@ class NodeTlsTest {
                 .isEqualTo(renewed.certificate());
     }
 
-    /** Both ways, for every pair of generations that can meet while the cluster's root is replaced. */
+    /** Covers both directions, for every pair of certificate generations that can meet during a root rotation. */
     @Test
     void nodesOfAllGenerationsAcceptEachOtherWhileTheRootIsReplaced() throws Exception {
         CertificateAuthority successor = cluster.successor();
-        // One that an operator brought, with a name of its own.
+        // An operator-supplied CA with a different subject name.
         CertificateAuthority afterAll = CertificateAuthority.create("elsewhere", cluster.random, Instant.now());
         List<NodeTls> generations = List.of(manager,
                 new NodeTls(cluster.credentials("m3", NodeRole.MANAGER, successor)),
@@ -170,7 +176,7 @@ class NodeTlsTest {
         }
     }
 
-    /** The command line and other clients know nothing but one root, and check with what their platform has. */
+    /** The CLI and other clients have only one root, and verify with their platform's standard trust manager. */
     @Test
     void aClientThatKnowsOneOfTheRootsFollowsTheChain() throws Exception {
         CertificateAuthority successor = cluster.successor();
@@ -192,7 +198,7 @@ class NodeTlsTest {
         return (X509ExtendedTrustManager) factory.getTrustManagers()[0];
     }
 
-    /** A link between roots is only worth what the trusted root signed. */
+    /** A cross-signed certificate counts only if the trusted root signed it. */
     @Test
     void aStrangersRootIsNotTrustedForBeingSentAlong() {
         TestAuthority strangers = new TestAuthority();
@@ -208,7 +214,10 @@ class NodeTlsTest {
         return NodeIdentity.of(peer(server, ofServer, client, ofClient));
     }
 
-    /** The client's certificate as the server sees it; fails with what both sides say when one refuses. */
+    /**
+     * Performs a handshake and returns the client's certificate as the server sees it. If either side rejects the
+     * other, fails with the messages of both.
+     */
     private static X509Certificate peer(NodeTls server, X509ExtendedTrustManager ofServer, NodeTls client,
             X509ExtendedTrustManager ofClient) throws Exception {
         try (SSLServerSocket listening = (SSLServerSocket) context(server.keyManager(), ofServer)

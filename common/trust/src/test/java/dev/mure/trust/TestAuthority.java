@@ -6,7 +6,7 @@ import java.security.cert.CertificateException;
 import java.time.Instant;
 import java.util.Optional;
 
-/** An authority for tests, and nodes with certificates of it. */
+/** A CA for tests that issues node credentials. */
 final class TestAuthority {
 
     static final String CLUSTER = "0cluster00000000000000000";
@@ -28,7 +28,7 @@ final class TestAuthority {
         }
     }
 
-    /** Certificates of a root that is taking the place of this one. */
+    /** Returns credentials issued by a successor root during a rotation away from this one. */
     Credentials credentials(String nodeId, NodeRole role, CertificateAuthority successor) {
         NodeIdentity node = new NodeIdentity(nodeId, role, CLUSTER);
         KeyPair keys = NodeKey.generate();
@@ -41,12 +41,12 @@ final class TestAuthority {
         }
     }
 
-    /** Another root for the same cluster. */
+    /** Creates another CA for the same cluster. */
     CertificateAuthority successor() {
         return CertificateAuthority.create(CLUSTER, random, Instant.now());
     }
 
-    /** Signs whatever it is asked to, for that node. */
+    /** Returns a signer that signs every request, with the given node's identity. */
     CertificateEnroller.Signer signer(NodeIdentity node, Instant now) {
         return request -> {
             CertificateRequest wanted = CertificateRequest.parse(request);

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a stranger may send, and what a damaged disk may hold. */
+/** Fuzzes the parsers of input from unauthenticated peers and from a possibly corrupt disk. */
 @Timeout(600)
 @Tag("random")
 class TrustFuzzTest {

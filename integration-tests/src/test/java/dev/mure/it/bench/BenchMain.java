@@ -10,7 +10,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * {@code bench NAME [options]}. Progress goes to standard error; the last line on standard output is one JSON object.
+ * Entry point of {@code bench NAME [options]}. Progress goes to standard error; the last line on standard output is one
+ * JSON object.
  */
 public final class BenchMain {
 
@@ -57,7 +58,7 @@ public final class BenchMain {
         }
     }
 
-    /** Tells how far a benchmark is. */
+    /** Prints a progress line to standard error. */
     static void progress(String line) {
         System.err.println(line);
     }

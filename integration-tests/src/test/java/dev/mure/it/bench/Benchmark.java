@@ -4,17 +4,17 @@ import com.google.gson.JsonObject;
 import dev.mure.it.CommandLineOptions;
 import java.util.List;
 
-/** Something that can be measured. */
+/** A benchmark that {@link BenchMain} can run. */
 interface Benchmark {
 
-    /** Options that it takes, each with a value. */
+    /** Returns the names of the options that take a value. */
     List<String> options();
 
-    /** Options that it takes without a value. */
+    /** Returns the names of the options that take no value. */
     default List<String> flags() {
         return List.of();
     }
 
-    /** Measures, and returns what goes to standard output beside the name. */
+    /** Runs the benchmark and returns the results, which are printed together with its name. */
     JsonObject run(CommandLineOptions options) throws Exception;
 }

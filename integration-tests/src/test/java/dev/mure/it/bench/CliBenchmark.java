@@ -9,7 +9,7 @@ import dev.mure.lab.ClusterShape;
 import dev.mure.lab.LocalCluster;
 import java.util.List;
 
-/** {@code mure service ls} against a running cluster: the whole process, from its start to its end. */
+/** Measures the wall time of {@code mure service ls} against a running cluster, from process start to exit. */
 final class CliBenchmark implements Benchmark {
 
     private static final int WARM_UP = 3;

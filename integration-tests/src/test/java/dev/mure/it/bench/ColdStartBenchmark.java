@@ -16,9 +16,10 @@ import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
 
 /**
- * All three managers are killed and started again at once, with that many tasks in snapshot and log: from the start of the
- * processes until each says that it is ready, and until a write is acknowledged, for which the leader has looked at everything. The
- * tasks are those of services of a thousand replicas that no node can take.
+ * Measures a cold start: all three managers are killed and restarted concurrently, with {@code --tasks} tasks in
+ * snapshot and log. Reports the time from process start until every manager is ready, and until a write is
+ * acknowledged, which requires the leader to have reconciled the whole state. The tasks belong to unschedulable
+ * services with a thousand replicas each.
  */
 final class ColdStartBenchmark implements Benchmark {
 

@@ -9,8 +9,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * How long a write of 256 bytes takes one client, and how many of them a second many clients get acknowledged; three members that
- * force their logs to disk. Where {@code etcd} is installed it does the same in the same run.
+ * Measures the latency of a 256-byte write for one client, and the throughput of acknowledged writes for many clients,
+ * on three members that fsync their logs. If {@code etcd} is installed, measures it the same way in the same run.
  */
 final class CommitBenchmark implements Benchmark {
 

@@ -6,10 +6,10 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
 
-/** Figures that are taken by turns, so that whatever else the machine does touches all alike. */
+/** Samples several metrics in alternation, so that background load on the host affects all of them equally. */
 final class Comparison {
 
-    /** Takes one. */
+    /** Takes one sample of a metric. */
     interface Figure {
         double take() throws IOException;
     }
@@ -22,7 +22,7 @@ final class Comparison {
         samples.put(name, new Measurements());
     }
 
-    /** Takes each of them in each round, after one that warms up. */
+    /** Samples every metric once per round, after one warm-up round. */
     void take(int rounds) throws IOException {
         for (int round = 0; round <= rounds; round++) {
             for (Map.Entry<String, Figure> figure : figures.entrySet()) {

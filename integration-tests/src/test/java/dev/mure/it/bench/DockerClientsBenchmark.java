@@ -18,12 +18,12 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Clients that wait as {@code docker service create} does, each for a service of its own that gets no node: how much of a processor they take from
- * the leader.
+ * Measures the leader's CPU usage under clients that poll as {@code docker service create} does, each for its own
+ * unschedulable service.
  */
 final class DockerClientsBenchmark implements Benchmark {
 
-    /** Of the client, between two rounds of questions. */
+    /** A client's delay between two rounds of requests. */
     private static final Duration PAUSE = Duration.ofMillis(200);
     private static final Duration WARM_UP = Duration.ofSeconds(60);
 

@@ -22,8 +22,8 @@ import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 
 /**
- * Three members of etcd, for comparison. A write is a {@code Put} of a value of 256 bytes under one key, through etcd's HTTP door
- * (its gRPC gateway), without TLS.
+ * A three-member etcd cluster, for comparison. A write is a {@code Put} of a 256-byte value under one key, through
+ * etcd's HTTP API (its gRPC gateway), without TLS.
  */
 final class EtcdStore implements ReplicatedStore {
 
@@ -38,7 +38,7 @@ final class EtcdStore implements ReplicatedStore {
 
     private EtcdStore() {}
 
-    /** Where its program is, if it is installed. */
+    /** Returns the path of the etcd executable, if it is installed. */
     static Optional<Path> program() {
         return Stream.of(System.getenv().getOrDefault("PATH", "").split(File.pathSeparator))
                 .map(directory -> Path.of(directory, "etcd"))
@@ -46,7 +46,7 @@ final class EtcdStore implements ReplicatedStore {
                 .findFirst();
     }
 
-    /** Starts it. */
+    /** Starts the members and waits for a leader. */
     static EtcdStore start(Path program, boolean throughLeader) throws IOException {
         EtcdStore store = new EtcdStore();
         try {
@@ -85,7 +85,7 @@ final class EtcdStore implements ReplicatedStore {
         return "http://127.0.0.1:" + port;
     }
 
-    /** The port of a member that leads, or of one that does not. */
+    /** Waits for a leader, and returns the client port of the leader or of a follower. */
     private int awaitLeader(boolean leading) {
         return Awaitility.await("etcd has a leader").atMost(START_LIMIT).ignoreExceptions()
                 .until(() -> member(leading), Optional::isPresent).orElseThrow();

@@ -16,19 +16,22 @@ import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * The leader is killed with SIGKILL; the time until the next write is acknowledged by another manager, which is asked again
- * and again without a pause to speak of. The killed manager is back before the next kill.
+ * Kills the leader with SIGKILL and measures the time until another manager acknowledges the next write, which is
+ * retried with almost no delay. The killed manager is restarted before the next kill.
  *
- * <p>With {@code --planned} it is stopped with SIGTERM, while a client writes through another manager without a pause: the
- * longest time from one acknowledged write to the next.
+ * <p>With {@code --planned}, stops the leader with SIGTERM while a client writes continuously through another manager,
+ * and measures the longest gap between two acknowledged writes.
  *
- * <p>With {@code --rollout} it is killed in the middle of a rolling update of plain processes on two agents: the time until the
- * update goes on.
+ * <p>With {@code --rollout}, kills the leader during a rolling update of plain processes on two agents, and measures
+ * the time until the update continues.
  */
 final class FailoverBenchmark implements Benchmark {
 
     private static final Duration LIMIT = Duration.ofSeconds(60);
-    /** A manager that waits for a leader answers late; asking again would be as good as waiting. */
+    /**
+     * Long, because a manager holds a request while it waits for a leader, and retrying would be no faster than
+     * waiting.
+     */
     private static final Duration TRY_LIMIT = Duration.ofSeconds(30);
     private static final long PAUSE_NANOS = 2_000_000;
 
@@ -65,12 +68,12 @@ final class FailoverBenchmark implements Benchmark {
                 0, kills, _ -> FailoverBenchmark::killAndWrite);
     }
 
-    /** Ends the leader and says how long it took until the cluster went on. */
+    /** Stops the leader and returns the time until the cluster made progress again. */
     private interface Interruption {
         Duration end(ManagerNode leader, ManagerNode other, String name) throws IOException, InterruptedException;
     }
 
-    /** Made when the cluster is there. */
+    /** Creates the interruption once the cluster is running. */
     private interface Preparation {
         Interruption of(LocalCluster cluster) throws InterruptedException;
     }
@@ -110,7 +113,7 @@ final class FailoverBenchmark implements Benchmark {
                 CreateServiceRequest.newBuilder().setSpec(Specs.service(name, "redis:3.0.6", 0));
         long index = other.reader().staleCluster().getIndex();
         long killed = System.nanoTime();
-        // So that a write does not meet a leader that is not dead yet.
+        // Waits for the exit, so that the write cannot reach a leader that is still alive.
         leader.process().kill();
         request.getRequestBuilder().setId(name).setFirstIndex(0);
         while (true) {

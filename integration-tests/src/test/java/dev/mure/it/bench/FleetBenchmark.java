@@ -23,15 +23,18 @@ import java.util.Set;
 import java.util.concurrent.Callable;
 
 /**
- * Three real managers with a fleet of simulated nodes: what it costs them at rest, for an open page, in a rolling update, and when the leader or machines die. One
- * of the 200 services has 1,000 tasks; the others share the rest.
+ * Measures three real managers with a fleet of simulated nodes: while idle, with the web UI open, during a rolling
+ * update, and when the leader or nodes die. One of the 200 services has 1,000 tasks; the others share the rest.
  */
 final class FleetBenchmark implements Benchmark {
 
     private static final int SERVICES = 200;
     private static final int UPDATED_TASKS = 1_000;
     private static final int PARALLELISM = 20;
-    /** One after the other: how long it takes depends on when the last heartbeat went out. */
+    /**
+     * Number of nodes to kill one at a time. Several samples are needed because the recovery time depends on when the
+     * last heartbeat was sent.
+     */
     private static final int DEAD_NODES = 3;
     private static final String UPDATED = "updated";
     private static final Duration REST = Duration.ofSeconds(10);
@@ -58,7 +61,8 @@ final class FleetBenchmark implements Benchmark {
         json.addProperty("measured", "three managers with simulated nodes");
         json.addProperty("agents", agents);
         json.addProperty("tasks", tasks);
-        // Linux shares the processors evenly among sessions: else a manager's one collector thread would queue behind all threads of all.
+        // Linux divides CPU time evenly among sessions. Without a session per process, a manager's single GC thread
+        // would queue behind the threads of all processes.
         ClusterShape shape = ClusterShape.of(3, 0).with(Set.of(ClusterShape.Equipment.SESSION));
         try (LocalCluster cluster = LocalCluster.start(shape, new AgentRuntime.Processes());
                 Fleet fleet = new Fleet(cluster)) {
@@ -133,7 +137,7 @@ final class FleetBenchmark implements Benchmark {
             note(name + "_tasks_elsewhere_s", (System.nanoTime() - begun) / 1e9);
         }
 
-        /** Its heap is looked at last, since that stops it for long enough to be voted out. */
+        /** Measures the heap last, because that pauses the leader long enough to trigger an election. */
         void killLeader() throws IOException, InterruptedException {
             ManagerNode leader = cluster.leader();
             long started = fleet.started();

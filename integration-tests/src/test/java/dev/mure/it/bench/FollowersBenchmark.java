@@ -22,12 +22,12 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Followers of a service that writes 300 KB a second, from its first line on; half of them read nothing. What a manager and an agent
- * need for them.
+ * Measures the memory that a manager and an agent need for log followers. The service logs 300 KB per second, each
+ * follower starts at the first line, and half of the followers never read.
  */
 final class FollowersBenchmark implements Benchmark {
 
-    /** So much is there for each follower when it begins. */
+    /** Amount of log that is already available when a measured follower starts. */
     private static final long WRITTEN_BYTES = 4 << 20;
     private static final Duration LIMIT = Duration.ofMinutes(5);
 
@@ -49,7 +49,7 @@ final class FollowersBenchmark implements Benchmark {
             List<ConnectCall> followers = new ArrayList<>();
             AtomicLong read = new AtomicLong();
             try {
-                // What the first one needs is there for all.
+                // Warm up with one follower, so that the baseline includes the memory that all followers share.
                 followers.add(follow(manager, read, true));
                 awaitRead(read, WRITTEN_BYTES);
                 ProcessMemory managerBefore = ProcessMemory.afterCollection(manager.process().pid());
@@ -92,7 +92,7 @@ final class FollowersBenchmark implements Benchmark {
                 read.addAndGet(message.size());
             }
         } catch (IOException e) {
-            // It was closed.
+            // The stream was closed.
         }
     }
 }

@@ -9,7 +9,10 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Two haproxies on one host that pass connections on: the first to a task beside it, and through the second one to a task over there. */
+/**
+ * Runs two HAProxy instances on one host. The first proxies connections either directly to a task, or over TLS through
+ * the second, which represents another node.
+ */
 final class Haproxy implements AutoCloseable {
 
     private static final String DEFAULTS = """
@@ -37,7 +40,7 @@ final class Haproxy implements AutoCloseable {
         this.trust = trust;
     }
 
-    /** Passes nothing on yet. */
+    /** Generates the TLS certificate. No proxy runs until {@link #start} is called. */
     static Haproxy prepare(Network.Host host) throws IOException {
         Path directory = Files.createTempDirectory("mure-haproxy");
         Path key = directory.resolve("key.pem");
@@ -50,14 +53,14 @@ final class Haproxy implements AutoCloseable {
         return new Haproxy(host, directory, "ssl crt " + both + " ca-file " + certificate + " verify required");
     }
 
-    /** Answers with the port at which the first one passes on to a task. */
+    /** Adds a route from the first instance directly to a task's port, and returns the port to connect to. */
     int toTask(int task) {
         int port = FreePorts.next();
         listen(here, port, "", task, "");
         return port;
     }
 
-    /** The same by way of the other one. */
+    /** Adds a route to a task's port through both instances, and returns the port to connect to. */
     int toOther(int task) {
         int port = FreePorts.next();
         int door = FreePorts.next();

@@ -7,24 +7,24 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** HTTP requests to a port, sent by the program wrk as fast as they are answered. */
+/** Generates HTTP load on a port with {@code wrk}, which sends requests as fast as the server responds. */
 final class HttpLoad {
 
     private static final Pattern NUMBER = Pattern.compile("([0-9.]+)([a-zA-Z]*)");
 
     private HttpLoad() {}
 
-    /** What is asked for, and what is measured of it. */
+    /** A workload and the metric that is measured for it. */
     enum Kind {
-        /** Megabytes per second of answers that have no end. */
+        /** Megabytes per second of endless responses. */
         DOWNLOAD_MB_S(4, true, "Transfer/sec:"),
-        /** Short answers on connections that are kept. */
+        /** Requests per second with short responses, on keep-alive connections. */
         KEPT_REQUESTS_S(32, true, "Requests/sec:"),
-        /** Short answers, each on a connection of its own. */
+        /** Requests per second with short responses, with a new connection per request. */
         SINGLE_REQUESTS_S(32, false, "Requests/sec:"),
-        /** Of one client on a connection that is kept, the median. */
+        /** Median latency of one client on a keep-alive connection. */
         LATENCY_US(1, true, "50%"),
-        /** The same on a connection for each request. */
+        /** Median latency of one client, with a new connection per request. */
         SINGLE_LATENCY_US(1, false, "50%");
 
         private final int connections;
@@ -50,7 +50,11 @@ final class HttpLoad {
         return measure(kind, List.of(), "127.0.0.1", port, seconds);
     }
 
-    /** @param launcher of the host that calls */
+    /**
+     * Runs {@code wrk} and returns the workload's metric.
+     *
+     * @param launcher the command prefix that runs a program on the client's host
+     */
     static double measure(Kind kind, List<String> launcher, String address, int port, int seconds)
             throws IOException {
         List<String> command = new ArrayList<>(launcher);
@@ -71,7 +75,7 @@ final class HttpLoad {
                 .orElseThrow(() -> new IOException(String.join(" ", command) + ": " + said));
     }
 
-    /** In megabytes, microseconds or requests. */
+    /** Converts a number with a unit, as {@code wrk} prints it, to megabytes, microseconds or requests. */
     static double value(String text) {
         Matcher matcher = NUMBER.matcher(text.strip());
         if (!matcher.matches()) {

@@ -21,8 +21,9 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * What managers and an agent need while nothing happens, with one task and with many. Beside them, at the same time and with as many containers, one
- * engine by itself and one that is the only manager of a Docker Swarm.
+ * Measures the memory and CPU usage of idle managers and an idle agent, with one task and with many. For comparison it
+ * concurrently measures two engines with the same number of containers: a standalone engine and the only manager of a
+ * Docker Swarm.
  */
 final class IdleBenchmark implements Benchmark {
 
@@ -79,7 +80,7 @@ final class IdleBenchmark implements Benchmark {
         return json;
     }
 
-    /** After as long again in which nothing is measured. */
+    /** Lets the processes settle for {@code period}, then measures them for the same time. */
     private static JsonObject measure(Map<String, Long> processes, Duration span)
             throws IOException, InterruptedException {
         Thread.sleep(span);

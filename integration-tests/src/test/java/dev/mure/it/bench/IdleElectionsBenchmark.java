@@ -14,8 +14,8 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Three managers that nobody disturbs, for some minutes: how many elections there are, of which there should be none. With
- * {@code --busy} as many processes that do nothing but compute as there are processors, of the same priority as the managers.
+ * Counts the elections among three idle managers over several minutes; there should be none. With {@code --busy}, one
+ * CPU-bound process per processor runs at the same priority as the managers.
  */
 final class IdleElectionsBenchmark implements Benchmark {
 
@@ -76,7 +76,7 @@ final class IdleElectionsBenchmark implements Benchmark {
     private static List<Process> burners() throws IOException {
         List<Process> burners = new ArrayList<>();
         for (int i = 0; i < Runtime.getRuntime().availableProcessors(); i++) {
-            // Not for longer than this process, whatever ends it.
+            // The loop exits with this process, however this process ends.
             burners.add(new ProcessBuilder("sh", "-c", "while kill -0 $PPID; do :; done").start());
         }
         return burners;

@@ -14,7 +14,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.function.LongSupplier;
 
-/** For how long a database with a volume, a network and a port of its node does not answer while it moves from a real swarm, and back. Needs root. */
+/**
+ * Measures the downtime of a database with a volume, a network and a host port while it is imported from a real swarm
+ * and moved back. Requires root.
+ */
 final class ImportBenchmark implements Benchmark {
 
     private static final int PORT = 7001;
@@ -61,7 +64,10 @@ final class ImportBenchmark implements Benchmark {
         }
     }
 
-    /** A gap counts only between answers. Redis numbers its connections: somebody else has come between two of ours. */
+    /**
+     * Waits until the load reaches Redis, because a gap is only measured between two responses. Redis numbers its
+     * connections, so a skipped id shows that another client connected between two of ours.
+     */
     private static void awaitVisits(RealSwarm swarm) {
         LongSupplier connection = () -> Long.parseLong(swarm.redis(RealSwarm.WORKER, PORT, "client id"));
         CommandWaits.awaiting("the visitors get answers").untilAsserted(() -> {

@@ -26,15 +26,16 @@ import java.util.function.IntUnaryOperator;
 import java.util.stream.IntStream;
 
 /**
- * What a published port does beside haproxy and a direct connection, by turns: to a task of the node that is called, and to one of another node,
- * where both go over TLS. All of it on loopback, and with root also new connections from another host. Needs the programs haproxy, wrk
- * and openssl.
+ * Compares a published port with HAProxy and with a direct connection, in alternating runs. The target is a task on the
+ * node that receives the connection, or a task on another node, in which case both proxies use TLS. Everything runs on
+ * loopback; as root, new connections from another host are measured too. Requires {@code haproxy}, {@code wrk} and
+ * {@code openssl}.
  */
 final class IngressBenchmark implements Benchmark {
 
     private static final Duration SOON = Duration.ofSeconds(60);
 
-    /** Where a task runs, for whoever is called. */
+    /** Location of a task relative to the node that receives the connection. */
     private enum Place {
         SAME_NODE, OTHER_NODE
     }
@@ -94,7 +95,7 @@ final class IngressBenchmark implements Benchmark {
             far.create(mure, here.address(), 0);
             awaitOpen(near.published.getLast());
             awaitOpen(far.published.getLast());
-            // The first agent has all published ports, and the second one gets the second task.
+            // The first agent now listens on all published ports. The second service's task goes to the second agent.
             cluster.join("a2");
             mure.run("node", "update", "--availability", "pause", "a1").succeeded();
             mure.run("service", "scale", "far=1").succeeded();
@@ -105,10 +106,10 @@ final class IngressBenchmark implements Benchmark {
     }
 
     /**
-     * A service that gives short answers on its first port, and long ones on its second.
+     * A service that sends short responses on its first port and endless responses on its second.
      *
-     * @param published on every node
-     * @param own of its task
+     * @param publishedPorts the ports published on every node
+     * @param taskPorts the ports on which the task listens
      */
     private record Target(String name, List<Integer> published, List<Integer> own) {
 
@@ -124,7 +125,7 @@ final class IngressBenchmark implements Benchmark {
                     "--publish", address + ":" + published.getLast() + ":81", "fast:1").succeeded();
         }
 
-        /** For short and for long answers the ports to call, by what they measure. */
+        /** Returns the port to connect to for each route: one map for short responses and one for endless responses. */
         List<Map<String, Integer>> ways(IntUnaryOperator haproxy) {
             return IntStream.range(0, own.size()).mapToObj(i -> {
                 Map<String, Integer> ports = new LinkedHashMap<>();

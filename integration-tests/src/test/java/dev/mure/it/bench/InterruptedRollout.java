@@ -14,7 +14,9 @@ import java.io.IOException;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/** A service that is updated slot by slot while its leader is killed; watched through a manager that lives. */
+/**
+ * Updates a service slot by slot and kills the leader during the rollout, which is watched through a surviving manager.
+ */
 final class InterruptedRollout {
 
     private static final Duration LIMIT = Duration.ofSeconds(60);
@@ -22,14 +24,14 @@ final class InterruptedRollout {
     private static final String FIRST = "redis:3.0.6";
     private static final String SECOND = "redis:3.0.7";
     private static final int TASKS = 20;
-    /** New tasks that run when the leader is killed: the update is well under way. */
+    /** Number of new tasks that run when the leader is killed, so that the update is well under way. */
     private static final int BEFORE = 3;
 
     private String image = FIRST;
 
     private InterruptedRollout() {}
 
-    /** Creates the service and waits until it runs. */
+    /** Creates the service and waits until all its tasks run. */
     static InterruptedRollout prepare(LocalCluster cluster) throws InterruptedException {
         ServiceSpec spec = Specs.withMonitor(Specs.service(SERVICE, FIRST, TASKS), 1);
         cluster.control().create(spec);
@@ -40,8 +42,8 @@ final class InterruptedRollout {
     }
 
     /**
-     * Updates it and kills the leader in the middle. From the kill until two more new tasks run: the one whose turn it was may have
-     * been told to start before, the other was not.
+     * Updates the service and kills the leader during the rollout. Returns the time from the kill until two more new
+     * tasks run: the first may have been assigned to start before the kill, but not the second.
      */
     Duration kill(ManagerNode leader, ManagerNode other) throws InterruptedException {
         image = image.equals(FIRST) ? SECOND : FIRST;
@@ -57,7 +59,7 @@ final class InterruptedRollout {
         }
     }
 
-    /** How many tasks of a revision run, as a watch tells. */
+    /** Watches the service and tracks the number of running tasks of one revision. */
     private static final class Progress implements AutoCloseable {
 
         private final ManagerNode manager;
@@ -105,7 +107,7 @@ final class InterruptedRollout {
             return running;
         }
 
-        /** Waits until so many run. */
+        /** Waits until at least {@code count} tasks run. */
         synchronized void await(int wanted) throws InterruptedException {
             long end = System.nanoTime() + LIMIT.toNanos();
             while (running < wanted) {

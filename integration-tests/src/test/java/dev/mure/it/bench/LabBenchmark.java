@@ -7,7 +7,7 @@ import dev.mure.lab.MureCli;
 import dev.mure.lab.TestFolder;
 import java.util.List;
 
-/** {@code mure lab start} with five managers and three agents, the whole command. */
+/** Measures {@code mure lab start} end to end, with five managers and three agents. */
 final class LabBenchmark implements Benchmark {
 
     @Override

@@ -5,7 +5,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What an operator would do without Mure: stop a container, create and start the next, for one after the other. */
+/**
+ * Replaces containers as an operator would without Mure: one at a time, stops the old container, then creates and
+ * starts the new one.
+ */
 final class ManualUpdateBaseline {
 
     private final EngineApi engine;

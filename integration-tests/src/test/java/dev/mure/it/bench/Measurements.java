@@ -7,7 +7,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What was measured: times in seconds, ratios of them, or something else. */
+/** A series of samples: durations in seconds, ratios of durations, or other values. */
 final class Measurements {
 
     private final List<Double> samples = new ArrayList<>();
@@ -16,7 +16,7 @@ final class Measurements {
         samples.add(seconds(sample));
     }
 
-    /** Something else than a time. */
+    /** Adds a sample that is not a duration. */
     void add(double sample) {
         samples.add(sample);
     }
@@ -35,7 +35,7 @@ final class Measurements {
         return sorted.size() % 2 == 1 ? sorted.get(middle) : (sorted.get(middle - 1) + sorted.get(middle)) / 2;
     }
 
-    /** The smallest sample that at least that share of all do not exceed. */
+    /** Returns the smallest sample that is greater than or equal to at least the given fraction of all samples. */
     double quantile(double share) {
         List<Double> sorted = sorted();
         return sorted.get(Math.max(0, (int) Math.ceil(share * sorted.size()) - 1));
@@ -57,7 +57,7 @@ final class Measurements {
         describe(json, "");
     }
 
-    /** The same with a prefix to all names; nothing where nothing was measured. */
+    /** Like {@link #describe(JsonObject)}, but prefixes each name. Adds nothing if there are no samples. */
     void describe(JsonObject json, String prefix) {
         if (count() > 0) {
             json.addProperty(prefix + "samples", count());

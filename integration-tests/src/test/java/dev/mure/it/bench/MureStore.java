@@ -14,9 +14,9 @@ import java.io.IOException;
 import java.util.UUID;
 
 /**
- * Three managers. A write is an {@code UpdateNode} that gives a node a label with a value of 256 bytes, with a request id as the
- * command line sends one: the smallest change that a user can ask for. It comes through the HTTP door, and is acknowledged when
- * it is on two disks and applied by the leader.
+ * A cluster of three managers as a {@link ReplicatedStore}. A write is the smallest change that a user can request: an
+ * {@code UpdateNode} that sets a label to a 256-byte value, with a request id like the CLI's. It is sent to the HTTP
+ * API and acknowledged once it is on two disks and the leader has applied it.
  */
 final class MureStore implements ReplicatedStore {
 
@@ -32,7 +32,7 @@ final class MureStore implements ReplicatedStore {
         this.node = node;
     }
 
-    /** Starts it. */
+    /** Starts the cluster. Clients write through the leader or through a follower. */
     static MureStore start(boolean throughLeader) {
         LocalCluster cluster = LocalCluster.start(ClusterShape.of(3, 0), new AgentRuntime.Processes());
         ManagerNode leader = cluster.awaitLeader();

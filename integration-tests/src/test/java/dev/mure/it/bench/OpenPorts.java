@@ -13,7 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 
-/** Finds out when ports are open at several addresses, by a program on a host that reaches them. */
+/** Detects when a port is open on several addresses, using a helper process on a host that can reach them. */
 final class OpenPorts implements AutoCloseable {
 
     private static final long PAUSE_NANOS = Duration.ofMillis(2).toNanos();
@@ -35,7 +35,10 @@ final class OpenPorts implements AutoCloseable {
         return new OpenPorts(new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start());
     }
 
-    /** Waits until it is open at all of them; answers with that moment, in this machine's {@link System#nanoTime}. */
+    /**
+     * Waits until the port is open on all addresses, and returns that time as a {@link System#nanoTime} of this
+     * machine.
+     */
     long awaitOpen(int port) throws IOException {
         process.getOutputStream().write((port + "\n").getBytes(StandardCharsets.US_ASCII));
         process.getOutputStream().flush();
@@ -51,7 +54,11 @@ final class OpenPorts implements AutoCloseable {
         process.destroyForcibly();
     }
 
-    /** @param addresses where each port that is read from standard input has to be open */
+    /**
+     * Reads ports from standard input, and prints the time at which each was found open on all addresses.
+     *
+     * @param addresses the addresses to probe
+     */
     public static void main(String[] addresses) throws IOException {
         BufferedReader ports = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.US_ASCII));
         for (String line = ports.readLine(); line != null; line = ports.readLine()) {

@@ -14,8 +14,8 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * How long it takes from a user's change of published ports until all nodes answer by it, while there are many services with such ports. Needs
- * root, for hosts of their own.
+ * Measures the time from publishing a port until all nodes accept connections on it, in a cluster with many services
+ * that publish ports. Requires root, to give each node its own network namespace.
  */
 final class PortChangesBenchmark implements Benchmark {
 

@@ -3,25 +3,24 @@ package dev.mure.it.bench;
 import java.io.Closeable;
 import java.io.IOException;
 
-/** Three members that hold something together and are written to. */
+/** A three-member replicated store whose writes are benchmarked. */
 interface ReplicatedStore extends AutoCloseable {
 
-    /** One client with one connection; for one thread. */
+    /** A client with a single connection. Not thread-safe. */
     interface Client extends Closeable {
 
         /**
-         * Writes 256 bytes and waits until they are acknowledged.
+         * Writes 256 bytes and waits for the acknowledgement.
          *
-         * @throws IOException
-         *             if they are not
+         * @throws IOException if the write is not acknowledged
          */
         void write(int number) throws IOException;
     }
 
-    /** How it is called in what is printed. */
+    /** Returns the name of this store in the results. */
     String name();
 
-    /** A new client. */
+    /** Opens a new client. */
     Client connect() throws IOException;
 
     @Override

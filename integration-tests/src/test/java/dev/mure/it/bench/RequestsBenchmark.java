@@ -16,13 +16,14 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Requests to a published port of three hosts while the service is updated, scaled, drained and rolled back and leaders are killed: how many get
- * no answer. One in fifty takes a process a second. With containers the agents are started anew, too. Needs root, for hosts of their own.
+ * Counts failed requests to a published port on three hosts while the service is updated, scaled, drained and rolled
+ * back and leaders are killed. With the process runtime, one request in fifty takes a second. With containers, the
+ * agents are restarted too. Requires root, to give each node its own network namespace.
  */
 final class RequestsBenchmark implements Benchmark {
 
     private static final List<String> NODES = List.of("a1", "a2", "a3");
-    /** Of each node: together they send 500 requests a second. */
+    /** Together the clients of all nodes send 500 requests per second. */
     private static final int CLIENTS = 6;
 
     @Override

@@ -31,11 +31,13 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * An update with delay 0 of a service to another image, from its answer to the last new task RUNNING, and the rollback of the
- * completed update; beside them the same replacements by hand, one after the other. All take turns, so that a machine that gets
- * slower or faster does so for all. Also the time from one new task RUNNING to the next; and, of a container engine's own records,
- * from the start of one new container to the arrival of the call that stops the next old one, which is what the cluster takes to see,
- * commit, decide and tell.
+ * Measures an image update with delay 0, from the response until the last new task is RUNNING, and the rollback of the
+ * completed update. The baseline replaces the same containers manually, one at a time. The three alternate, so that
+ * changes in the host's speed affect them equally.
+ *
+ * <p>Also reports the time between consecutive new tasks reaching RUNNING, and the control latency: the time, in the
+ * engine's own records, from the start of a new container until the call that stops the next old one arrives. The
+ * cluster needs that time to observe, commit, decide and dispatch.
  */
 final class RollingUpdateBenchmark implements Benchmark {
 
@@ -139,8 +141,8 @@ final class RollingUpdateBenchmark implements Benchmark {
     }
 
     /**
-     * With one task at a time: from each start of a new container to the arrival of the call that stops the next old one. None of it is
-     * the engine's own work.
+     * Returns the time from each start of a new container until the call that stops the next old one arrives, assuming
+     * parallelism 1. These intervals contain none of the engine's own work.
      */
     private static List<Duration> decisions(Optional<DockerEngine> engine, Instant since) {
         if (engine.isEmpty()) {
@@ -156,7 +158,10 @@ final class RollingUpdateBenchmark implements Benchmark {
                 .toList();
     }
 
-    /** Since the answer: when the first, the second … new task was seen running. Returns when the update is completed. */
+    /**
+     * Updates the service and waits for the rollout to complete. Returns, for each new task, the time from the response
+     * until the task was seen running.
+     */
     private static List<Duration> update(ManagerNode manager, int tasks) throws IOException {
         UpdateServiceResponse answer = manager.control().update(SERVICE, current -> Specs.withImage(current, NEW));
         List<Duration> running = watchRunning(manager, answer.getIndex(), answer.getRevision(), tasks);
@@ -164,7 +169,7 @@ final class RollingUpdateBenchmark implements Benchmark {
         return running;
     }
 
-    /** The same of the way back. */
+    /** Like {@link #update}, for the rollback. */
     private static List<Duration> rollback(ManagerNode manager, int tasks) throws IOException {
         RollbackServiceResponse answer = manager.control().rollback(SERVICE);
         List<Duration> running = watchRunning(manager, answer.getIndex(), answer.getRevision(), tasks);
@@ -200,6 +205,6 @@ final class RollingUpdateBenchmark implements Benchmark {
         return task.getRevision() == revision && task.getStatus().getState() == TaskState.TASK_STATE_RUNNING;
     }
 
-    /** How often everything is done: at first uncounted, until the virtual machines have compiled what is worth it. */
+    /** The number of rounds. Warm-up rounds are not measured; they let the JVMs compile the hot code. */
     private record Rounds(int warmUp, int measured) {}
 }

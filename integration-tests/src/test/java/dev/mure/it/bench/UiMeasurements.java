@@ -11,7 +11,10 @@ import java.time.Duration;
 import java.util.Objects;
 import java.util.function.IntConsumer;
 
-/** How soon the overview of {@code mure ui} shows a cluster and a change in it, and what one open page costs the manager that serves it. */
+/**
+ * Measures how quickly the overview of {@code mure ui} shows a cluster and a change to it, and how much CPU one open
+ * page costs the manager that serves it.
+ */
 final class UiMeasurements {
 
     private static final int OPENINGS = 5;
@@ -24,7 +27,9 @@ final class UiMeasurements {
     private final String service;
     private final int replicas;
 
-    /** @param service is scaled up and down by one, and left as it was */
+    /**
+     * @param service the service to scale up and down by one; it ends with its original replica count
+     */
     UiMeasurements(LocalCluster cluster, String service) {
         this.cluster = cluster;
         this.manager = cluster.follower();
@@ -39,7 +44,7 @@ final class UiMeasurements {
             for (int i = 0; i < OPENINGS; i++) {
                 browser.open(ui.address());
                 openings.add(awaitClosely(browser, "[data-service]"));
-                // It has had all nodes measure their tasks, on the cores that the next opening needs.
+                // The page made all nodes collect task usage, which competes for CPU with the next page load.
                 Thread.sleep(BETWEEN_OPENINGS);
             }
             openings.describe(json, "page_first_rows_");
@@ -66,7 +71,10 @@ final class UiMeasurements {
         return processor.cores();
     }
 
-    /** Returns the time since the browser was sent to the page. Its own waiting looks only twice a second. */
+    /**
+     * Waits for the selector to match, and returns the time since navigation started. Polls inside the page, because
+     * Playwright's own wait checks only twice a second.
+     */
     private static Duration awaitClosely(Browser browser, String selector) {
         Object millis = browser.evaluate("""
                 new Promise((found, missed) => {

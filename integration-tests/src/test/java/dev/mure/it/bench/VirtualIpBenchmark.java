@@ -22,8 +22,8 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * What a virtual IP costs beside the task's own address and beside haproxy, by turns: for a task of the same node, and for one of another node. Needs
- * root, haproxy and redis-benchmark.
+ * Compares a virtual IP with the task's own address and with HAProxy, in alternating runs, for a task on the same node
+ * and for one on another node. Requires root, {@code haproxy} and {@code redis-benchmark}.
  */
 final class VirtualIpBenchmark implements Benchmark {
 
@@ -31,7 +31,7 @@ final class VirtualIpBenchmark implements Benchmark {
     private static final int FIRST_PROXY = 7_000;
     private static final Duration SOON = Duration.ofSeconds(60);
 
-    /** What is asked, and how often in one go. */
+    /** A {@code redis-benchmark} workload and its number of requests per run. */
     private enum Kind {
         KEPT(40_000, "-t ping_mbulk"),
         SINGLE(4_000, "-t ping_mbulk -k 0"),
@@ -73,7 +73,7 @@ final class VirtualIpBenchmark implements Benchmark {
         }
     }
 
-    /** Makes a service there, and answers at which addresses its task is asked. */
+    /** Creates a service with the given placement, and returns the address of its task for each route. */
     private static Map<String, String> ways(LocalCluster cluster, String place, Network.Host caller, int proxy) {
         MureCli mure = cluster.cli();
         mure.run("service", "create", "--name", place, "--network", "shop", "--constraint",
@@ -135,7 +135,7 @@ final class VirtualIpBenchmark implements Benchmark {
         return kind.name().toLowerCase(Locale.ROOT) + '_' + place + '_' + way;
     }
 
-    /** Answers with requests a second. */
+    /** Runs {@code redis-benchmark} and returns requests per second. */
     private static double ask(Network.Host caller, String address, List<String> question) {
         String last = SystemCommand.run(command(caller, "redis-benchmark", address, question))
                 .lines().reduce((_, line) -> line).orElseThrow();

@@ -9,7 +9,7 @@ import java.io.IOException;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/** A client that writes through one manager, one write after the other, and notes the longest time between two answers. */
+/** Writes sequentially through one manager and records the longest time between two acknowledgements. */
 final class WriteGaps implements AutoCloseable {
 
     private static final Duration LIMIT = Duration.ofSeconds(30);
@@ -38,7 +38,7 @@ final class WriteGaps implements AutoCloseable {
     private void write() {
         try {
             for (int i = 1; !stopped; i++) {
-                // Without a second try: what is handed over properly loses no request.
+                // No retry: a graceful leadership transfer must not fail any request.
                 var _ = manager.api().call("CreateService", request(prefix + "-" + i),
                         CreateServiceResponse.parser(), LIMIT);
                 acknowledged();
@@ -70,7 +70,7 @@ final class WriteGaps implements AutoCloseable {
         notifyAll();
     }
 
-    /** Waits until so many more writes were acknowledged. */
+    /** Waits until {@code count} more writes are acknowledged. */
     synchronized void awaitWrites(int more) throws InterruptedException {
         int wanted = written + more;
         long end = System.nanoTime() + LIMIT.toNanos();

@@ -15,10 +15,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.HdrHistogram.Histogram;
 
 /**
- * Writes by a number of clients, each with one on its way at a time.
+ * The result of a write load in which each client has one write in flight at a time.
  *
- * @param nanos how long each took
- * @param took all of it
+ * @param latencies the latency of each write, in nanoseconds
+ * @param elapsed the duration of the whole run
  */
 record WriteLoad(int clients, Histogram nanos, Duration took) {
 
@@ -26,7 +26,7 @@ record WriteLoad(int clients, Histogram nanos, Duration took) {
     private static final double NANOS_PER_SECOND = 1e9;
     private static final int DIGITS = 3;
 
-    /** Writes for that long. The first write that fails ends it all. */
+    /** Writes for the given duration. A failed write fails the run. */
     static WriteLoad run(ReplicatedStore store, int clients, Duration duration)
             throws IOException, InterruptedException {
         AtomicInteger numbers = new AtomicInteger();
@@ -63,7 +63,7 @@ record WriteLoad(int clients, Histogram nanos, Duration took) {
         return nanos.getTotalCount() / (took.toNanos() / NANOS_PER_SECOND);
     }
 
-    /** Adds {@code …writes}, {@code …writes_per_s} and the times in milliseconds. */
+    /** Adds {@code …writes}, {@code …writes_per_s} and the latencies in milliseconds. */
     void describe(JsonObject json, String prefix) {
         json.addProperty(prefix + "clients", clients);
         json.addProperty(prefix + "writes", nanos.getTotalCount());

@@ -1,4 +1,4 @@
-/** What is measured; started by {@code integration-tests/bench}. */
+/** Benchmarks, run by {@code integration-tests/bench}. */
 @NullMarked
 package dev.mure.it.bench;
 

@@ -20,7 +20,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The machine's Chromium, headless, with one tab of 1440 by 900 pixels. For one thread at a time. */
+/** Drives the host's Chromium, headless, with one tab of 1440 by 900 pixels. Not thread-safe. */
 public final class Browser implements AutoCloseable {
 
     public static final int DESKTOP = 1440;
@@ -41,14 +41,14 @@ public final class Browser implements AutoCloseable {
         page.setDefaultTimeout((double) LocalCluster.SETTLE_LIMIT.toMillis());
         page.onPageError(complaints::add);
         page.onConsoleMessage(message -> {
-            // Refused calls are the pages' to tell.
+            // Ignore failed requests: the web UI reports those itself.
             if (message.type().equals("error") && !message.text().startsWith("Failed to load resource")) {
                 complaints.add(message.text());
             }
         });
     }
 
-    /** Whether Chromium is there, and Node.js, by which it is driven. */
+    /** Returns true if Chromium and Node.js, which drives it, are installed. */
     public static boolean isInstalled() {
         return onPath("chromium").isPresent() && onPath("node").isPresent();
     }
@@ -77,23 +77,23 @@ public final class Browser implements AutoCloseable {
                 .map(directory -> Path.of(directory, program)).filter(Files::isExecutable).findFirst();
     }
 
-    /** Loads it anew, also where only what stands behind {@code #} is another. */
+    /** Loads the page from scratch, even if only the URL fragment differs. */
     public void open(String address) {
         page.navigate("about:blank");
         page.navigate(address);
     }
 
-    /** Until something is to be seen that the selector means. */
+    /** Waits until an element that matches the selector is visible. */
     public void await(String selector) {
         page.locator(selector).first().waitFor();
     }
 
-    /** What an expression or a function of JavaScript gives in the page; a promise is waited for. */
+    /** Evaluates a JavaScript expression or function in the page and returns its result, awaiting a promise. */
     public @Nullable Object evaluate(String script) {
         return page.evaluate(script);
     }
 
-    /** For all else. */
+    /** Returns the Playwright page, for anything that this class does not cover. */
     public Page page() {
         return page;
     }
@@ -103,7 +103,7 @@ public final class Browser implements AutoCloseable {
         page.emulateMedia(new Page.EmulateMediaOptions().setColorScheme(dark ? ColorScheme.DARK : ColorScheme.LIGHT));
     }
 
-    /** What axe-core finds in the page as it is now. */
+    /** Returns the accessibility violations that axe-core finds in the current page. */
     public List<String> violations() {
         if (Objects.equals(page.evaluate("'axe' in window"), false)) {
             try (InputStream script = Objects.requireNonNull(Browser.class.getResourceAsStream("/axe.min.js"))) {
@@ -120,7 +120,7 @@ public final class Browser implements AutoCloseable {
         page.screenshot(new Page.ScreenshotOptions().setPath(file).setAnimations(ScreenshotAnimations.DISABLED));
     }
 
-    /** What scripts have thrown and the policy has blocked since this was asked before. */
+    /** Returns and clears the script errors and content security policy violations recorded since the last call. */
     public List<String> complaints() {
         List<String> all = List.copyOf(complaints);
         complaints.clear();

@@ -37,7 +37,7 @@ import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A person at the pages of a real cluster, and the API as the witness of what they show and do. */
+/** Drives the web UI of a real cluster as a user would, and verifies through the API what the UI shows and does. */
 @Tag("long-1")
 class PagesIT {
 
@@ -80,7 +80,7 @@ class PagesIT {
     @AfterAll
     static void stop() {
         try (Browser _ = browser; RunningUi _ = ui) {
-            // Each is closed that was started.
+            // Closes only the resources that were started.
         }
     }
 
@@ -122,7 +122,10 @@ class PagesIT {
         await().atMost(LocalCluster.SETTLE_LIMIT).pollInSameThread().untilAsserted(assertion);
     }
 
-    /** The overview has each service once, with the figures of another call than the one that feeds it. */
+    /**
+     * Asserts that the overview lists each service once, with the task counts returned by a different API call than the
+     * one that feeds the overview.
+     */
     private void overviewAgreesWithTheApi() {
         eventually(() -> {
             Map<String, String> counts = cluster.control().services().stream()
@@ -222,7 +225,7 @@ class PagesIT {
         ann.at("[data-service=web] a").click();
         ann.presses(head, "Update image");
         dialog.getByLabel("Image").fill("web:1.10.0");
-        // How far a plan looks ahead depends on how busy the leader is.
+        // The length of a plan's forecast depends on how busy the leader is.
         ann.sees(dialog, "image 1.9.0 → 1.10.0", "1 + 2", "then it waits for you (canary)", "3 + 4", "2 at the peak");
         ann.findsItAccessible("dialog");
         ann.photographs("plan");
@@ -400,7 +403,7 @@ class PagesIT {
         carol.run("stack", "rm", "shop").succeeded();
     }
 
-    /** Somebody on another machine, with a context. */
+    /** Returns the CLI of a remote user who connects through a context. */
     private MureCli operator(String name, String role, Path directory) throws IOException {
         Path port = directory.resolve("port");
         if (!Files.exists(port)) {
@@ -463,7 +466,7 @@ class PagesIT {
         ann.goesTo("#/nodes/a1");
         ann.sees(ann.panel("Host"), "rack=" + MARKUP);
         hasNoMarkup();
-        // No service can be called so, but a link can say that one is.
+        // This is not a valid service name, but a link can still contain it.
         ann.goesTo("#/services/" + MARKUP.replace("/", "%2F"));
         ann.sees(ann.at("h1"), MARKUP);
         hasNoMarkup();

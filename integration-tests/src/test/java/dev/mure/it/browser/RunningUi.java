@@ -5,7 +5,7 @@ import dev.mure.lab.MureCli;
 import dev.mure.lab.Polling;
 import dev.mure.lab.RunningCli;
 
-/** {@code mure ui} of one user. */
+/** A running {@code mure ui} process of one user. */
 public final class RunningUi implements AutoCloseable {
 
     private final RunningCli command;
@@ -14,7 +14,7 @@ public final class RunningUi implements AutoCloseable {
         this.command = command;
     }
 
-    /** Returns when it has printed its address. */
+    /** Starts the process and waits until it prints its URL. */
     public static RunningUi start(MureCli user) {
         RunningCli command = user.start("ui", "--no-open");
         Polling.until("mure ui prints its address", LocalCluster.SETTLE_LIMIT,
@@ -25,7 +25,7 @@ public final class RunningUi implements AutoCloseable {
         return new RunningUi(command);
     }
 
-    /** With the key. It leads to the overview. */
+    /** Returns the URL of the overview, including the access key. */
     public String address() {
         return command.written().strip();
     }

@@ -15,11 +15,14 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import javax.imageio.ImageIO;
 
-/** A screenshot in 256 colours takes a third of the room, in every clone and for ever. */
+/**
+ * Reduces a screenshot to 256 colours, which cuts it to a third of its size. Screenshots stay in the history of every
+ * clone.
+ */
 final class ScreenshotCompressor {
 
     private static final int COLOURS = 256;
-    /** Rare colours that are nearer to a chosen one get no place of their own. */
+    /** A rare colour gets its own palette entry only if its distance to every existing entry exceeds this. */
     private static final int ALIKE = 30;
     private static final int RARE = 2000;
 

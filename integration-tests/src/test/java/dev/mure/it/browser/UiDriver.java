@@ -12,10 +12,12 @@ import java.util.List;
 import java.util.regex.Pattern;
 import org.assertj.core.api.Assertions;
 
-/** What a person does with the pages, and sees. Each step waits until it can be done, or is so. */
+/**
+ * User actions and assertions on the web UI. Each action waits until it is possible, and each assertion until it holds.
+ */
 final class UiDriver {
 
-    /** {@code -Dmure.pictures=../docs/pictures} renews those of the manual. */
+    /** With {@code -Dmure.pictures=../docs/pictures}, the tests regenerate the manual's screenshots. */
     private static final Path PICTURES = Path.of(System.getProperty("mure.pictures", "target/pictures"));
 
     private final Browser browser;
@@ -31,7 +33,7 @@ final class UiDriver {
         return page.locator(selector);
     }
 
-    /** In the overview. */
+    /** Locates the row of a service or node in the overview. */
     Locator row(String group, String name) {
         return at("section[aria-label='%s'] :is([data-service='%s'], [data-node='%s'])".formatted(group, name, name));
     }
@@ -58,7 +60,7 @@ final class UiDriver {
         within.getByRole(AriaRole.BUTTON, new Locator.GetByRoleOptions().setName(button).setExact(true)).click();
     }
 
-    /** The button of the dialog, once that shows the command line. */
+    /** Waits until the dialog shows the command line, clicks the button, and waits for the dialog to close. */
     void confirms(String commandLine, String button) {
         assertThat(at("dialog .foot code")).hasText(commandLine);
         presses(at("dialog"), button);
@@ -78,7 +80,10 @@ final class UiDriver {
         ScreenshotCompressor.shrink(file);
     }
 
-    /** On a desktop and a phone, light and dark: axe-core finds nothing, and nothing is wider than the screen. */
+    /**
+     * Asserts that axe-core finds no violation and that nothing is wider than the screen, on desktop and phone, in
+     * light and dark mode.
+     */
     void findsItAccessible(String name) {
         for (int width : List.of(Browser.PHONE, Browser.DESKTOP)) {
             for (boolean dark : List.of(true, false)) {

@@ -1,4 +1,4 @@
-/** The pages of {@code mure ui} in a real browser. */
+/** Tests of the web UI ({@code mure ui}) in a real browser. */
 @NullMarked
 package dev.mure.it.browser;
 

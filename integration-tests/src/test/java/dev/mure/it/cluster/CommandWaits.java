@@ -5,14 +5,14 @@ import java.time.Duration;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
 
-/** Waits for what commands say. */
+/** Awaitility settings for conditions that run a command. */
 public final class CommandWaits {
 
     private static final Duration PAUSE = Duration.ofSeconds(1);
 
     private CommandWaits() {}
 
-    /** Each is a process that takes time from those whose work it waits for, so there is a pause in between. */
+    /** Polls only once a second, because each poll starts a process that takes CPU time from the work being awaited. */
     public static ConditionFactory awaiting(String what) {
         return Awaitility.await(what).atMost(LocalCluster.SETTLE_LIMIT).pollDelay(Duration.ZERO).pollInterval(PAUSE);
     }

@@ -12,16 +12,16 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 
-/** What a test needs of the system and Java can't do: a few lines in C, compiled when they are needed. */
+/** Compiles small C programs on demand, for system features that tests cannot reach from Java. */
 final class CompiledC {
 
     private CompiledC() {}
 
     /**
-     * Compiles a source among the test's resources.
+     * Compiles a source file from the test resources.
      *
-     * @param options of the compiler
-     * @return what was made, until this JVM ends; empty without a compiler
+     * @param options the compiler options
+     * @return the binary, which is deleted when this JVM exits; empty if there is no compiler
      */
     static Optional<Path> make(String source, String... options) {
         try (InputStream text = CompiledC.class.getResourceAsStream("/" + source)) {

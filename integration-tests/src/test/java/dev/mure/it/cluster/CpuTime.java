@@ -2,14 +2,13 @@ package dev.mure.it.cluster;
 
 import java.time.Duration;
 
-/** How much of a processor a process has used since a moment. */
+/** Measures the CPU time that a process has used since this object was created. */
 public final class CpuTime {
 
     private final ProcessHandle process;
     private final Duration before;
     private final long begunNanos = System.nanoTime();
 
-    /** Counts from now on. */
     public CpuTime(long pid) {
         process = ProcessHandle.of(pid).orElseThrow();
         before = total();
@@ -19,7 +18,7 @@ public final class CpuTime {
         return total().minus(before);
     }
 
-    /** 1 is one core all of the time. */
+    /** Returns the average number of cores in use; 1 is one fully busy core. */
     public double cores() {
         return (double) used().toNanos() / (System.nanoTime() - begunNanos);
     }

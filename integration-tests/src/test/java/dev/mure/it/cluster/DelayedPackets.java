@@ -12,8 +12,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Packets that reach a host later, in their order. The kernel's packet filter hands them to a small program that holds them back: it takes
- * a C compiler, and no netem, which many kernels lack.
+ * Delays a host's incoming packets without reordering them. The kernel's packet filter queues them to a small helper
+ * program. This requires a C compiler but not netem, which many kernels lack.
  */
 final class DelayedPackets implements AutoCloseable {
 
@@ -23,15 +23,15 @@ final class DelayedPackets implements AutoCloseable {
         this.program = program;
     }
 
-    /** Whether the program can be made. */
+    /** Returns true if the helper program can be compiled. */
     static boolean isPossible() {
         return Program.PATH.isPresent();
     }
 
     /**
-     * Returns when it is ready for what the packet filter puts into queue 0.
+     * Starts the helper and waits until it is ready for packets from netfilter queue 0.
      *
-     * @param launcher what a command line has to begin with to run on the host
+     * @param launcher the command prefix that runs a program on the host
      */
     static DelayedPackets start(List<String> launcher, Duration time) {
         List<String> command = new ArrayList<>(launcher);
@@ -46,13 +46,13 @@ final class DelayedPackets implements AutoCloseable {
         }
     }
 
-    /** What it still holds is lost, as on a link that is cut. */
+    /** Stops the helper. Packets that are still queued are lost, as on a link that is cut. */
     @Override
     public void close() {
         program.destroyForcibly().onExit().join();
     }
 
-    /** Made once per JVM. */
+    /** Lazy holder, so that the helper is compiled once per JVM. */
     private static final class Program {
         static final Optional<Path> PATH = CompiledC.make("delayed-packets.c");
     }

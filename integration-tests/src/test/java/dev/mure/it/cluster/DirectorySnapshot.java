@@ -10,7 +10,7 @@ import java.nio.file.StandardCopyOption;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** What was in a directory, to put it back after it was hurt. */
+/** A copy of a directory, used to restore the directory after a test has corrupted it. */
 public final class DirectorySnapshot implements AutoCloseable {
 
     private final Path directory;
@@ -20,19 +20,19 @@ public final class DirectorySnapshot implements AutoCloseable {
         this.directory = directory;
     }
 
-    /** Copies a directory that nobody changes. */
+    /** Copies a directory, which must not be modified concurrently. */
     public static DirectorySnapshot of(Path directory) {
         DirectorySnapshot copy = new DirectorySnapshot(directory);
         copy(directory, copy.kept.path());
         return copy;
     }
 
-    /** Its files that hold something, relative to it; without sockets. */
+    /** Returns the non-empty regular files, relative to the directory. Sockets are excluded. */
     public List<Path> files() {
         return files(kept.path());
     }
 
-    /** Makes the directory what it was. */
+    /** Restores the directory to the contents of this snapshot. */
     public void restore() {
         TestFolder.delete(directory);
         copy(kept.path(), directory);

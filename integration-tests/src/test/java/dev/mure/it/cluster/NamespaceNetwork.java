@@ -15,15 +15,16 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * A host of its own for each node: a network namespace with one interface, at a bridge in another namespace. Nothing of it reaches the
- * machine's own network. What one host sends to another can be made to vanish without a trace, as on a real network.
+ * Gives each node its own host: a network namespace with one interface, attached to a bridge in another namespace. No
+ * traffic reaches the real host's network. Packets between two hosts can be dropped silently, as on a real network.
  */
 public final class NamespaceNetwork implements Network {
 
     private static final String SUBNET = "10.77.0.";
     /**
-     * The program that does WireGuard's work finds an interface by a file in /run/wireguard, which hosts must not share. How names are looked up is
-     * as people have it who have ever had a local domain.
+     * Gives a host its own /run/wireguard and resolv.conf. Userspace WireGuard finds an interface through a file in
+     * /run/wireguard, so hosts must not share that directory. The resolver options match those of a host that has ever
+     * had a local domain.
      */
     private static final String OWN_FILES = """
             mkdir -p /run/wireguard "$1/wireguard" && mount --bind "$1/wireguard" /run/wireguard &&
@@ -31,7 +32,7 @@ public final class NamespaceNetwork implements Network {
             mount --bind "$1/resolv.conf.$$" /etc/resolv.conf &&
             shift && exec "$@"
             """;
-    /** No interface has it, so the bridge finds nobody to give the packets to. */
+    /** No interface has this address, so the bridge cannot deliver packets that are sent to it. */
     private static final String NOBODY = "02:00:00:00:00:01";
 
     private record Direction(String from, String to) {}
@@ -42,7 +43,7 @@ public final class NamespaceNetwork implements Network {
     private final Map<String, Host> hosts = new LinkedHashMap<>();
     private final List<Direction> cut = new ArrayList<>();
 
-    /** Hosts of which the packet filter holds or drops what reaches them. */
+    /** Hosts whose packet filter delays or drops incoming packets. */
     private final Set<String> filtered = new LinkedHashSet<>();
     private final List<DelayedPackets> delays = new ArrayList<>();
     private final Set<String> shaped = new LinkedHashSet<>();
@@ -50,22 +51,22 @@ public final class NamespaceNetwork implements Network {
 
     private NamespaceNetwork() {}
 
-    /** Whether this process may make one. */
+    /** Returns true if this process is allowed to create network namespaces. */
     public static boolean isPossible() {
         return can(network -> {});
     }
 
-    /** Whether packets can be lost, which takes iptables. */
+    /** Returns true if packet loss can be injected, which requires iptables. */
     public static boolean canLose() {
         return can(network -> network.lose("probe", 1));
     }
 
-    /** Whether what is sent can be held back, which takes a kernel with the scheduler tbf. */
+    /** Returns true if outgoing traffic can be throttled, which requires a kernel with the tbf qdisc. */
     public static boolean canThrottle() {
         return can(network -> network.throttle("probe", 1000));
     }
 
-    /** Whether packets can be delayed, which takes iptables and a C compiler. */
+    /** Returns true if packets can be delayed, which requires iptables and a C compiler. */
     public static boolean canDelay() {
         return DelayedPackets.isPossible() && can(network -> network.delay("probe", Duration.ofMillis(1)));
     }
@@ -80,7 +81,7 @@ public final class NamespaceNetwork implements Network {
         }
     }
 
-    /** Makes one without hosts. */
+    /** Creates a network without hosts. */
     public static NamespaceNetwork create() {
         NamespaceNetwork network = new NamespaceNetwork();
         ip("netns", "add", network.hub);
@@ -103,18 +104,21 @@ public final class NamespaceNetwork implements Network {
         ip("-n", namespace, "addr", "add", address + "/24", "dev", "eth0");
         ip("-n", namespace, "link", "set", "lo", "up");
         ip("-n", namespace, "link", "set", "eth0", "up");
-        // Not by `ip netns exec`, which hides the control groups that container engines need.
+        // Avoid `ip netns exec`: it hides the cgroups that container engines need.
         return new Host(address, List.of("nsenter", "--net=/run/netns/" + namespace, "unshare", "--mount", "sh", "-c",
                 OWN_FILES, "sh", files(node).toString()));
     }
 
-    /** From now on what is started on a host has the mounts of that process there, and none of its own. */
+    /**
+     * Makes processes that are started on the host from now on join the mount namespace of the given process instead of
+     * getting their own.
+     */
     public void shareMounts(String node, long pid) {
         hosts.put(node,
                 new Host(host(node).address(), List.of("nsenter", "--target=" + pid, "--net", "--mount", "--wd")));
     }
 
-    /** Something of a host that has to end before the hosts go. */
+    /** Registers a cleanup action that runs before the hosts are deleted. */
     public void endsWith(Runnable end) {
         ends.add(end);
     }
@@ -193,7 +197,7 @@ public final class NamespaceNetwork implements Network {
         hosts.clear();
     }
 
-    /** What agents leave running on purpose: with it goes its interface. */
+    /** Kills the processes that agents deliberately leave running, which also removes their interfaces. */
     private static void killAll(String namespace) {
         SystemCommand.run(List.of("sh", "-c", "ip netns pids " + namespace + " | xargs -r kill -9"));
     }

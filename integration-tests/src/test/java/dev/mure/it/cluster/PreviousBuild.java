@@ -23,7 +23,10 @@ public final class PreviousBuild {
         return Files.readAllLines(Path.of("previous-builds"));
     }
 
-    /** Returns a commit's distribution, and builds it first if necessary. Skips the test in a checkout without that commit. */
+    /**
+     * Returns a commit's distribution, and builds it first if necessary. Skips the test in a checkout without that
+     * commit.
+     */
     public static Distribution distribution(String commit) {
         try {
             Path home = Path.of("target", "previous", commit).toAbsolutePath().normalize();
@@ -42,7 +45,8 @@ public final class PreviousBuild {
                 }
                 Files.createFile(complete);
             }
-            // The first release stores AOT caches in the user's cache directory, and without `off` may create one during a test.
+            // The first release stores AOT caches in the user's cache directory, and without `off` may create one
+            // during a test.
             return Distribution.in(tree.resolve("cli/target/mure"),
                     Map.of("XDG_CACHE_HOME", home.resolve("aot").toString(), "MURE_AOT", "off"));
         } catch (IOException e) {

@@ -10,25 +10,25 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 
 /**
- * What a Java process needs.
+ * The memory usage of a Java process.
  *
- * @param heap in kilobytes, without garbage
- * @param resident all that it has of the machine's memory, in kilobytes
+ * @param heap the live heap, in kilobytes
+ * @param resident the resident set size, in kilobytes
  */
 public record ProcessMemory(long heap, long resident) {
 
-    /** Of each part of the heap; what is below it belongs to the part. */
+    /** Matches the total of each heap generation, but not the lines below it, which that total includes. */
     private static final Pattern USED = Pattern.compile("(?m)^ *(?!Metaspace|class space).*total.* used ([0-9]+)K");
     private static final Pattern RESIDENT = Pattern.compile("VmRSS:\\s+([0-9]+) kB");
 
-    /** Has it collect its garbage first. */
+    /** Forces a garbage collection in the process, then measures its memory. */
     public static ProcessMemory afterCollection(long pid) throws IOException, InterruptedException {
         String _ = ask(pid, "GC.run");
         String heap = ask(pid, "GC.heap_info");
         return new ProcessMemory(sum(USED, heap), resident(pid));
     }
 
-    /** Of any process, in kilobytes. */
+    /** Returns the resident set size of any process, in kilobytes. */
     public static long resident(long pid) throws IOException {
         return sum(RESIDENT, Files.readString(Path.of("/proc", Long.toString(pid), "status")));
     }
@@ -51,7 +51,7 @@ public record ProcessMemory(long heap, long resident) {
         return found.stream().mapToLong(one -> Long.parseLong(one.group(1))).sum();
     }
 
-    /** Adds this and a later one to figures, in megabytes. */
+    /** Adds this measurement and a later one to the results, in megabytes. */
     public void describe(JsonObject json, String name, ProcessMemory later) {
         json.addProperty(name + "_heap_before", heap >> 10);
         json.addProperty(name + "_heap_after", later.heap >> 10);

@@ -8,20 +8,20 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * What a manager's metrics are at a moment.
+ * One scrape of a manager's metrics.
  *
- * @param values by name and labels, as they are written
+ * @param values the samples, keyed by name and labels exactly as exposed
  */
 public record ScrapedMetrics(Map<String, Double> values) {
 
     private static final Duration LIMIT = Duration.ofSeconds(5);
 
-    /** Asks for them. */
+    /** Scrapes {@code /metrics}. */
     public static ScrapedMetrics of(ManagerNode manager) throws IOException {
         return of(manager, "/metrics");
     }
 
-    /** Those of another page. */
+    /** Scrapes the given path. */
     public static ScrapedMetrics of(ManagerNode manager, String path) throws IOException {
         Map<String, Double> values = new TreeMap<>();
         manager.api().exchange(Request.get(path), LIMIT).text().lines()
@@ -33,7 +33,7 @@ public record ScrapedMetrics(Map<String, Double> values) {
         return new ScrapedMetrics(values);
     }
 
-    /** One that has to be there. */
+    /** Returns the value of a metric that must exist. */
     public double value(String name) {
         Double value = values.get(name);
         if (value == null) {

@@ -4,16 +4,17 @@ import dev.mure.lab.LocalCluster;
 import dev.mure.lab.ProcessImages;
 
 /**
- * More images for the process runtime, most of which need Perl. By name:
+ * Additional images for the process runtime. Most require Perl.
  * <ul>
- * <li>{@code counting:1}: writes 1, 2, 3 … until it is told to stop;
- * <li>{@code talking:1}: writes 300 KB a second;
- * <li>{@code shouting:1}: answers on port {@code PORT} with what it hears, in capitals, once it has heard all;
- * <li>{@code serving:1}, {@code serving:2}: answer HTTP on port {@code PORT}, {@code /long} after a second, and end what they have begun before
- * they stop;
- * <li>{@code abrupt:1}: the same, but ends nothing before it stops;
- * <li>{@code fast:1}: answers HTTP on port {@code PORT_80} as fast as haproxy can, and on {@code PORT_81} without an end;
- * <li>{@code echoing:1}: answers each datagram on port {@code PORT} with the same in capitals.
+ * <li>{@code counting:1}: logs 1, 2, 3 … until it is stopped;
+ * <li>{@code talking:1}: logs 300 KB per second;
+ * <li>{@code shouting:1}: reads to the end of input on TCP port {@code PORT}, then echoes it in upper case;
+ * <li>{@code serving:1}, {@code serving:2}: serve HTTP on port {@code PORT}, delay {@code /long} by a second, and
+ *     finish requests in flight before they exit;
+ * <li>{@code abrupt:1}: the same, but exits without finishing requests;
+ * <li>{@code fast:1}: serves HTTP on port {@code PORT_80} as fast as HAProxy can, and endless responses on
+ *     {@code PORT_81};
+ * <li>{@code echoing:1}: echoes each datagram on port {@code PORT} in upper case.
  * </ul>
  */
 public final class TestImages {

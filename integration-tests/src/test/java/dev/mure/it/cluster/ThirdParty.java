@@ -7,8 +7,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * Finds the third-party programs that {@code integration-tests/install-tools} installs. A test whose program is missing is skipped, or fails with
- * {@code -Dmure.tools=required}.
+ * Finds the third-party programs that {@code integration-tests/install-tools} installs. A test whose program is missing
+ * is skipped, or fails with {@code -Dmure.tools=required}.
  */
 public final class ThirdParty {
 

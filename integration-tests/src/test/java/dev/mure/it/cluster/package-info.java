@@ -1,4 +1,7 @@
-/** What only our own tests add to a cluster of the lab: hosts with a kernel network of their own, more images, an older build. */
+/**
+ * Additions to a lab cluster that only Mure's own tests use: hosts in network namespaces, more images, and previous
+ * versions.
+ */
 @NullMarked
 package dev.mure.it.cluster;
 

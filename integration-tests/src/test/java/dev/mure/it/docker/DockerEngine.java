@@ -20,38 +20,41 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A container engine with the images of the tests: a {@code dockerd} of its own, or, where system property
- * {@code mure.docker} is {@code host}, the one that {@code DOCKER_HOST} names. {@code mure.docker.api} says how new it has to be,
- * and {@code mure.docker.store=containerd} turns on the containerd image store.
+ * A container engine with the test images: a private {@code dockerd} or, if the system property {@code mure.docker} is
+ * {@code host}, the engine at {@code DOCKER_HOST}. {@code mure.docker.api} sets the minimum API version, and
+ * {@code mure.docker.store=containerd} enables the containerd image store.
  */
 public final class DockerEngine implements AutoCloseable {
 
     private static final Duration START_LIMIT = Duration.ofSeconds(60);
     private static final Duration STOP_LIMIT = Duration.ofSeconds(30);
-    /** What {@link Trait#NO_CONTROLLERS} needs: a tree of control groups whose root can't limit anything, seen by the engine alone. */
+    /**
+     * Implements {@link Trait#NO_CONTROLLERS}: mounts a cgroup tree whose root has no controllers, visible only to the
+     * engine.
+     */
     private static final String WITHOUT_CONTROLLERS = """
             mount -t cgroup2 none /sys/fs/cgroup &&
             mkdir -p "/sys/fs/cgroup/$1/root" &&
             mount --bind "/sys/fs/cgroup/$1/root" /sys/fs/cgroup &&
             shift && exec "$@"
             """;
-    /** Name of the only one that its node has. */
+    /** Name of the only GPU that the engine advertises. */
     public static final String GPU = "gpu-a";
     private static final String LIVE_RESTORE = "--live-restore";
     private static final String CONTROLLERS_AGAIN = """
             mount -t cgroup2 none /sys/fs/cgroup &&
             find "/sys/fs/cgroup/$1" -depth -type d -exec rmdir {} +
             """;
-    /** Where it may be if it is not in the PATH. */
+    /** Directories to search after the PATH. */
     private static final String USUAL_PLACES = "/usr/bin:/usr/sbin:/usr/local/bin";
 
-    /** What an engine may be like; one with any of these is always our own. */
+    /** Optional engine settings. An engine with any of them is always a private daemon. */
     public enum Trait {
-        /** Containers go on while it does not run. */
+        /** Containers keep running while the daemon is down. */
         LIVE_RESTORE,
-        /** Its kernel has no means to limit what containers use. */
+        /** The engine has no cgroup controllers, so it cannot enforce resource limits. */
         NO_CONTROLLERS,
-        /** It has {@code docker0}, as that of a user does. Only on a host of its own. */
+        /** The engine has {@code docker0}, like a user's engine. Only effective on a separate host. */
         DEFAULT_BRIDGE
     }
 
@@ -63,7 +66,7 @@ public final class DockerEngine implements AutoCloseable {
         this.daemon = daemon;
     }
 
-    /** Why the tests can't have an engine here, in one line; empty when they can. */
+    /** Returns a one-line reason why no engine is available to the tests, or empty if one is. */
     public static Optional<String> missing() {
         if (mode().equals("host")) {
             return hostSocket().isPresent()
@@ -82,12 +85,15 @@ public final class DockerEngine implements AutoCloseable {
         return Optional.empty();
     }
 
-    /** Whether having none is a failure: system property {@code mure.docker} is {@code required} or {@code host}. */
+    /**
+     * Returns true if a missing engine is a test failure: the system property {@code mure.docker} is {@code required}
+     * or {@code host}.
+     */
     public static boolean isRequired() {
         return !mode().isEmpty();
     }
 
-    /** Starts an engine and makes the images. */
+    /** Starts an engine and creates the test images. */
     public static DockerEngine start(Trait... traits) {
         requireAll();
         return withImages(mode().equals("host") && traits.length == 0
@@ -95,7 +101,7 @@ public final class DockerEngine implements AutoCloseable {
                 : own(OwnDaemon.start(program().orElseThrow(), List.of(traits), List.of())));
     }
 
-    /** Starts one on a host of its own, whose containers can have networks. */
+    /** Starts an engine on a separate host, where its containers can use networks. */
     public static DockerEngine start(Network.Host host, Trait... traits) {
         requireAll();
         return withImages(own(OwnDaemon.start(program().orElseThrow(), List.of(traits), host.launcher())));
@@ -126,37 +132,38 @@ public final class DockerEngine implements AutoCloseable {
         return new DockerEngine(daemon.socket(), daemon);
     }
 
-    /** Where it listens. */
     public Path socket() {
         return socket;
     }
 
-    /** The way past Mure. */
+    /** Returns a client that calls the engine directly, bypassing Mure. */
     public EngineApi api() {
         return new EngineApi(socket);
     }
 
-    /** What it was asked to do, in order; nothing is known of the engine that {@code DOCKER_HOST} names. */
+    /**
+     * Returns the API calls that the engine has received, in order; always empty for the engine at {@code DOCKER_HOST}.
+     */
     public List<EngineCall> calls() {
         return daemon == null ? List.of() : daemon.calls();
     }
 
-    /** Of one that we started. */
+    /** Returns the process id of the private daemon. */
     public long pid() {
         return Objects.requireNonNull(daemon).process.pid();
     }
 
-    /** SIGKILL, to one that we started; returns when it is dead. */
+    /** Sends SIGKILL to the private daemon and waits until it has exited. */
     public void kill() {
         Objects.requireNonNull(daemon).kill();
     }
 
-    /** Ends it and its containers as a power cut does: nothing is left but its disk. */
+    /** Kills the daemon and its containers as a power failure would: only the data on disk survives. */
     public void loseMachine() {
         Objects.requireNonNull(daemon).loseMachine();
     }
 
-    /** Starts it again on what it had. */
+    /** Restarts the daemon with its existing data. */
     public void startAgain() {
         Objects.requireNonNull(daemon).startAgain();
     }
@@ -171,7 +178,7 @@ public final class DockerEngine implements AutoCloseable {
         }
     }
 
-    /** Whether engines keep their images in containerd, as Engine 29 does by default. */
+    /** Returns true if engines store their images in containerd, as Engine 29 does by default. */
     public static boolean usesContainerdStore() {
         return System.getProperty("mure.docker.store", "").equals("containerd");
     }
@@ -189,12 +196,12 @@ public final class DockerEngine implements AutoCloseable {
         return find("dockerd");
     }
 
-    /** Whether there is the command that people type. */
+    /** Returns true if the {@code docker} CLI is installed. */
     public static boolean hasClient() {
         return find("docker").isPresent();
     }
 
-    /** That command. */
+    /** Returns the path of the {@code docker} CLI. */
     public static Path client() {
         return find("docker").orElseThrow();
     }
@@ -206,7 +213,7 @@ public final class DockerEngine implements AutoCloseable {
                 .findFirst();
     }
 
-    /** A daemon that we started, with all that it has in one directory. */
+    /** A daemon that the tests started, with all its files in one directory. */
     private static final class OwnDaemon implements AutoCloseable {
 
         private final TestFolder directory;
@@ -224,14 +231,16 @@ public final class DockerEngine implements AutoCloseable {
             Runtime.getRuntime().addShutdownHook(atExit);
         }
 
-        /** @param launcher of the host that it has for itself; empty on this machine */
+        /**
+         * @param launcher the command prefix that runs a program on the daemon's separate host; empty for the real host
+         */
         static OwnDaemon start(Path program, List<Trait> traits, List<String> launcher) {
             TestFolder directory = TestFolder.create();
             List<String> command = new ArrayList<>(launcher);
             if (traits.contains(Trait.NO_CONTROLLERS)) {
                 command.addAll(withOwnMounts(WITHOUT_CONTROLLERS, directory));
             }
-            // Each call is in its debug log.
+            // The debug log records every API call.
             command.addAll(List.of(program.toString(),
                     "--host", "unix://" + directory.path().resolve("docker.sock"),
                     "--data-root", directory.path().resolve("data").toString(),
@@ -243,7 +252,7 @@ public final class DockerEngine implements AutoCloseable {
                 command.addAll(List.of("--bridge", "none"));
             }
             if (launcher.isEmpty()) {
-                // The packet filter is the machine's, and most tests need no network.
+                // Leave the real host's packet filter alone; most tests need no network.
                 command.addAll(List.of("--iptables=false", "--ip-forward=false"));
             }
             if (traits.contains(Trait.LIVE_RESTORE)) {
@@ -268,7 +277,7 @@ public final class DockerEngine implements AutoCloseable {
         }
 
         void kill() {
-            // Its containerd dies with it; the next engine must not take that for alive.
+            // containerd dies with dockerd. Wait for that too, so that the next daemon does not consider it alive.
             long containerd = Long.parseLong(read(directory.path().resolve("exec/containerd/containerd.pid")).strip());
             killed = true;
             process.destroyForcibly();
@@ -312,7 +321,7 @@ public final class DockerEngine implements AutoCloseable {
             awaitAnswer();
         }
 
-        /** The machine's own configuration is for the machine's own daemon. */
+        /** Writes a separate configuration, because the host's daemon.json is meant for the host's daemon. */
         private static Path configuration(TestFolder directory) {
             try {
                 return Files.writeString(directory.path().resolve("daemon.json"), usesContainerdStore()
@@ -353,7 +362,7 @@ public final class DockerEngine implements AutoCloseable {
             directory.close();
         }
 
-        /** Else they would outlive it, whatever became of the test. */
+        /** With live restore, the containers would otherwise outlive the daemon, whatever the outcome of the test. */
         private void endContainers() {
             if (killed) {
                 startAgain();
@@ -364,7 +373,7 @@ public final class DockerEngine implements AutoCloseable {
             }
         }
 
-        /** It stops its containers and its containerd itself; mounts may stay. */
+        /** Stops the daemon, which stops its containers and containerd itself but may leave mounts behind. */
         private void stop() {
             if (command.contains(LIVE_RESTORE)) {
                 endContainers();
@@ -386,7 +395,7 @@ public final class DockerEngine implements AutoCloseable {
             }
         }
 
-        /** Below our directory, the deepest first. */
+        /** Returns the mount points below the daemon's directory, deepest first. */
         private List<String> mounts() throws IOException {
             try (Stream<String> lines = Files.lines(Path.of("/proc/self/mounts"), StandardCharsets.UTF_8)) {
                 return lines.map(line -> line.split(" ")[1]).filter(point -> point.startsWith(directory.path() + "/"))

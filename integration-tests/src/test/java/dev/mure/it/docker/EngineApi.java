@@ -24,7 +24,7 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The few calls of the Docker Engine API that tests and benchmarks make themselves, past Mure. */
+/** A minimal Docker Engine API client, for the calls that tests and benchmarks make directly, bypassing Mure. */
 public final class EngineApi {
 
     private static final Duration LIMIT = Duration.ofSeconds(60);
@@ -35,7 +35,7 @@ public final class EngineApi {
         this.engine = HttpTarget.unix(socket);
     }
 
-    /** Whether an engine answers. */
+    /** Returns true if the engine responds to a ping. */
     public boolean answers() {
         try {
             return HttpConnection.exchange(engine, Request.get("/_ping"), LIMIT).status() == 200;
@@ -44,12 +44,12 @@ public final class EngineApi {
         }
     }
 
-    /** Version of the engine. */
+    /** Returns the engine's version. */
     public String version() {
         return version("Version");
     }
 
-    /** The newest minor version of its API that it speaks: 48 of 1.48. */
+    /** Returns the highest minor API version that the engine supports, for example 48 for 1.48. */
     int minorVersion() {
         return minor(version("ApiVersion"));
     }
@@ -63,7 +63,6 @@ public final class EngineApi {
                 .get(which).getAsString();
     }
 
-    /** Whether there is an image of that name. */
     public boolean hasImage(String reference) {
         try {
             return HttpConnection.exchange(engine, Request.get("/images/" + reference + "/json"), LIMIT).status() == 200;
@@ -72,7 +71,7 @@ public final class EngineApi {
         }
     }
 
-    /** Makes an image of one layer from a tar archive, as {@code docker import} does. */
+    /** Creates a single-layer image from a tar archive, as {@code docker import} does. */
     public void importImage(String repository, String tag, ByteString tar, List<String> command, int port) {
         String changes = Stream.of("CMD " + new Gson().toJson(command), "EXPOSE " + port)
                 .map(change -> "&changes=" + URLEncoder.encode(change, StandardCharsets.UTF_8))
@@ -81,7 +80,7 @@ public final class EngineApi {
                 .withBody("application/x-tar", tar), 200);
     }
 
-    /** All containers of which a label is set, running or not. */
+    /** Returns all containers that have the label, running or not. */
     public List<EngineContainer> containers(String label) {
         String filters = URLEncoder.encode(new Gson().toJson(Map.of("label", List.of(label))), StandardCharsets.UTF_8);
         JsonArray array = JsonParser
@@ -99,12 +98,12 @@ public final class EngineApi {
         return containers;
     }
 
-    /** All that the engine says of a container, as JSON. */
+    /** Returns the engine's full description of a container, as JSON. */
     public String inspect(String id) {
         return call(Request.get("/containers/" + id + "/json"), 200);
     }
 
-    /** What became of containers since a moment until now, in its order. */
+    /** Returns the container events from the given time until now, in order. */
     public List<ContainerEvent> events(Instant since) {
         String filters = URLEncoder.encode(new Gson().toJson(Map.of("type", List.of("container"))),
                 StandardCharsets.UTF_8);
@@ -121,29 +120,28 @@ public final class EngineApi {
         return "%d.%09d".formatted(instant.getEpochSecond(), instant.getNano());
     }
 
-    /** Makes a container and returns its id. */
+    /** Creates a container and returns its id. */
     public String create(String image) {
         String answer =
                 call(Request.post("/containers/create").withJson(new Gson().toJson(Map.of("Image", image))), 201);
         return JsonParser.parseString(answer).getAsJsonObject().get("Id").getAsString();
     }
 
-    /** Starts a container. */
     public void start(String id) {
         call(Request.post("/containers/" + id + "/start"), 204);
     }
 
-    /** Stops a container; killed after ten seconds. */
+    /** Stops a container, killing it after ten seconds. */
     public void stop(String id) {
         call(Request.post("/containers/" + id + "/stop?t=10"), 204);
     }
 
-    /** Removes a container, whatever it does. */
+    /** Removes a container, even if it is running. */
     public void remove(String id) {
         call(Request.of("DELETE", "/containers/" + id + "?force=1"), 204);
     }
 
-    /** What is in a file as a container sees it. */
+    /** Returns the contents of a file as seen from inside a container. */
     public String file(String id, String path) {
         String answer = "/containers/" + id + "/archive?path=" + path;
         try {

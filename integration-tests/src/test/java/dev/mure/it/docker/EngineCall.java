@@ -7,17 +7,17 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A call that reached an engine, as its log says.
+ * An API call that an engine received, parsed from its log.
  *
- * @param path with the query
- * @param timeNanos the engine's clock, since 1970, as in {@link ContainerEvent}
+ * @param path the path, including the query
+ * @param timeNanos the time since the Unix epoch by the engine's clock, as in {@link ContainerEvent}
  */
 public record EngineCall(String method, String path, long timeNanos) {
 
     private static final Pattern LINE =
             Pattern.compile("time=\"(?<time>[^\"]+)\" level=debug msg=\"Calling (?<method>[A-Z]+) (?<path>[^ \"]+).*");
 
-    /** Empty when the line tells of something else. */
+    /** Parses a log line; returns empty if the line is not about an API call. */
     static Optional<EngineCall> parse(String line) {
         Matcher call = LINE.matcher(line);
         if (!call.matches()) {
@@ -28,7 +28,7 @@ public record EngineCall(String method, String path, long timeNanos) {
                 TimeUnit.SECONDS.toNanos(time.getEpochSecond()) + time.getNano()));
     }
 
-    /** Whether it asks for a container's end. */
+    /** Returns true if this call stops a container. */
     public boolean isStop() {
         return method.equals("POST") && path.replaceFirst("\\?.*", "").endsWith("/stop");
     }

@@ -10,15 +10,14 @@ import java.util.Map;
  */
 public record EngineContainer(String id, String image, String state, Map<String, String> labels) {
 
-    /** Label that every container of Mure has. */
+    /** Label on every container that Mure creates. */
     public static final String TASK_LABEL = "dev.mure.task";
 
-    /** Id of its task; empty if it is none of Mure's. */
+    /** Returns the task id, or an empty string if Mure did not create the container. */
     public String taskId() {
         return labels.getOrDefault(TASK_LABEL, "");
     }
 
-    /** Whether it runs. */
     public boolean isRunning() {
         return state.equals("running");
     }

@@ -14,40 +14,43 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Makes images from the machine's own programs and their libraries, since no registry is asked. The tags are those of the tutorial and say
- * nothing about a program's version.
+ * Builds images from the host's own executables and their libraries, because the tests use no registry. The tags are
+ * those of the tutorial and do not reflect the actual versions.
  */
 public final class HostImages {
 
     private static final Pattern LIBRARY = Pattern.compile("(/[^ ]+) \\(0x");
     private static final String PROGRAM = "/usr/bin/redis-server";
-    /** Comes with it. */
+    /** Installed together with the server. */
     private static final String CLIENT = "/usr/bin/redis-cli";
 
     private HostImages() {}
 
-    /** The program that most are made from; empty when it is not installed. */
+    /** Returns the path of {@code redis-server}, from which most images are built; empty if it is not installed. */
     static Optional<Path> redis() {
         return Optional.of(Path.of(PROGRAM)).filter(Files::isExecutable);
     }
 
-    /** Makes {@code redis:3.0.6}, {@code redis:3.0.7} and {@code redis:bad}, unless the engine has them. */
+    /** Creates {@code redis:3.0.6}, {@code redis:3.0.7} and {@code redis:bad}, unless the engine already has them. */
     static void makeRedis(EngineApi engine) {
-        // Other containers may ask it, too.
+        // Protected mode is off so that other containers can connect.
         List<String> serve = List.of(PROGRAM, "--save", "", "--loglevel", "warning", "--protected-mode", "no");
         image(engine, "3.0.6", serve);
         image(engine, "3.0.7", serve);
-        // An argument that it does not know makes it end with code 1.
+        // An unknown argument makes Redis exit with code 1.
         image(engine, "bad", List.of(PROGRAM, "--no-such-setting", "1"));
     }
 
-    /** Makes {@code bb:1}, which sleeps, and has {@code /bin/echo}. */
+    /** Creates {@code bb:1}, which sleeps and contains {@code /bin/echo}. */
     public static void makeBusybox(EngineApi engine) {
         engine.importImage("bb", "1", archive("1", "/bin/busybox", "/bin/echo"),
                 List.of("/bin/busybox", "sh", "-c", "trap exit TERM; /bin/busybox sleep 3600 & wait"), 80);
     }
 
-    /** Makes what the manual's readers pull from a registry: {@code busybox} with a name for each of its commands, and {@code redis:7}. */
+    /**
+     * Creates the images that readers of the manual pull from a registry: {@code busybox}, with a link for each applet
+     * in use, and {@code redis:7}.
+     */
     public static void makeThoseOfTheManual(EngineApi engine) {
         engine.importImage("busybox", "latest",
                 archive("latest", List.of("sh", "cat", "httpd", "wget"), "/bin/busybox"), List.of("sh"), 80);
@@ -64,7 +67,9 @@ public final class HostImages {
         return archive(tag, List.of(), programs);
     }
 
-    /** @param links further names of the first program, in {@code /bin} */
+    /**
+     * @param links additional names for the first program, created in {@code /bin}
+     */
     private static ByteString archive(String tag, List<String> links, String... programs) {
         try (TestFolder directory = TestFolder.create()) {
             Path root = directory.folder("root");
@@ -77,7 +82,7 @@ public final class HostImages {
             for (String link : links) {
                 Files.createSymbolicLink(root.resolve("bin").resolve(link), Path.of(programs[0]));
             }
-            // Makes the images differ, as those of two versions do.
+            // Gives each tag different content, as two real versions would have.
             Files.writeString(root.resolve("tag"), tag);
             Files.createDirectories(root.resolve("tmp"));
             return run(List.of("tar", "-C", root.toString(), "-cf", "-", "."));
@@ -86,7 +91,7 @@ public final class HostImages {
         }
     }
 
-    /** The loader among them. */
+    /** Returns the program's shared libraries, including the dynamic loader. */
     private static List<Path> libraries(String program) throws IOException {
         try (Stream<String> lines = run(List.of("ldd", program)).toStringUtf8().lines()) {
             return lines.map(LIBRARY::matcher).filter(Matcher::find).map(found -> Path.of(found.group(1))).toList();

@@ -15,14 +15,14 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 
-/** A registry on loopback that wants a password, and a user who has logged in to it. */
+/** A password-protected registry on loopback, and the Docker configuration of a user who is logged in to it. */
 public final class PrivateRegistry implements AutoCloseable {
 
     private static final Path PROGRAM = Path.of("/usr/bin/docker-registry");
 
     public static final String USER = "me";
     public static final String PASSWORD = "a>>>b???c>>>d???~~~";
-    /** Of the password, as the registry wants it. */
+    /** The bcrypt hash of the password, for the registry's htpasswd file. */
     private static final String HASH = "$2y$05$abcdefghijklmnopqrstuuNVXGaLYLQAVAYUR4orGBE6nEpOm8RSm";
 
     private final TestFolder directory;
@@ -50,18 +50,18 @@ public final class PrivateRegistry implements AutoCloseable {
                 .start();
     }
 
-    /** Takes it away from the network. */
+    /** Stops the registry, making it unreachable. */
     public void halt() {
         process.destroyForcibly().onExit().join();
     }
 
-    /** Brings it back with all that it has. */
+    /** Restarts the registry with its existing images. */
     public void resume() throws IOException {
         process = launch();
         await("the registry answers").until(this::answers);
     }
 
-    /** From now on only that user gets in, with the same password; who has logged in is this one. */
+    /** Replaces the registry's only user, keeping the password, and logs in as the new user. */
     public void admitOnly(String user) throws IOException {
         admit(user);
         Files.writeString(Path.of(userDirectory(), "config.json"), config(user, PASSWORD));
@@ -73,12 +73,11 @@ public final class PrivateRegistry implements AutoCloseable {
         Files.writeString(directory.path().resolve("users"), user + ":" + HASH + "\n");
     }
 
-    /** Whether there can be one here. */
     public static boolean isInstalled() {
         return Files.isExecutable(PROGRAM);
     }
 
-    /** Starts one, with nothing in it. */
+    /** Starts an empty registry. */
     public static PrivateRegistry start() {
         try {
             PrivateRegistry registry = new PrivateRegistry(TestFolder.create());
@@ -97,17 +96,17 @@ public final class PrivateRegistry implements AutoCloseable {
         }
     }
 
-    /** `HOST:PORT`. */
+    /** Returns the registry's name, {@code HOST:PORT}. */
     public String name() {
         return "127.0.0.1:" + port;
     }
 
-    /** Value of {@code DOCKER_CONFIG} of the user who has logged in. */
+    /** Returns the {@code DOCKER_CONFIG} directory of the logged-in user. */
     public String userDirectory() {
         return directory.path().resolve("user").toString();
     }
 
-    /** What `docker login` writes for this registry. */
+    /** Returns the {@code config.json} that {@code docker login} writes for this registry. */
     public String config(String password) {
         return config(USER, password);
     }
@@ -118,7 +117,7 @@ public final class PrivateRegistry implements AutoCloseable {
                 + "\"}}}";
     }
 
-    /** Pushes an image of an engine under another name, which the engine itself forgets again. */
+    /** Pushes an engine's image under another name, then removes that name from the engine. */
     public void push(DockerEngine engine, String image, String name) {
         docker(engine, "tag", image, name);
         docker(engine, "push", name);

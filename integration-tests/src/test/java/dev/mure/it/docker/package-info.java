@@ -1,4 +1,4 @@
-/** A private container engine with images that are made on the spot. Uses {@code http}. */
+/** A private container engine with locally built images. Uses {@code http}. */
 @NullMarked
 package dev.mure.it.docker;
 

@@ -17,17 +17,20 @@ import java.util.Random;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** {@code chaos [--minutes N] [--seed S] [--fault F]}: one fault after the other until the time is over or something is wrong. */
+/**
+ * {@code chaos [--minutes N] [--seed S] [--fault F]}: injects one fault after another until the time is up or a check
+ * fails.
+ */
 public final class ChaosMain {
 
     private static final int WRONG_USAGE = 125;
     private static final String ANY = "any";
-    /** So few that there is a snapshot every few seconds. */
+    /** Low enough to cause a snapshot every few seconds. */
     private static final int SNAPSHOT_ENTRIES = 200;
 
     private ChaosMain() {}
 
-    /** What came of the faults of one kind. */
+    /** Accumulated results of the rounds with one kind of fault. */
     private record Tally(int rounds, int calls, Duration longest) {
 
         static final Tally NONE = new Tally(0, 0, Duration.ZERO);
@@ -37,7 +40,6 @@ public final class ChaosMain {
         }
     }
 
-    /** Runs it. */
     public static void main(String[] arguments) {
         try {
             CommandLineOptions options =

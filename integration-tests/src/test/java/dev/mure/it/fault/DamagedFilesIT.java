@@ -20,8 +20,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * The data directory of a manager that is alone, with each of its files missing or damaged, one by one: the manager says in one line what
- * is wrong and what to do, or it goes on with the whole state. It never goes on with less.
+ * Deletes or corrupts each file in the data directory of a single manager, one file at a time. The manager must either
+ * report the problem and its remedy in one line, or start with the complete state. It must never start with partial
+ * state.
  */
 @Tag("long-1")
 class DamagedFilesIT {
@@ -30,7 +31,7 @@ class DamagedFilesIT {
     private static final Duration LIMIT = Duration.ofSeconds(3);
     private static final Duration LOOK = Duration.ofMillis(20);
     private static final Pattern ADVICE = Pattern.compile("bring|restore|empty|write id=");
-    /** What others make anew, or what is only looked at. */
+    /** Files that are recreated or only informational, so the manager must start without them. */
     private static final Pattern SPARE =
             Pattern.compile(".*\\.(lock|md5)|raft-applied|raft-voters|.*/raft-meta\\.conf");
 
@@ -70,7 +71,10 @@ class DamagedFilesIT {
         }
     }
 
-    /** Whether it starts. If it does it has these services, if it does not it says why. */
+    /**
+     * Starts the manager and returns true if it stays up. Asserts that it then has the given services, and otherwise
+     * that it reports the reason.
+     */
     private static boolean startsWith(ManagerNode manager, List<String> services, String fault) {
         int before = manager.process().log().length();
         manager.process().start();

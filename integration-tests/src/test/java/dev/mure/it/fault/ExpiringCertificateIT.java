@@ -17,11 +17,14 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** The certificate of a manager comes to its end while it runs. On request, since a manager looks once a minute. */
+/**
+ * A manager's certificate nears expiry while the manager runs. Runs only on request, because a manager checks its
+ * certificate only once a minute.
+ */
 @Tag("long-1")
 class ExpiringCertificateIT {
 
-    /** From 45 to 72 of its 90 days a certificate is renewed. */
+    /** A 90-day certificate is renewed between day 45 and day 72. */
     private static final Duration LATE = Duration.ofDays(80);
     private static final Duration LIMIT = Duration.ofSeconds(100);
 
@@ -38,7 +41,7 @@ class ExpiringCertificateIT {
                 .until(() -> manager.process().log().contains("A new certificate is in use, valid until"));
         cluster.clock(manager).step(Duration.ZERO);
 
-        // Every connection of it is made anew, with the new certificate.
+        // Restart the manager, so that all its connections use the new certificate.
         manager.process().kill();
         manager.process().start();
         cluster.awaitComplete();

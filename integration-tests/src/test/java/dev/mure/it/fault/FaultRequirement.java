@@ -6,7 +6,7 @@ import dev.mure.lab.SteppedClock;
 import java.util.EnumSet;
 import java.util.Set;
 
-/** What a machine must be able to do for some of the faults. */
+/** A host capability that some faults require. */
 public enum FaultRequirement {
 
     HOSTS("hosts of their own for the nodes, which need root and iproute2"),
@@ -22,7 +22,7 @@ public enum FaultRequirement {
         this.text = text;
     }
 
-    /** Whether this machine can. */
+    /** Returns true if this host meets the requirement. */
     public boolean isThere() {
         return switch (this) {
             case HOSTS -> NamespaceNetwork.isPossible();
@@ -34,7 +34,7 @@ public enum FaultRequirement {
         };
     }
 
-    /** All that this machine can. */
+    /** Returns all requirements that this host meets. */
     public static Set<FaultRequirement> there() {
         Set<FaultRequirement> there = EnumSet.noneOf(FaultRequirement.class);
         for (FaultRequirement need : values()) {
@@ -45,7 +45,7 @@ public enum FaultRequirement {
         return there;
     }
 
-    /** For a person. */
+    /** Returns a human-readable description. */
     @Override
     public String toString() {
         return text;

@@ -31,8 +31,9 @@ import java.util.SortedSet;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Faults one after the other on a cluster that is in use: a service is rolled while the fault is there, another is left alone, and clients
- * read and write. After each fault everything is as it would have been without it, and every node answers on published ports.
+ * Injects faults one at a time into a cluster under load: one service is updated during the fault, another is left
+ * alone, and clients read and write. After each fault, checks that the outcome is the same as without the fault, and
+ * that every node responds on published ports.
  */
 final class FaultRounds {
 
@@ -47,18 +48,18 @@ final class FaultRounds {
     private final LocalCluster cluster;
     private final Network network;
 
-    /** On a cluster of three managers and at least one agent. */
+    /** The cluster must have three managers and at least one agent. */
     FaultRounds(LocalCluster cluster, Network network) {
         this.cluster = cluster;
         this.network = network;
     }
 
-    /** One fault in the middle of a rollout. Returns how many calls of clients were checked. */
+    /** Runs one round, which injects the fault during a rollout. Returns the number of client calls checked. */
     int live(ManagerFault fault) {
         return live(fault.name().toLowerCase(Locale.ROOT).replace('_', '-'), () -> fault.strike(cluster, network));
     }
 
-    /** The same with whatever else an operator may do. */
+    /** Runs one round with an arbitrary disruption, such as an operator's action. */
     int live(String name, Runnable event) {
         String id = name + "-" + ROUNDS.incrementAndGet();
         ObservedService bystander = running("bystander-of-" + id);
@@ -87,7 +88,7 @@ final class FaultRounds {
         return checked;
     }
 
-    /** A fault that could not be ended must not hurt the next round too. */
+    /** Always heals the network, so that a fault that fails halfway does not affect the next round. */
     private void strike(Runnable event) {
         try {
             event.run();
@@ -104,8 +105,8 @@ final class FaultRounds {
     }
 
     /**
-     * What a manager has applied: the digest of all of it, and what says where a difference is. They were read one after the other and belong
-     * together if they say the same index.
+     * The state that a manager has applied: a digest of all of it, and listings that help to locate a difference. The
+     * responses are read sequentially, and are consistent only if they have the same index.
      */
     private record Applied(GetClusterResponse cluster, ListServicesResponse services, ListTasksResponse tasks,
             ListNodesResponse nodes) {
@@ -124,7 +125,10 @@ final class FaultRounds {
             return List.of(cluster.getIndex(), services.getIndex(), tasks.getIndex(), nodes.getIndex());
         }
 
-        /** Without the state of nodes: whether another manager can be reached each sees for itself, and the digest covers the rest. */
+        /**
+         * Returns the parts to compare. Node states are excluded, because each manager determines the reachability of
+         * the others locally; the digest covers the rest.
+         */
         List<Object> contents() {
             return List.of(services.getServicesList(), tasks.getTasksList(),
                     nodes.getNodesList().stream().map(view -> view.getNode().toBuilder().clearState().build()).toList(),
@@ -132,7 +136,7 @@ final class FaultRounds {
         }
     }
 
-    /** At the same index there is nothing to wait for: a difference would stay. */
+    /** Waits only for equal indexes, not for equal contents: a difference at the same index would be permanent. */
     private void assertManagersAgree() {
         Map<String, Applied> all = await("all managers are at the same index").atMost(LocalCluster.SETTLE_LIMIT)
                 .pollDelay(Duration.ZERO).pollInterval(LOOK)

@@ -7,7 +7,10 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Processes that die and stand still. The others, and all of them for longer: {@code integration-tests/chaos}. */
+/**
+ * Kills and pauses manager processes. {@code integration-tests/chaos} covers the remaining faults and runs all of them
+ * for longer.
+ */
 @Tag("long-3")
 class FaultsIT {
 

@@ -6,7 +6,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 
-/** What may happen to a file while nobody looks. */
+/** Ways to corrupt a file on disk. */
 enum FileCorruption {
 
     MISSING {
@@ -22,7 +22,7 @@ enum FileCorruption {
             Files.write(file, Arrays.copyOf(bytes, bytes.length / 2));
         }
     },
-    /** The first byte from the middle on that holds something. */
+    /** Flips bits in the nearest non-zero byte at or before the middle of the file. */
     FLIPPED {
         @Override
         void change(Path file) throws IOException {
@@ -38,7 +38,6 @@ enum FileCorruption {
 
     abstract void change(Path file) throws IOException;
 
-    /** Makes it happen. */
     void to(Path file) {
         try {
             change(file);

@@ -6,7 +6,7 @@ import dev.mure.lab.LocalCluster;
 import dev.mure.lab.ManagerNode;
 import dev.mure.lab.SmallDisk;
 
-/** A manager whose disk runs full while it is written to, and is emptied. */
+/** Fills a manager's disk while the manager is writing, then frees the space. */
 record FullDisk(LocalCluster cluster, ManagerNode manager, SmallDisk disk) {
 
     private static final int COULD_NOT_START = 1;
@@ -16,7 +16,10 @@ record FullDisk(LocalCluster cluster, ManagerNode manager, SmallDisk disk) {
         return new FullDisk(cluster, manager, cluster.disk(manager));
     }
 
-    /** It ends and says why, does not start while there is no room, and comes back when there is. */
+    /**
+     * Asserts that the manager exits with an explanation and fails to start while the disk is full, then frees the
+     * space and restarts the manager.
+     */
     void strike() {
         try {
             disk.fill();

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Disks run full, and are emptied. */
+/** Fills a manager's disk, then frees the space. */
 @Tag("long-2")
 class FullDisksIT {
 

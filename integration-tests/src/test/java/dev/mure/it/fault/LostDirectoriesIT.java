@@ -10,7 +10,10 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** A manager of three loses its data directory, or finds it damaged: the others go on, and it is replaced by two commands. */
+/**
+ * One of three managers loses its data directory or finds it corrupt. The others continue, and two commands replace the
+ * manager.
+ */
 @Tag("long-3")
 class LostDirectoriesIT {
 

@@ -16,12 +16,12 @@ import java.nio.file.Path;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** A manager that loses its data directory, or a part of it, and is replaced by a new one on the same machine. */
+/** Destroys all or part of a manager's data directory, and replaces the manager with a new one on the same host. */
 final class LostManager {
 
     private LostManager() {}
 
-    /** Empties its directory and starts it again to join; then has the node removed that it was. */
+    /** Wipes the manager's directory, restarts the manager so that it joins as a new node, and removes the old node. */
     static ManagerNode replace(LocalCluster cluster, ManagerNode lost) {
         lost.process().kill();
         Node before = node(cluster, lost).orElseThrow();
@@ -36,7 +36,7 @@ final class LostManager {
         return again;
     }
 
-    /** The node of that name that answers, else the one that does not. */
+    /** Returns the node with the manager's name, preferring a reachable one. */
     private static Optional<Node> node(LocalCluster cluster, ManagerNode manager) {
         return cluster.control().nodes().stream()
                 .filter(node -> node.getNode().getName().equals(manager.name()))
@@ -44,7 +44,7 @@ final class LostManager {
                 .map(NodeView::getNode).findFirst();
     }
 
-    /** A byte of its log changes while it does not run. */
+    /** Corrupts one byte of the manager's log while the manager is down, then replaces the manager. */
     static void damageAndReplace(LocalCluster cluster, ManagerNode lost) {
         lost.process().kill();
         FileCorruption.FLIPPED.to(newestLog(lost));

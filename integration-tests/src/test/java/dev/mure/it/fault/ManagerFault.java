@@ -10,7 +10,10 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
 
-/** What may happen to managers at any moment. When {@link #strike} returns, it has passed: all run and reach each other. */
+/**
+ * Faults that can hit managers at any time. When {@link #inject} returns, the fault is over: all managers run and can
+ * reach each other.
+ */
 public enum ManagerFault {
 
     LEADER_KILLED {
@@ -64,7 +67,7 @@ public enum ManagerFault {
             pause(cluster.follower().process(), Duration.ofSeconds(5));
         }
     },
-    /** It goes on to receive writes through its socket, and must acknowledge none. */
+    /** The leader still receives writes on its local socket, and must not acknowledge any. */
     LEADER_CUT_OFF(FaultRequirement.HOSTS) {
         @Override
         void strike(LocalCluster cluster, Network network) {
@@ -83,7 +86,7 @@ public enum ManagerFault {
             network.heal();
         }
     },
-    /** So long that by itself its kernel tries again only a minute later. */
+    /** Long enough that the kernel, left to itself, would retransmit only a minute later. */
     FOLLOWER_CUT_OFF_FOR_A_MINUTE(FaultRequirement.HOSTS) {
         @Override
         void strike(LocalCluster cluster, Network network) {
@@ -93,7 +96,7 @@ public enum ManagerFault {
             network.heal();
         }
     },
-    /** The third manager reaches both, and must not let them take turns. */
+    /** The third manager reaches both, and must not let leadership flap between them. */
     LEADER_CUT_OFF_FROM_ONE(FaultRequirement.HOSTS) {
         @Override
         void strike(LocalCluster cluster, Network network) {
@@ -102,7 +105,7 @@ public enum ManagerFault {
             network.heal();
         }
     },
-    /** It hears everybody, and nobody hears it. */
+    /** One-way partition: the leader receives packets from the other managers, but its own are dropped. */
     LEADER_UNHEARD(FaultRequirement.HOSTS) {
         @Override
         void strike(LocalCluster cluster, Network network) {
@@ -112,7 +115,7 @@ public enum ManagerFault {
             network.heal();
         }
     },
-    /** Everybody hears it, and it hears nobody. */
+    /** One-way partition: the leader's packets reach the other managers, but theirs are dropped. */
     LEADER_DEAF(FaultRequirement.HOSTS) {
         @Override
         void strike(LocalCluster cluster, Network network) {
@@ -122,7 +125,7 @@ public enum ManagerFault {
             network.heal();
         }
     },
-    /** Nobody has a majority. */
+    /** No manager has a quorum. */
     ALL_SEPARATED(FaultRequirement.HOSTS) {
         @Override
         void strike(LocalCluster cluster, Network network) {
@@ -136,7 +139,7 @@ public enum ManagerFault {
             network.heal();
         }
     },
-    /** Managers and nodes reach each other, but no node another. */
+    /** Agents and managers reach each other, but no agent reaches another agent. */
     NODES_SEPARATED(FaultRequirement.HOSTS) {
         @Override
         void strike(LocalCluster cluster, Network network) {
@@ -150,7 +153,7 @@ public enum ManagerFault {
             network.heal();
         }
     },
-    /** One packet in ten that reaches a manager is lost. */
+    /** Each manager loses 10% of its incoming packets. */
     PACKETS_LOST(FaultRequirement.HOSTS, FaultRequirement.LOSS) {
         @Override
         void strike(LocalCluster cluster, Network network) {
@@ -159,7 +162,7 @@ public enum ManagerFault {
             network.heal();
         }
     },
-    /** Half of what the leader is told is lost. */
+    /** The leader loses half of its incoming packets. */
     LEADER_HARD_OF_HEARING(FaultRequirement.HOSTS, FaultRequirement.LOSS) {
         @Override
         void strike(LocalCluster cluster, Network network) {
@@ -168,7 +171,7 @@ public enum ManagerFault {
             network.heal();
         }
     },
-    /** What the leader sends waits behind what it has sent before. */
+    /** The leader's outgoing packets queue up behind earlier ones. */
     LEADER_ON_A_SLOW_LINK(FaultRequirement.HOSTS, FaultRequirement.THROTTLE) {
         @Override
         void strike(LocalCluster cluster, Network network) {
@@ -209,21 +212,21 @@ public enum ManagerFault {
             stepAndBack(cluster, cluster.awaitLeader(), Duration.ofDays(-1));
         }
     },
-    /** All certificates have expired for it, its own too. */
+    /** By the follower's clock, all certificates have expired, including its own. */
     FOLLOWER_CLOCK_A_YEAR_AHEAD(FaultRequirement.CLOCKS) {
         @Override
         void strike(LocalCluster cluster, Network network) {
             stepAndBack(cluster, cluster.follower(), Duration.ofDays(365));
         }
     },
-    /** It comes back with the same command line, as a new manager, and the old one is removed. */
+    /** The follower restarts with the same command line and joins as a new manager; the old node is removed. */
     FOLLOWER_WIPED {
         @Override
         void strike(LocalCluster cluster, Network network) {
             LostManager.replace(cluster, cluster.follower());
         }
     },
-    /** It says so and ends, and is replaced. */
+    /** The follower reports the corruption and exits, and is then replaced. */
     FOLLOWER_LOG_DAMAGED {
         @Override
         void strike(LocalCluster cluster, Network network) {
@@ -246,23 +249,22 @@ public enum ManagerFault {
     /** Long enough for several elections. */
     private static final Duration CUT = Duration.ofSeconds(4);
 
-    @SuppressWarnings("ImmutableEnumChecker") // This one never changes.
+    @SuppressWarnings("ImmutableEnumChecker") // Set.of is immutable.
     private final Set<FaultRequirement> needs;
 
     ManagerFault(FaultRequirement... needs) {
         this.needs = Set.of(needs);
     }
 
-    /** What the machine must be able to do. */
+    /** Returns the host capabilities that this fault requires. */
     public Set<FaultRequirement> needs() {
         return needs;
     }
 
     /**
-     * Makes it happen, and pass.
+     * Injects the fault and then ends it.
      *
-     * @param network
-     *            the managers'; left alone by a fault that needs none
+     * @param network the managers' network; unused unless this is a network fault
      */
     abstract void strike(LocalCluster cluster, Network network);
 
@@ -290,7 +292,7 @@ public enum ManagerFault {
         return others;
     }
 
-    /** A fault that lasts is not over before its time is. */
+    /** Sleeps for the full duration, despite spurious wakeups and interrupts. */
     private static void hold(Duration time) {
         long end = System.nanoTime() + time.toNanos();
         for (long left = time.toNanos(); left > 0; left = end - System.nanoTime()) {

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Managers that can't reach each other, each on a host of its own. */
+/** Injects network partitions, packet loss and delay, with each node on its own host. */
 @Tag("long-3")
 @Order(1)
 class PartitionsIT {

@@ -21,13 +21,16 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 
-/** A service with a published port: what answers on each node is what the state says. The nodes need hosts of their own. */
+/**
+ * A service with a published port, used to check that the tasks that respond through each node match the cluster state.
+ * Each node needs its own host.
+ */
 record PublishedService(LocalCluster cluster, Network network, ObservedService service) {
 
     private static final int PORT = 8123;
     private static final int REPLICAS = 3;
     private static final Duration LOOK = Duration.ofMillis(200);
-    /** Asks each address so often that every task has had its turn, and writes it with what it heard. */
+    /** Sends enough requests to each address to reach every task, and prints the address with each response. */
     private static final String ASK = """
             for $a (@ARGV) {
                 for (1..30) {

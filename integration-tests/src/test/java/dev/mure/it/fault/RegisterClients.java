@@ -26,8 +26,9 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.UnaryOperator;
 
 /**
- * Clients that read a few registers and write them on condition that they still hold what was read, each through another manager first,
- * while a test hurts the cluster. A register is a label of an empty service. What each client saw makes a history.
+ * Clients that read and compare-and-swap a few registers while a test injects faults, each client starting at a
+ * different manager. A register is a label on a service without tasks. The clients' observations form one history per
+ * register.
  */
 final class RegisterClients implements AutoCloseable {
 
@@ -71,7 +72,7 @@ final class RegisterClients implements AutoCloseable {
         return Thread.ofVirtual().name("register-client-" + client).start(() -> {
             try {
                 while (!stopped) {
-                    // A new one each time: one that is kept would stay away from a manager that was hurt.
+                    // Use a new client each time: a reused one would avoid a manager that had failed.
                     act(MureClient.local(sockets), client, registers.get(random.nextInt(REGISTERS)),
                             random.nextInt(3) == 0);
                     LockSupport.parkNanos(PACE_NANOS);
@@ -92,7 +93,7 @@ final class RegisterClients implements AutoCloseable {
         }
     }
 
-    /** Reads, and writes what is next. */
+    /** One compare-and-swap: reads the register, then conditionally writes the next value. */
     private final class Swap implements UnaryOperator<ServiceSpec> {
         private final int client;
         private final String register;
@@ -123,7 +124,7 @@ final class RegisterClients implements AutoCloseable {
             } catch (StatusRuntimeException e) {
                 switch (e.getStatus().getCode()) {
                     case ABORTED -> ended(new RegisterOperation.Refused(seen), System.nanoTime());
-                    // No manager answered in time.
+                    // No manager responded in time, so the outcome is unknown.
                     case UNAVAILABLE, UNKNOWN -> ended(new RegisterOperation.Swap(seen, next, false), Long.MAX_VALUE);
                     default -> throw e;
                 }
@@ -140,7 +141,10 @@ final class RegisterClients implements AutoCloseable {
                 .add(new RegisterOperation(client, call, invoked, returned));
     }
 
-    /** Ends the clients; what they saw must be what one register each would have shown. Returns how many operations that were. */
+    /**
+     * Stops the clients and asserts that the history of each register is linearizable. Returns the total number of
+     * operations.
+     */
     int assertLinearizable() {
         close();
         registers.forEach(cluster.control()::remove);

@@ -29,16 +29,19 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Upgrades a cluster of an earlier release to this build, node by node and during a rolling update. Downgrades it again while no new
- * feature is in use, and checks that an older manager stops once one is.
+ * Upgrades a cluster of an earlier release to this build, node by node and during a rolling update. Downgrades it again
+ * while no new feature is in use, and checks that an older manager stops once one is.
  */
 @Isolated("an agent that takes more than 15 s to restart loses its tasks, and older builds start slowly")
 class RollingUpgradeIT {
 
-    /** Exit code of a manager that meets what a newer one wrote. */
+    /** Exit code of a manager that finds data written by a newer version. */
     private static final int UNSUPPORTED = 72;
 
-    /** Of the field that stands for all that is new: no previous build knows it, and managers and agents have to. */
+    /**
+     * Feature level of the field that represents all new features here: no previous version supports it, and both
+     * managers and agents must.
+     */
     private static final int NEW_LEVEL = 10;
     private static final String REFUSAL = "target=bridge: needs a newer version on m";
 
@@ -90,7 +93,8 @@ class RollingUpgradeIT {
                 ManagerNode first = cluster.follower();
                 cluster.replaceBuild(first, now);
                 cluster.awaitComplete();
-                // It asks the leader itself. A previous build that came back may still be listed with the level of this one.
+                // The CLI checks the leader's level itself. A downgraded manager may still be listed with the level of
+                // this version.
                 assertThat(createSomethingNew(cluster.cli(now).with("MURE_HOST", first.host())).err())
                         .contains(REFUSAL);
                 assertThatThrownBy(() -> cluster.manager(first.name()).control().create(somethingNew()))
@@ -113,14 +117,14 @@ class RollingUpgradeIT {
                 "redis:3.0.6");
     }
 
-    /** As a program asks for it, which does not look whom it asks. */
+    /** Returns the same spec for an API client, which does not check the manager's version. */
     private static ServiceSpec somethingNew() {
         ServiceSpec.Builder spec = Specs.service("new", "redis:3.0.6", 1).toBuilder();
         spec.getTaskBuilder().addNetworksBuilder().setTarget("bridge");
         return spec.build();
     }
 
-    /** All agents are older yet. */
+    /** Creates the service while all agents still run the previous version. */
     private static void useSomethingNew(LocalCluster cluster, Distribution now) {
         CliResult created = createSomethingNew(cluster.cli(now));
         assertThat(created.exitCode()).as(created.err()).isZero();
@@ -130,10 +134,10 @@ class RollingUpgradeIT {
         assertThat(cluster.reader().cluster().getCluster().getFeatureLevel()).isEqualTo(NEW_LEVEL);
     }
 
-    /** Its log and its snapshots have become those of the newer build. */
+    /** Downgrades a manager whose log and snapshots now require the newer version, and asserts that it exits. */
     private static void shutOut(LocalCluster cluster, Distribution before, Distribution now) {
         ManagerNode old = cluster.replaceBuild(cluster.follower(), before);
-        // It starts and applies the log of six rounds before it meets what it does not know.
+        // The manager replays six rounds of log entries before it reaches an unsupported one.
         await("the older manager ends").atMost(Duration.ofMinutes(3)).until(() -> !old.process().isAlive());
         assertThat(old.process().awaitExit()).isEqualTo(UNSUPPORTED);
         assertThat(old.process().log()).contains("install the version that the other managers run");

@@ -16,10 +16,10 @@ import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** A manager that was away for so long that it needs the leader's snapshot, while somebody dies. */
+/** Makes a follower lag so far behind that it needs the leader's snapshot, and kills a manager during the transfer. */
 final class SnapshotInstall {
 
-    /** Together they make a snapshot of several messages. */
+    /** These sizes make the snapshot span several messages. */
     private static final int SERVICES = 100;
     private static final int LABELS = 15;
     private static final int LABEL_BYTES = 4_000;
@@ -33,10 +33,9 @@ final class SnapshotInstall {
     }
 
     /**
-     * Kills a manager in the middle of it, and starts it again.
+     * Kills a manager during the snapshot transfer, and restarts it.
      *
-     * @param victim
-     *            tells it, by the follower that gets the snapshot
+     * @param victim selects the manager to kill, given the follower that receives the snapshot
      */
     void interrupt(UnaryOperator<ManagerNode> victim) {
         ManagerNode follower = cluster.follower();

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Somebody dies while a manager that was away gets the leader's snapshot. */
+/** Kills the sender or the receiver while a lagging follower installs the leader's snapshot. */
 @Tag("long-3")
 class SnapshotInstallIT {
 

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Clocks are set while the managers run. */
+/** Steps the wall clock of a running manager. */
 @Tag("long-2")
 class SteppedClocksIT {
 

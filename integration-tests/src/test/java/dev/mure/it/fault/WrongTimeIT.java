@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** The certificates of all nodes are not good at the time that their clocks show. */
+/** Steps the clocks of all nodes outside the validity period of their certificates. */
 @Tag("long-2")
 class WrongTimeIT {
 
@@ -28,7 +28,7 @@ class WrongTimeIT {
 
     private final LocalCluster cluster = SHARED.get();
 
-    /** Without a token; a node that was removed before stays out. */
+    /** No join token is needed, and a node that was removed earlier is still rejected. */
     @Test
     void aClusterThatWasOffForLongerThanItsCertificatesLastComesBackByItself() {
         ObservedService web = new ObservedService(cluster, "web");

@@ -1,4 +1,4 @@
-/** Faults of managers, and what must hold under each of them. */
+/** Fault injection for managers, and the invariants that must hold under each fault. */
 @NullMarked
 package dev.mure.it.fault;
 

@@ -13,22 +13,24 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 
-/** Simulated nodes of a cluster. What runs on them is counted here, so that looking costs the managers nothing. */
+/** The simulated nodes of a cluster. Their tasks are counted locally, so that polling puts no load on the managers. */
 public final class Fleet implements AutoCloseable {
 
-    /** So many join at a time: managers limit what one address may ask for without a certificate. */
+    /**
+     * Number of nodes that join concurrently, because managers rate-limit requests without a certificate per address.
+     */
     private static final int WAVE = 50;
     private static final Duration WAVE_LIMIT = Duration.ofMinutes(2);
 
     private final LocalCluster cluster;
     private final List<SimulatedNode> nodes = new ArrayList<>();
 
-    /** Without nodes yet. */
+    /** Creates an empty fleet. */
     public Fleet(LocalCluster cluster) {
         this.cluster = cluster;
     }
 
-    /** Lets nodes join until there are so many, and waits until all are ready. */
+    /** Adds nodes until the fleet has the given size, and waits until all are ready. */
     public void growTo(int size) {
         JoinToken token = JoinToken.parse(cluster.reader().joinToken(CertificateRole.CERTIFICATE_ROLE_WORKER));
         List<String> managers = new ArrayList<>(cluster.managers().stream().map(ManagerNode::address).toList());
@@ -42,7 +44,7 @@ public final class Fleet implements AutoCloseable {
         }
     }
 
-    /** Whether each living node has a session with a living manager, and no other node has one. */
+    /** Returns true if every live node has a session with a live manager, and no dead node has one. */
     public boolean isAttached() {
         List<NodeView> listed = cluster.reader().nodes();
         List<String> serving = listed.stream().map(NodeView::getNode)
@@ -56,22 +58,22 @@ public final class Fleet implements AutoCloseable {
                 .count();
     }
 
-    /** So many of the living nodes lose their power. */
+    /** Simulates a power failure on {@code count} live nodes. */
     public void kill(int count) {
         living().limit(count).toList().forEach(SimulatedNode::die);
     }
 
-    /** How many tasks were started so far. */
+    /** Returns the number of tasks started so far. */
     public long started() {
         return nodes.stream().mapToLong(SimulatedNode::started).sum();
     }
 
-    /** How many tasks run on living nodes. */
+    /** Returns the number of tasks running on live nodes. */
     public long running() {
         return nodes.stream().flatMap(SimulatedNode::running).count();
     }
 
-    /** How many of them run that image. */
+    /** Returns the number of tasks with the given image running on live nodes. */
     public long running(String image) {
         return nodes.stream().flatMap(SimulatedNode::running).filter(image::equals).count();
     }

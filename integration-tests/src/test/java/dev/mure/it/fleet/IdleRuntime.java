@@ -28,7 +28,7 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Containers that are only noted: each starts and stops at once, and runs until it is stopped. */
+/** A runtime whose containers exist only in memory: each starts and stops immediately, and runs until it is stopped. */
 final class IdleRuntime implements ContainerRuntime {
 
     private static final ContainerState RUNNING = new ContainerState.Running(0);
@@ -58,12 +58,12 @@ final class IdleRuntime implements ContainerRuntime {
     private final Map<String, Container> containers = new ConcurrentHashMap<>();
     private final LongAdder started = new LongAdder();
 
-    /** How many containers were started so far. */
+    /** Returns the number of containers started so far. */
     long started() {
         return started.sum();
     }
 
-    /** The image of each container that runs. */
+    /** Returns the image of each running container. */
     Stream<String> running() {
         return containers.values().stream().filter(container -> container.state.equals(RUNNING))
                 .map(container -> container.image);
@@ -126,7 +126,7 @@ final class IdleRuntime implements ContainerRuntime {
         return new UsageSample(running.stream().collect(Collectors.toMap(ref -> ref, _ -> nothing)), "");
     }
 
-    // --- What such a machine does not have
+    // --- Features that a simulated node lacks
 
     @Override
     public List<NeighbourContainer> listNeighbours(NodeScope own) {

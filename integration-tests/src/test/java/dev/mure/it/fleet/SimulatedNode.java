@@ -43,7 +43,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/** A worker with a certificate, a connection and a session of its own, which managers can't tell from a machine. */
+/** A worker with its own certificate, connection and session, which managers cannot distinguish from a real host. */
 final class SimulatedNode implements AutoCloseable {
 
     private static final Duration JOIN_LIMIT = Duration.ofMinutes(5);
@@ -53,7 +53,7 @@ final class SimulatedNode implements AutoCloseable {
     private final Thread thread;
     private volatile boolean dead;
 
-    /** Joins, and serves until it is closed. */
+    /** Joins the cluster and runs a session until closed. */
     SimulatedNode(String name, Path directory, JoinToken token, List<String> managers) {
         this.name = name;
         thread = Thread.ofVirtual().name(name).start(() -> {
@@ -93,7 +93,7 @@ final class SimulatedNode implements AutoCloseable {
         }
     }
 
-    /** With an address for other agents, which nobody calls: only such nodes are sent routes. */
+    /** Includes a traffic address, although it is never dialed, because only nodes that have one receive routes. */
     private NodeDescription description() {
         return NodeDescription.newBuilder()
                 .setHostname(name)
@@ -129,7 +129,7 @@ final class SimulatedNode implements AutoCloseable {
         }
     }
 
-    /** As at a power cut: it falls silent, and its connection is not closed. */
+    /** Simulates a power failure: the node stops sending, without closing its connection. */
     void die() {
         dead = true;
     }
@@ -142,7 +142,7 @@ final class SimulatedNode implements AutoCloseable {
         return runtime.started();
     }
 
-    /** The image of each task that runs here. */
+    /** Returns the image of each task running on this node. */
     Stream<String> running() {
         return dead ? Stream.empty() : runtime.running();
     }

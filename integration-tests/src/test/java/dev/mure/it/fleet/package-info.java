@@ -1,4 +1,4 @@
-/** Many nodes in one process: the agent's own sessions and supervision, on a runtime that runs nothing. */
+/** Simulates many nodes in one process, using the agent's real session and supervision code on a no-op runtime. */
 @NullMarked
 package dev.mure.it.fleet;
 

@@ -6,20 +6,18 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A table as Docker's command line prints one: cells start under their header, each column is as wide as its longest cell
- * and three blanks, at least ten characters.
+ * A table in the Docker CLI's layout: cells are aligned with their header, and each column is as wide as its longest
+ * cell plus three spaces, but at least ten characters.
  *
- * @param header
- *            names of the columns
- * @param rows
- *            cells, without the blanks after them
+ * @param header the column names
+ * @param rows the cells, without trailing spaces
  */
 public record DockerTable(List<String> header, List<List<String>> rows) {
 
     private static final int LEAST_WIDTH = 10;
     private static final int GAP = 3;
 
-    /** Reads a table; fails when it is not laid out as it has to be. */
+    /** Parses a table, and fails if its layout is wrong. */
     public static DockerTable parse(String text) {
         List<String> lines = text.lines().toList();
         assertThat(lines).as("lines of a table").isNotEmpty();
@@ -35,21 +33,24 @@ public record DockerTable(List<String> header, List<List<String>> rows) {
         return new DockerTable(cells.getFirst(), cells.subList(1, cells.size()));
     }
 
-    /** All lines with the cells parted by bars, as golden texts have them. */
+    /** Returns all lines with the cells separated by {@code |}, the format of the golden files. */
     public String barred() {
         StringBuilder text = new StringBuilder(String.join(" | ", header)).append('\n');
         rows.forEach(row -> text.append(String.join(" | ", row).stripTrailing()).append('\n'));
         return text.toString();
     }
 
-    /** Cells of one column. */
+    /** Returns the cells of one column. */
     public List<String> column(String name) {
         int index = header.indexOf(name);
         assertThat(index).as("column %s among %s", name, header).isNotNegative();
         return rows.stream().map(row -> row.get(index)).toList();
     }
 
-    /** Where the columns begin: names are parted by at least two blanks, and may have one inside. */
+    /**
+     * Returns the offset of each column. Column names are separated by at least two spaces, and may contain single
+     * spaces.
+     */
     private static List<Integer> starts(String header) {
         List<Integer> starts = new ArrayList<>(List.of(0));
         for (int i = 2; i < header.length(); i++) {

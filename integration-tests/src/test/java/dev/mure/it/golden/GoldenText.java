@@ -13,10 +13,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A text that output must equal, with placeholders for what differs from run to run:
- * {@code <id>} (25 characters), {@code <short-id>} (12), {@code <age>}, {@code <node>}, {@code <version>},
- * {@code <manager-status>}. Tables are
- * written with bars between the cells, see {@link DockerTable#barred}.
+ * Expected output, with placeholders for values that differ between runs: {@code <id>} (25 characters),
+ * {@code <short-id>} (12), {@code <age>}, {@code <node>}, {@code <version>}, {@code <manager-status>}. Table cells are
+ * separated by {@code |}; see {@link DockerTable#toPipeSeparated}.
  */
 public final class GoldenText {
 
@@ -37,7 +36,7 @@ public final class GoldenText {
         this.lines = lines;
     }
 
-    /** A resource beside this class. */
+    /** Loads a resource from this class's package. */
     public static GoldenText load(String name) {
         return new GoldenText(name, read(name).lines().toList());
     }
@@ -51,12 +50,12 @@ public final class GoldenText {
         }
     }
 
-    /** The same with a line less. */
+    /** Returns a copy without the given line. */
     public GoldenText without(String line) {
         return new GoldenText(name, lines.stream().filter(other -> !other.equals(line)).toList());
     }
 
-    /** Fails unless the output is this text. */
+    /** Asserts that the output matches this text. */
     public void assertMatches(String output) {
         List<String> printed = output.lines().toList();
         for (int i = 0; i < Math.min(lines.size(), printed.size()); i++) {
@@ -65,7 +64,7 @@ public final class GoldenText {
         assertThat(printed).as("lines of %s", name).hasSameSizeAs(lines);
     }
 
-    /** Fails unless the output is this table. */
+    /** Asserts that the output is a table that matches this text. */
     public void assertMatchesTable(String output) {
         assertMatches(DockerTable.parse(output).barred());
     }

@@ -6,9 +6,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * A command of Docker's client and what came of it.
+ * A Docker CLI command and its result.
  *
- * @param output standard output and standard error as a terminal shows them
+ * @param output standard output and standard error, interleaved as in a terminal
  */
 public record RecordedCommand(String command, String output, int exitCode) {
 
@@ -18,7 +18,7 @@ public record RecordedCommand(String command, String output, int exitCode) {
         }
     }
 
-    /** What two swarms of Docker don't have in common either. */
+    /** Masks for values that differ even between two Docker swarms. */
     private static final List<Mask> MASKS = List.of(
             new Mask("(?s)-----BEGIN CERTIFICATE-----.+?-----END CERTIFICATE-----", "<certificate>"),
             new Mask("(Issuer ?(?:Subject|Public ?Key)\"?: \"?)[\\w+/=]+", "$1<base64>"),
@@ -32,12 +32,12 @@ public record RecordedCommand(String command, String output, int exitCode) {
             new Mask("<address>:\\d+", "<address>:<port>"),
             new Mask("(Mure:\nVersion:) .*", "$1 <version>"),
             new Mask("^Runtimes: .*", "Runtimes: <in any order>"),
-            // Each is repeated or left out by the moments at which the client looks.
+            // These lines repeat or are absent depending on when the client polls.
             new Mask("^(rollback: rollback completed|verify: Detected task failure)\n", ""),
             new Mask("(^(overall progress:|job progress:|active tasks:|\\d/\\d:|verify: Waiting).*\n)+",
                     "<progress>\n"));
 
-    /** What machines are like, and which manager was elected. */
+    /** Masks for host properties and for the identity of the leader. */
     private static final List<Mask> OF_NODES = List.of(
             new Mask("((?:CPUs|Memory|MemoryBytes|Architecture)\"?: \"?)[1-9a-z][\\w.]*", "$1<machine>"),
             new Mask("\\b\\d\\d\\.\\d+\\.\\d+[\\w+]*", "<version>"),
@@ -46,29 +46,35 @@ public record RecordedCommand(String command, String output, int exitCode) {
 
     private static final Mask PLACE = new Mask("\\b[mw]\\d\\b", "<node>");
 
-    /** Which slots and nodes got the bad image is chance, and time tells how often it has failed and how far its next try is. */
+    /**
+     * The slots and nodes that get the bad image are random. The number of failures and the state of the next attempt
+     * depend on timing.
+     */
     private static final List<Mask> OF_A_CRASH_LOOP = List.of(
             new Mask("(\\\\_ )?redis\\.\\d", "redis.<slot>"),
             new Mask("^.*(redis:bad <node> (?!Shutdown Failed)|Shutdown Running).*\n", ""),
             new Mask("^<short-id> \\S+ \\w+:\\S+ m1 \\w+ \\w+ <age> ago.*", "<a task of m1>"),
             new Mask(" \\|.*", " | <what it wrote>"));
 
-    /** Whether it can be repeated, since it changes nothing. */
+    /** Returns true if the command changes nothing, so that it can be retried. */
     public boolean onlyLooks() {
         return is("(version|info|\\w+ (ls|ps|inspect|logs|services))\\b.*");
     }
 
-    /** Whether the words after {@code docker} match. */
+    /** Returns true if the arguments after {@code docker} match the regular expression. */
     public boolean is(String pattern) {
         return command.matches("docker (?:" + pattern + ")");
     }
 
-    /** The same with another output. */
+    /** Returns a copy with different output. */
     public RecordedCommand with(String other) {
         return new RecordedCommand(command, other, exitCode);
     }
 
-    /** Output and exit code with words such as {@code <id>} for what chance decides, and without the blanks that follow from it. */
+    /**
+     * Returns the output and exit code, with placeholders such as {@code <id>} for nondeterministic values and without
+     * the padding that depends on them.
+     */
     public String masked() {
         String text = masked(text(output.lines().map(line -> line.strip().replaceAll("\\s+", " "))
                 .filter(line -> !line.isEmpty())), MASKS);
@@ -82,7 +88,7 @@ public record RecordedCommand(String command, String output, int exitCode) {
             text = text(masked(text, OF_A_CRASH_LOOP).lines().distinct().sorted());
         }
         if (is("stack deploy .*|service ps job1")) {
-            // The client goes by the order of a hash table, or by that of ids.
+            // The client prints these in hash table order or in id order.
             text = text(text.lines().sorted());
         }
         return text + "[exit " + exitCode + "]\n";

@@ -7,14 +7,14 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * What a swarm of Docker answered to its client, as it was recorded, and where Mure is known to answer otherwise. Its managers h1 to h3 are m1 to
- * m3 here, its workers h4 and h5 are w4 and w5.
+ * A recorded session of the Docker CLI with a real Docker swarm, and the known differences in Mure's output. The
+ * recording's managers h1 to h3 are renamed to m1 to m3, and its workers h4 and h5 to w4 and w5.
  */
 public record SwarmTranscript(List<RecordedCommand> exchanges, List<Difference> differences) {
 
     private static final Pattern EXCHANGE = Pattern.compile("(?ms)^\\$ (.*?)\n(.*?)^\\[exit (\\d+)]");
 
-    /** A paragraph of {@code differences.txt}, which says how it is read. */
+    /** One paragraph of {@code differences.txt}; that file documents the format. */
     public record Difference(List<String> inManual, List<String> commands, Pattern recorded, String instead) {
 
         private static Difference parse(String paragraph) {
@@ -42,7 +42,7 @@ public record SwarmTranscript(List<RecordedCommand> exchanges, List<Difference> 
                 Stream.of(GoldenText.read("swarm/differences.txt").split("\n\n")).map(Difference::parse).toList());
     }
 
-    /** What Mure has to answer where Docker answered so, {@linkplain RecordedCommand#masked masked}. */
+    /** Returns the {@linkplain RecordedCommand#masked masked} output that Mure must produce for a recorded command. */
     public String expected(RecordedCommand recorded) {
         String text = recorded.masked();
         for (Difference difference : differences) {

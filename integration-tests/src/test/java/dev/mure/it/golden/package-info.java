@@ -1,4 +1,4 @@
-/** Compares what the command line prints with texts that say what it must print. */
+/** Compares CLI output with golden files. */
 @NullMarked
 package dev.mure.it.golden;
 

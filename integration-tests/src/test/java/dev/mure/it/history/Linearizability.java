@@ -12,13 +12,14 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Whether the operations on one register can be put in an order in which each takes effect at one moment between its call and its
- * answer. A search over such orders that looks at no pair of (operations done, value) twice, after Wing and Gong, <cite>Testing and
- * Verifying Concurrent Objects</cite> (1993), and Lowe, <cite>Testing for Linearizability</cite> (2017).
+ * Checks whether the operations on one register can be ordered so that each takes effect atomically between its
+ * invocation and its response. Searches the possible orders, visiting each pair of (linearized operations, value) at
+ * most once. Based on Wing and Gong, <cite>Testing and Verifying Concurrent Objects</cite> (1993), and Lowe,
+ * <cite>Testing for Linearizability</cite> (2017).
  */
 public final class Linearizability {
 
-    /** A point of the search: what was put in order so far, and what the register holds then. */
+    /** A search state: the operations linearized so far, and the resulting register value. */
     private record Point(BitSet done, long value) {}
 
     private final List<RegisterOperation> operations;
@@ -31,11 +32,10 @@ public final class Linearizability {
     }
 
     /**
-     * Looks for an order.
+     * Searches for a linearization.
      *
-     * @param initial
-     *            what the register holds before all operations
-     * @return what can't be put in order; empty if the history is linearizable
+     * @param initial the register's value before the first operation
+     * @return a description of the operations that cannot be linearized; empty if the history is linearizable
      */
     public static Optional<String> violation(List<RegisterOperation> operations, long initial) {
         return new Linearizability(operations, initial).search();
@@ -69,7 +69,10 @@ public final class Linearizability {
         return Optional.of(explanation());
     }
 
-    /** What may come next: whatever was called before the first of the others was answered. */
+    /**
+     * Returns the operations that may be linearized next: the remaining ones that were invoked before any remaining one
+     * returned.
+     */
     private List<Integer> candidates(BitSet done) {
         List<Integer> candidates = new ArrayList<>();
         long firstAnswer = Long.MAX_VALUE;

@@ -56,7 +56,7 @@ class LinearizabilityTest {
         assertFails(read(1, 0, 1), unanswered(0, 1, 2));
     }
 
-    /** Makes histories of a register that works, with as many clients as there are at most in a test. */
+    /** Generates histories of a correct register, with as many clients as any test uses. */
     @Test
     void historiesOfAWorkingRegisterHold() {
         for (int seed = 0; seed < 200; seed++) {

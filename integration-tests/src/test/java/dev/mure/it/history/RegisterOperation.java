@@ -1,33 +1,32 @@
 package dev.mure.it.history;
 
 /**
- * One call on one register, as the client that made it saw it.
+ * One operation on one register, as observed by the calling client.
  *
- * @param client
- *            who called
- * @param call
- *            what was asked and answered
- * @param invoked
- *            monotonic time in nanoseconds before the request was sent
- * @param returned
- *            and after the answer was there; {@link Long#MAX_VALUE} if none came
+ * @param client the number of the client
+ * @param call the request and its result
+ * @param invoked the monotonic time in nanoseconds before the request was sent
+ * @param returned the monotonic time after the response arrived; {@link Long#MAX_VALUE} if there was none
  */
 public record RegisterOperation(int client, Call call, long invoked, long returned) {
 
-    /** What was asked and what was answered. Every value is written once only. */
+    /** A request and its result. Each value is written at most once. */
     public sealed interface Call {
 
-        /** What a register holds after the call, if it may hold that value before it; {@link #IMPOSSIBLE} if it may not. */
+        /**
+         * Returns the register's value after this call, given its value before; {@link #IMPOSSIBLE} if the call's
+         * result contradicts that value.
+         */
         long after(long before);
 
-        /** Whether it certainly took place: there was an answer. */
+        /** Returns true if the call definitely took place, because the client received a response. */
         boolean certain();
     }
 
-    /** No register holds it. */
+    /** A sentinel that no register ever holds. */
     public static final long IMPOSSIBLE = Long.MIN_VALUE;
 
-    /** A read that saw a value. */
+    /** A read that returned a value. */
     public record Read(long seen) implements Call {
         @Override
         public long after(long before) {
@@ -41,10 +40,10 @@ public record RegisterOperation(int client, Call call, long invoked, long return
     }
 
     /**
-     * A write on condition that the register still holds what was read.
+     * A compare-and-swap.
      *
-     * @param certain
-     *            whether it was acknowledged; without an answer it was done, will be done, or never is
+     * @param confirmed true if it was acknowledged; without a response, it may have taken effect, may do so later, or
+     *     may never
      */
     public record Swap(long expected, long next, boolean certain) implements Call {
         @Override
@@ -53,7 +52,7 @@ public record RegisterOperation(int client, Call call, long invoked, long return
         }
     }
 
-    /** The same, refused because the register holds something else. */
+    /** A compare-and-swap that was rejected because the register held a different value. */
     public record Refused(long expected) implements Call {
         @Override
         public long after(long before) {

@@ -1,4 +1,4 @@
-/** Histories of calls on the Control API, and whether they are linearizable. */
+/** Histories of Control API calls, and a linearizability checker for them. */
 @NullMarked
 package dev.mure.it.history;
 

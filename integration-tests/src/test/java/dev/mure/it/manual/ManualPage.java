@@ -11,11 +11,14 @@ import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** A page of the manual, or some of its sections. What stands behind {@code $} in a block of the kind {@code console} is to be typed. */
+/**
+ * A page of the manual, or some of its sections. Each line after a {@code $} prompt in a {@code console} block is a
+ * command to run.
+ */
 record ManualPage(String text) {
 
     private static final Pattern BLOCK = Pattern.compile("(?ms)^```console\n(.*?)^```$");
-    /** A here-document, or a line with those that continue it; then what is shown. */
+    /** Matches a command (a here-document, or a line with its continuation lines), followed by its expected output. */
     private static final Pattern STEP =
             Pattern.compile("(?m)^\\$ (.*<<'EOF'\n(?s:.*?)\nEOF|(?:.*\\\\\n)*.*)\n((?:(?!\\$ ).*\n)*)");
 
@@ -23,12 +26,12 @@ record ManualPage(String text) {
         return new ManualPage(Files.readString(Path.of("../docs", name)));
     }
 
-    /** Without the sections whose headings end with those words. */
+    /** Returns the page without the sections whose headings end with the suffix. */
     ManualPage without(String words) {
         return sections(heading -> !heading.endsWith(words));
     }
 
-    /** The sections alone whose headings are those. */
+    /** Returns only the sections with the given heading. */
     ManualPage only(String heading) {
         return sections(line -> line.endsWith("# " + heading));
     }

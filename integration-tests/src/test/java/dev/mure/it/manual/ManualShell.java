@@ -10,14 +10,16 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 
-/** One shell in an empty directory, into which a reader types a page from top to bottom. */
+/** Runs the commands of a manual page from top to bottom, in one shell that starts in an empty directory. */
 final class ManualShell {
 
     private static final Duration LIMIT = Duration.ofMinutes(10);
 
     private ManualShell() {}
 
-    /** Stops at the first step that ends otherwise than the page says. */
+    /**
+     * Runs the steps and checks their output. Stops at the first step whose exit code differs from the documented one.
+     */
     static void type(MureCli reader, List<ManualStep> steps) throws IOException {
         try (TestFolder directory = TestFolder.create()) {
             Path seen = directory.folder("seen");

@@ -8,10 +8,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A command of a page. It ends with 0, unless its comment is {@code # exit code N}.
+ * A command from a manual page. It must exit with 0, unless it has the comment {@code # exit code N}.
  *
- * @param shown
- *            the lines below it: an excerpt of what it prints, in which {@code …} stands for any text
+ * @param expectedLines the lines below the command: an excerpt of its output, in which {@code …} matches any text
  */
 record ManualStep(String command, List<String> shown) {
 
@@ -26,7 +25,7 @@ record ManualStep(String command, List<String> shown) {
         return comment.find() ? Integer.parseInt(comment.group(1)) : 0;
     }
 
-    /** Each shown line is printed, and in that order. */
+    /** Asserts that the output contains all expected lines, in order. */
     void assertShownIn(String output) {
         Iterator<String> printed = output.lines().map(ManualStep::masked).iterator();
         for (String line : shown) {
@@ -39,7 +38,7 @@ record ManualStep(String command, List<String> shown) {
         }
     }
 
-    /** Without what differs from run to run: ids, nodes, ages, and so the widths of columns. */
+    /** Masks values that differ between runs: ids, nodes, ages, and the column widths that depend on them. */
     private static String masked(String line) {
         return line.strip().replaceAll("\\s+", " ")
                 .replaceAll("(\\d+ \\w+|[Aa]bout a minute|[Ll]ess than a second) ago", "AGE")

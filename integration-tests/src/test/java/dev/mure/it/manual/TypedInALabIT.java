@@ -10,13 +10,13 @@ import java.util.UUID;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** docs/tutorial.md, by a reader who has nothing but {@code mure} and {@code curl}. */
+/** Runs the commands of docs/tutorial.md for a reader who has only {@code mure} and {@code curl}. */
 @Tag("long-3")
 class TypedInALabIT {
 
     @Test
     void theTutorialWorksAsTypedAndLeavesNothing() throws IOException {
-        // The one thing that is not as it stands: other tests share this machine's ports.
+        // The only deviation from the page: other tests share this host's ports.
         ManualPage tutorial =
                 new ManualPage(ManualPage.of("tutorial.md").text().replace("8080", Integer.toString(FreePorts.next())));
         try (TestFolder home = TestFolder.create()) {

@@ -21,7 +21,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** docs/tutorial.md and docs/recipes.md on one machine with Docker, as {@code mure swarm init} leaves it. */
+/**
+ * Runs the commands of docs/tutorial.md and docs/recipes.md on a single host with Docker, set up as by
+ * {@code mure swarm init}.
+ */
 @Order(1)
 @Tag("long-3")
 @DisabledIfSystemProperty(named = "mure.docker", matches = "host", disabledReason = "has a host of its own")

@@ -1,4 +1,4 @@
-/** Pages of the manual, typed as they stand. */
+/** Runs the commands in the manual exactly as written. */
 @NullMarked
 package dev.mure.it.manual;
 

@@ -26,8 +26,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A real swarm moves to Mure and back. Swarm's own ingress and virtual IPs need IPVS, which not every kernel has: so its tasks are asked at ports of
- * their nodes.
+ * Migrates services from a real swarm to Mure and back. Swarm's ingress and virtual IPs need IPVS, which not every
+ * kernel has, so the tests reach Swarm's tasks through host ports.
  */
 @DisabledIfSystemProperty(named = "mure.docker", matches = "host", disabledReason = "has an engine on each host")
 @Tag("long-1")
@@ -125,7 +125,10 @@ class ImportIT {
         SWARM.awaitServices("shop_db=2/2", "shop_web=1/1", "migrate=0/1 (1/1 completed)");
     }
 
-    /** The command is killed while Mure prepares and while Swarm stops, and loses its leader while Mure starts. */
+    /**
+     * Kills the command while Mure prepares the tasks and again while Swarm stops its tasks, then kills the leader
+     * while Mure starts them.
+     */
     private void moveThroughFaults() {
         killWhen(() -> SWARM.docker("ps -a --filter label=dev.mure.task").contains("shop_db"), "shop");
         killWhen(() -> specs().contains("mure.parked"), "shop");
@@ -178,7 +181,10 @@ class ImportIT {
         return SWARM.docker("service inspect --format {{.Spec|json}} shop_db shop_web");
     }
 
-    /** Each slot has a volume of its own, so one on the wrong node would have lost it. */
+    /**
+     * Writes a key on each node. Each slot has its own volume, so a slot that moved to the wrong node would lose its
+     * key.
+     */
     private static void write(String key) {
         NODES.forEach(node -> awaitAnswer(node, DB, "set " + key + " " + node, "OK"));
     }

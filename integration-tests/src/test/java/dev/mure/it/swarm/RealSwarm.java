@@ -14,7 +14,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** A Docker Swarm of two private engines, a manager and a worker, on the hosts of a cluster's agents. It ends with that cluster. */
+/**
+ * A Docker Swarm of two private engines, a manager and a worker, on the hosts of a cluster's agents. It is shut down
+ * together with that cluster.
+ */
 public final class RealSwarm {
 
     public static final String MANAGER = "a1";
@@ -22,13 +25,13 @@ public final class RealSwarm {
 
     private final EngineHosts hosts = new EngineHosts(MANAGER, WORKER);
 
-    /** Makes it. */
+    /** Starts the engines, forms the swarm, and returns the runtime for the agents. */
     public AgentRuntime runtime() {
         AgentRuntime runtime = hosts.runtime();
         try {
             List.of(MANAGER, WORKER).forEach(hosts::shareMounts);
             String address = network().host(MANAGER).address();
-            // A busy machine is no reason to take a node for down.
+            // A long heartbeat period, so that a busy host does not get a node marked down.
             docker("swarm init --dispatcher-heartbeat 30s --advertise-addr " + address);
             docker(WORKER, "swarm join --token " + docker("swarm join-token -q worker") + " " + address);
             return runtime;
@@ -42,12 +45,12 @@ public final class RealSwarm {
         return hosts.network();
     }
 
-    /** Of a node's engine. */
+    /** Returns the address of a node's engine. */
     public String address(String node) {
         return "unix://" + hosts.engine(node).socket();
     }
 
-    /** Runs Docker's client on the manager, with these words. */
+    /** Runs the Docker CLI against the manager, with space-separated arguments. */
     public String docker(String words) {
         return docker(MANAGER, words);
     }
@@ -60,13 +63,13 @@ public final class RealSwarm {
         return docker(node, "info --format {{.Swarm.NodeID}}");
     }
 
-    /** What the Redis at a port of a node answers to a client from outside. */
+    /** Sends a command from an external host to the Redis on a node's port, and returns the reply. */
     public String redis(String node, int port, String words) {
         return run(network().host("visitors").launcher(),
                 "timeout 10 redis-cli -h " + network().host(node).address() + " -p " + port + " " + words);
     }
 
-    /** Until its services are so, as {@code web=2/2}. */
+    /** Waits until the services have the given replica counts, such as {@code web=2/2}. */
     public void awaitServices(String... replicas) {
         CommandWaits.awaiting("the services of the swarm").atMost(Duration.ofMinutes(2))
                 .untilAsserted(() -> assertThat(services()).contains(replicas));

@@ -1,4 +1,4 @@
-/** A real Docker Swarm beside a cluster of Mure, and services that move between them. */
+/** A real Docker Swarm alongside a Mure cluster, and tests that migrate services between them. */
 @NullMarked
 package dev.mure.it.swarm;
 

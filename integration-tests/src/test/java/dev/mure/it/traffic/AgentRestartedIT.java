@@ -18,11 +18,11 @@ import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The service of an agent is restarted, as for an upgrade. */
+/** Restarts an agent's system service, as an upgrade does. */
 @Tag("long-3")
 class AgentRestartedIT {
 
-    /** Says each line again, in capitals. */
+    /** Echoes each line in upper case. */
     private static final String SHOUT = """
             exec perl -MIO::Socket::INET -e '
                 $door = IO::Socket::INET->new(Listen => 9, LocalPort => $ENV{PORT}, ReuseAddr => 1) or die;

@@ -19,7 +19,10 @@ import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Names of services and of plain containers, used through the Docker sockets of a manager and of a worker. */
+/**
+ * Tests name resolution between services and standalone containers, through the Docker sockets of a manager and a
+ * worker.
+ */
 @DisabledIfSystemProperty(named = "mure.docker", matches = "host", disabledReason = "has an engine on each host")
 @Tag("long-2")
 class ContainerNamesIT {
@@ -46,7 +49,8 @@ class ContainerNamesIT {
 
     @Test
     void containersResolveServicesAndAreResolvedFromOtherNodes(@TempDir Path directory) throws IOException {
-        // Compose creates the container in the first network by key; its default route is in the first one by name.
+        // Compose creates the container in the network whose key sorts first, but the default route is in the network
+        // whose name sorts first.
         String compose = ThirdParty.program("docker-compose") + " -p names -f "
                 + Files.writeString(directory.resolve("names.yml"), """
                         services: {cache: {image: "redis:3.0.6", networks: [mixed, own]}}

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Docker's client and Compose with overlay networks, at the sockets of a manager and of a worker. */
+/** Tests the Docker CLI and Compose with overlay networks, through the Docker sockets of a manager and a worker. */
 @DisabledIfSystemProperty(named = "mure.docker", matches = "host", disabledReason = "has an engine on each host")
 @Tag("long-2")
 class DockerNetworksIT {

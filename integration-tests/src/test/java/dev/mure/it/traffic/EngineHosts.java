@@ -15,7 +15,10 @@ import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** A host of its own for each agent, with a container engine that runs there. Both end with the cluster that uses them. */
+/**
+ * Gives each agent its own host with a container engine. Hosts and engines are shut down together with the cluster that
+ * uses them.
+ */
 public final class EngineHosts {
 
     private final List<String> agents;
@@ -26,7 +29,7 @@ public final class EngineHosts {
         this.agents = List.of(agents);
     }
 
-    /** Makes them. */
+    /** Creates the hosts, starts their engines, and returns the runtime for the agents. */
     public AgentRuntime runtime(DockerEngine.Trait... traits) {
         assumeTrue(DockerEngine.isRequired() || DockerEngine.missing().isEmpty(),
                 () -> DockerEngine.missing().orElse(""));
@@ -42,7 +45,10 @@ public final class EngineHosts {
         return new AgentRuntime.Engines(sockets);
     }
 
-    /** Lets an agent that is started from now on mount what its engine sees, as secrets need it. That engine must stay. */
+    /**
+     * Makes an agent that is started from now on share its engine's mount namespace, which secrets require. That engine
+     * must keep running.
+     */
     public void shareMounts(String agent) {
         Objects.requireNonNull(network).shareMounts(agent, engine(agent).pid());
     }

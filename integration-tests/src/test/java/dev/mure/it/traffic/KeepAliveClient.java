@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/** Of a visitor who asks one thing after the other. */
+/** An external client that sends requests sequentially over one keep-alive connection. */
 final class KeepAliveClient implements AutoCloseable {
 
     private final Process client;
@@ -21,7 +21,10 @@ final class KeepAliveClient implements AutoCloseable {
         this.answers = client.inputReader();
     }
 
-    /** The client makes another connection when it has lost one, of which {@code CLIENT ID} tells. */
+    /**
+     * Starts {@code redis-cli}. It reconnects when its connection is lost, which changes the result of
+     * {@code CLIENT ID}.
+     */
     static KeepAliveClient toRedis(Network network, String node, int port) {
         List<String> command = new ArrayList<>(network.host("visitors").launcher());
         command.addAll(List.of("redis-cli", "-h", network.host(node).address(), "-p", Integer.toString(port)));

@@ -14,14 +14,18 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * A program that sends requests until its input ends, each on a connection of its own, and then says how many there were, how many got no answer, how
- * many milliseconds the slowest took, for how many nobody got an answer, and what became of those without an answer. Each address has clients of its own; some of their requests take
- * the server a second.
+ * A program that sends requests, each on a new connection, until its standard input is closed. It then prints the
+ * number of requests, the number that failed, the maximum latency and the longest gap between responses in
+ * milliseconds, followed by the details of the first failures. Each address has its own clients, and some of their
+ * requests take the server a second.
  */
 final class LoadProgram {
 
     private static final int ONE_IS_LONG = 50;
-    /** What is refused or reset is lost; how quick a busy machine is, a benchmark tells. */
+    /**
+     * Generous, because only refused or reset connections should count as lost. Latency on a busy host is left to the
+     * benchmarks.
+     */
     private static final int LIMIT_MILLIS = 120_000;
     private static final long PAUSE_NANOS = 10_000_000;
 
@@ -34,7 +38,7 @@ final class LoadProgram {
 
     private LoadProgram() {}
 
-    /** What they say, and how an answer to it begins. */
+    /** The request to send, and the prefix of a successful response. */
     enum Question {
         WEB("GET /%s HTTP/1.1\r\nHost: web\r\nConnection: close\r\n\r\n", "HTTP/1.1 200"),
         REDIS("PING\r\nQUIT\r\n", "+PONG");
@@ -48,7 +52,9 @@ final class LoadProgram {
         }
     }
 
-    /** @param arguments a {@link Question}, the number of clients of each address, then HOST:PORT each */
+    /**
+     * @param arguments a {@link RequestType}, the number of clients per address, then the addresses as HOST:PORT
+     */
     public static void main(String[] arguments) throws Exception {
         Question question = Question.valueOf(arguments[0]);
         List<Thread> clients = new ArrayList<>();

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Services on three hosts with an engine each, which talk to each other by name. */
+/** Tests services that reach each other by name, on three hosts with an engine each. */
 @Order(1)
 @DisabledIfSystemProperty(named = "mure.docker", matches = "host", disabledReason = "has an engine on each host")
 @Tag("long-2")
@@ -58,7 +58,7 @@ class NetworksIT {
         mure.run("network", "rm", "shop", "office").succeeded();
     }
 
-    /** Asked by its virtual IP from a node where it may have no task. */
+    /** Sends requests to the service's virtual IP from a node that may have no task of that service. */
     private void assertNoRequestIsLost(String virtualIp) {
         mure.run("service", "scale", "db=2").succeeded();
         try (RequestLoad visits = RequestLoad.toRedis(HOSTS.network().host("a1"), List.of(virtualIp + ":6379"))) {
@@ -95,7 +95,7 @@ class NetworksIT {
         service.end();
     }
 
-    /** Its service is restarted, as for an upgrade. */
+    /** Restarts the agent's system service, as an upgrade does. */
     private void assertConnectionOutlives(MureProcess agent) {
         agent.terminate();
         MureProcess service = cluster.asService(agent);
@@ -114,7 +114,7 @@ class NetworksIT {
         cluster.withFreshToken(service).start();
     }
 
-    /** One of the nodes has no task. */
+    /** Two tasks run on three nodes, so one node has no local task. */
     private static void awaitPong(MureProcess agent) {
         awaitPong(agent, 8080);
     }
@@ -159,7 +159,7 @@ class NetworksIT {
             await("the caller is seen on " + agent.name()).atMost(LocalCluster.SETTLE_LIMIT)
                     .untilAsserted(() -> assertThat(SystemCommand.run(look))
                             .contains("addr=" + visitor.address() + ":"));
-            // As systemd-networkd does when it starts.
+            // Delete the routing rule, as systemd-networkd does when it starts.
             List<String> wipe = new ArrayList<>(HOSTS.network().host(agent.name()).launcher());
             wipe.addAll(List.of("ip", "rule", "del", "priority", "7373"));
             String _ = SystemCommand.run(wipe);

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The unmodified Prometheus with its Swarm discovery and the alert rules that the manual ships. */
+/** Runs an unmodified Prometheus with its Swarm service discovery and the alert rules from the manual. */
 @Order(1)
 @DisabledIfSystemProperty(named = "mure.docker", matches = "host", disabledReason = "has an engine on each host")
 @Tag("long-3")
@@ -67,7 +67,7 @@ class PrometheusIT {
                         .containsExactlyInAnyOrder("mure https://" + address + ":7372/metrics up",
                                 "tasks http://" + address + ":8099/metrics up",
                                 "services http://" + address + ":8099/metrics up");
-                // Pending alerts count: they fire when their time is over.
+                // Pending alerts count too: they fire once their `for` duration has elapsed.
                 assertThat(list("alerts", "alerts")).extracting(alert -> alert.getAsJsonObject("labels"))
                         .filteredOn(labels -> labels.has("service"))
                         .extracting(labels -> text(labels, "alertname") + " " + text(labels, "service"))

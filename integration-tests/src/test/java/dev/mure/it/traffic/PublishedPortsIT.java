@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** A service on three hosts, asked at each of them all the time. */
+/** Sends continuous requests to a service's published port on each of three hosts. */
 @Tag("long-3")
 class PublishedPortsIT {
 
@@ -60,7 +60,7 @@ class PublishedPortsIT {
         }
     }
 
-    /** As name servers need it: the same number over both, and answers from where was asked. */
+    /** DNS servers need this: the same port for TCP and UDP, and replies from the address that was queried. */
     @Test
     void datagramsGetThroughAnyNode() {
         SHARED.get().cli()
@@ -75,7 +75,7 @@ class PublishedPortsIT {
         }
     }
 
-    /** The socket hears nobody else. */
+    /** Uses a connected socket, which ignores replies from any other address. */
     private static String ask(Network.Host from, String address) throws IOException {
         List<String> command = new ArrayList<>(from.launcher());
         command.addAll(List.of("perl", "-MIO::Socket::INET", "-e", """

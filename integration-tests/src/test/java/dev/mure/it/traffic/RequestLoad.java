@@ -9,7 +9,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Requests that are sent all the time, by {@link LoadProgram} on a host of their own. */
+/** A continuous stream of requests, sent by {@link LoadProgram} from a separate host. */
 public final class RequestLoad implements AutoCloseable {
 
     private final Process process;
@@ -19,20 +19,20 @@ public final class RequestLoad implements AutoCloseable {
     }
 
     /**
-     * What became of them.
+     * The outcome of the requests.
      *
-     * @param slowestMillis what the one that took longest took
-     * @param gapMillis the longest time between two answers
-     * @param losses the first ones, a line each
+     * @param maxLatencyMillis the latency of the slowest request
+     * @param maxGapMillis the longest time between two responses
+     * @param losses the first failed requests, one line each
      */
     public record Count(int sent, int lost, long slowestMillis, long gapMillis, List<String> losses) {}
 
-    /** Begins to ask these nodes, each with so many clients. */
+    /** Starts sending HTTP requests to a port of the given nodes, with {@code clients} clients per node. */
     public static RequestLoad toPort(int port, Network network, List<String> nodes, int clients) {
         return of(Question.WEB, clients, network.host("visitors"), addresses(port, network, nodes));
     }
 
-    /** The same where a Redis answers. */
+    /** Like {@link #toHttp}, but sends Redis commands. */
     public static RequestLoad toRedis(Network network, int port, List<String> nodes, int clients) {
         return of(Question.REDIS, clients, network.host("visitors"), addresses(port, network, nodes));
     }
@@ -41,7 +41,7 @@ public final class RequestLoad implements AutoCloseable {
         return nodes.stream().map(node -> network.host(node).address() + ":" + port).toList();
     }
 
-    /** Begins to ask a Redis at these addresses, HOST:PORT each, from a host. */
+    /** Starts sending Redis commands from a host to the given HOST:PORT addresses. */
     static RequestLoad toRedis(Network.Host from, List<String> addresses) {
         return of(Question.REDIS, 2, from, addresses);
     }
@@ -59,7 +59,7 @@ public final class RequestLoad implements AutoCloseable {
         }
     }
 
-    /** Ends them. */
+    /** Stops the load and returns its result. */
     public Count end() {
         try {
             process.getOutputStream().close();

@@ -19,17 +19,17 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** All that happens to a service with a published port in its life, its managers and agents included. */
+/** Takes a service with a published port through the events of its lifecycle, including manager and agent restarts. */
 public record ServiceLifecycle(LocalCluster cluster, Program program) {
 
     private static final String NAME = "web";
     private static final Duration UPDATE_LIMIT = Duration.ofMinutes(2);
 
-    /** What serves. */
+    /** The kind of server that the tasks run. */
     public enum Program {
-        /** A process of the node. */
+        /** A process on the node. */
         PROCESS("serving:1", "serving:2", 80),
-        /** In a container, which other nodes reach in a network. */
+        /** A container, which other nodes reach through an overlay network. */
         CONTAINER("redis:3.0.6", "redis:3.0.7", 6379);
 
         private final String first;
@@ -43,7 +43,7 @@ public record ServiceLifecycle(LocalCluster cluster, Program program) {
         }
     }
 
-    /** It answers on port 8080 of every node. */
+    /** Creates the service, published on port 8080 of every node. */
     public void begin() {
         List<String> create = new ArrayList<>(List.of("service", "create", "--name", NAME, "--replicas", "2",
                 "--publish", "8080:" + program.port, "--update-monitor", "1s", "--rollback-monitor", "1s"));
@@ -55,7 +55,10 @@ public record ServiceLifecycle(LocalCluster cluster, Program program) {
         cluster.cli().run(create.toArray(String[]::new)).succeeded();
     }
 
-    /** Updates in both orders, one without its leader, more and fewer tasks, a drained node, a way back. */
+    /**
+     * Runs updates in both orders, an update during which the leader is killed, a scale-up and scale-down, a node
+     * drain, and a rollback.
+     */
     public void goOn() {
         MureCli mure = cluster.cli();
         mure.run("service", "update", "--update-order", "start-first", "--image", program.second, NAME).succeeded();
@@ -80,7 +83,7 @@ public record ServiceLifecycle(LocalCluster cluster, Program program) {
         killed.process().start();
     }
 
-    /** As when Mure itself is upgraded on one node after the other. */
+    /** Restarts the agents one at a time, as a rolling upgrade of Mure does. */
     public void startAgentsAnew() {
         for (MureProcess agent : cluster.agents()) {
             Session before = session(agent);
@@ -88,7 +91,7 @@ public record ServiceLifecycle(LocalCluster cluster, Program program) {
             agent.start();
             await(agent.name() + " is back").atMost(LocalCluster.SETTLE_LIMIT).until(() -> isHeld(before, agent));
         }
-        // On a busy machine one may have counted as down meanwhile, and what it ran has successors.
+        // On a busy host a node may have been marked down in the meantime, so that its tasks are being replaced.
         new ObservedService(cluster, NAME).awaitStops();
     }
 
@@ -97,13 +100,16 @@ public record ServiceLifecycle(LocalCluster cluster, Program program) {
                 .filter(node -> node.getName().equals(agent.name())).map(Node::getSession).findFirst().orElseThrow();
     }
 
-    /** Until then the node counts as ready, for it said that it would be away for a moment. */
+    /**
+     * Returns true once the agent has a new session. The node's state does not show this: it stays ready during an
+     * announced restart.
+     */
     private boolean isHeld(Session before, MureProcess agent) {
         Session now = session(agent);
         return !now.getId().equals(before.getId()) && now.getLostClockMillis() == 0;
     }
 
-    /** Leaves nothing of it. */
+    /** Removes the service and its network. */
     public void end() {
         cluster.cli().run("service", "rm", NAME).succeeded();
         if (program == Program.CONTAINER) {

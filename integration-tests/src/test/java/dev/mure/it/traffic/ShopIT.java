@@ -26,7 +26,10 @@ import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The life of a whole application on three hosts with an engine each, while leaders are killed and visitors come. */
+/**
+ * Takes a complete application through its lifecycle on three hosts with an engine each, under request load and while
+ * leaders are killed.
+ */
 @Order(1)
 @DisabledIfSystemProperty(named = "mure.docker", matches = "host", disabledReason = "has an engine on each host")
 @Tag("long-2")
@@ -129,7 +132,10 @@ class ShopIT {
         return user.start("stack", "deploy", "-c", FILE, "shop");
     }
 
-    /** Kills the leader when the command has said that. */
+    /**
+     * Kills the leader once the command has printed {@code marker}, then waits for the command and restarts the killed
+     * manager.
+     */
     private CliResult withoutItsLeader(RunningCli command, String words) {
         await(words).atMost(DEPLOYMENT_LIMIT).until(() -> command.written().contains(words) || !command.isAlive());
         ManagerNode leader = cluster.awaitLeader();

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Rolling updates under load behind the unmodified Traefik, which finds tasks by polling Docker's API. */
+/** Runs rolling updates under load behind an unmodified Traefik, which discovers tasks by polling the Docker API. */
 @Order(1)
 @DisabledIfSystemProperty(named = "mure.docker", matches = "host", disabledReason = "has an engine on each host")
 @Tag("long-2")

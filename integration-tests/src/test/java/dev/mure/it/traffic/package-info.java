@@ -1,4 +1,4 @@
-/** Requests to published ports, from a host of their own, while the cluster changes. */
+/** Tests that send requests to published ports from a separate host while the cluster changes. */
 @NullMarked
 package dev.mure.it.traffic;
 

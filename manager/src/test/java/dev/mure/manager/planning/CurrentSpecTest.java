@@ -22,13 +22,16 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Which tasks are dirty. */
+/** Tests which tasks are up to date and which are outdated. */
 class CurrentSpecTest {
 
     private static final TaskSpec SPEC =
             TaskSpec.newBuilder().setContainer(ContainerSpec.newBuilder().setImage("v1")).build();
 
-    /** Whether a task of the first revision is clean when the second is current; there is one node, n1. */
+    /**
+     * Returns true if a task of the first revision is up to date when the second is current. The cluster has one node,
+     * n1.
+     */
     private static boolean clean(TaskSpec first, TaskSpec second, String nodeId) {
         return clean(Revision.newBuilder().setTask(first), Revision.newBuilder().setTask(second), nodeId);
     }
@@ -64,7 +67,7 @@ class CurrentSpecTest {
         assertThat(clean(SPEC, SPEC, "")).isTrue();
     }
 
-    /** What engines made of a tag by themselves replaces nothing; that it was pushed anew does. */
+    /** A digest that an engine resolved by itself replaces no task; a tag that was pushed again does. */
     @ParameterizedTest
     @CsvSource({"a, b, false, true", "'', b, false, true", "a, b, true, false", "'', b, true, false",
         "a, a, true, true"})

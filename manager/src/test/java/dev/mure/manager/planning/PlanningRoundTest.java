@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/** The fixed point of several planners. */
+/** Tests running several planners to a fixed point. */
 class PlanningRoundTest {
 
     private static final Changes LOOK = new Changes(new TreeSet<>(List.of("n1")), new TreeSet<>(), new TreeSet<>());

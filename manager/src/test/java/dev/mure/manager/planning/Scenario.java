@@ -45,11 +45,12 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /**
- * A cluster with one service {@code web}, told in short sentences. After each event the planners run to their fixed point, as on a
- * leader; agents act only when the test says so. Slots read {@code image desired/observed}, the oldest task first.
+ * A fluent test fixture for a cluster with one service, {@code web}. After each event the planners run to their fixed
+ * point, as on a leader; agents act only when the test steps them. A slot is formatted as
+ * {@code image desired/observed} per task, oldest first.
  *
- * <p>Images named {@code bad…} can't be prepared, {@code crash…} fail when they start, {@code hang…} start and never get to run; all
- * others run.
+ * <p>Tasks with an image named {@code bad…} cannot be prepared, with {@code crash…} fail at startup, and with
+ * {@code hang…} stay STARTING forever; all others run.
  */
 public final class Scenario {
 
@@ -58,11 +59,11 @@ public final class Scenario {
     private final ScenarioService web = new ScenarioService(leader);
 
     /**
-     * The leader is lost.
+     * An injected leader failover.
      *
-     * @param planning while it commits the result of this planning, counted from 0
-     * @param survivors so many mutations of it are committed, the rest is lost
-     * @param outageMillis how long there is no leader
+     * @param planIndex the zero-based index of the non-empty plan during whose commit the leader is lost
+     * @param committedMutations the number of that plan's mutations that are committed; the rest are lost
+     * @param outageMillis the time without a leader
      */
     public record Failover(int planning, int survivors, long outageMillis) {}
 
@@ -74,7 +75,7 @@ public final class Scenario {
                         .setNodeGrace(Durations.fromSeconds(5))));
     }
 
-    /** A cluster of nodes n1, n2 … that are ready. */
+    /** Creates a cluster of ready nodes n1, n2 and so on. */
     public static Scenario nodes(int count) {
         Scenario scenario = new Scenario();
         for (int i = 1; i <= count; i++) {
@@ -83,16 +84,19 @@ public final class Scenario {
         return scenario;
     }
 
-    /** Like {@link #nodes}, but the leader is lost at some time. */
+    /** Like {@link #nodes}, but injects a leader failover. */
     public static Scenario nodes(int count, Failover failover) {
         Scenario scenario = nodes(count);
         scenario.leader.failOver(failover);
         return scenario;
     }
 
-    // ---- what users do
+    // ---- user actions
 
-    /** Docker's defaults: restart any after 5 s; update one at a time, no delay, pause at the first failure, monitor 5 s. */
+    /**
+     * Creates the service with Docker's defaults: restart on any exit after 5 s; update one slot at a time without
+     * delay, pause on the first failure, monitor for 5 s.
+     */
     public Scenario create(String image, int replicas) {
         return create(image, replicas, restart -> restart);
     }
@@ -101,7 +105,7 @@ public final class Scenario {
         return commit(ScenarioService.replicated(image, replicas, restart));
     }
 
-    /** A global service, otherwise as {@link #create}. */
+    /** Like {@link #create}, but creates a global service. */
     public Scenario createGlobal(String image) {
         return commit(ScenarioService.global(image));
     }
@@ -118,7 +122,7 @@ public final class Scenario {
                 service -> service.setJob(Job.getDefaultInstance()).setGlobal(GlobalMode.getDefaultInstance())));
     }
 
-    /** A manual rollback, as the API decides it. */
+    /** Starts a manual rollback, as the API does. */
     public Scenario rollback() {
         Revision target = Rollback.target(state(), service()).orElseThrow();
         return commit(Rollback.to(state(), service(), target, "manually requested rollback", now()));
@@ -148,12 +152,12 @@ public final class Scenario {
         return service(service -> service.addLabels(Label.newBuilder().setKey(key)));
     }
 
-    /** Every node is to answer for the service. */
+    /** Publishes a TCP ingress port, on which every node serves the service. */
     public Scenario publish(int port) {
         return publish(port, PortConfig.Protocol.TCP);
     }
 
-    /** The same over that protocol. */
+    /** Publishes an ingress port with the given protocol. */
     public Scenario publish(int port, PortConfig.Protocol protocol) {
         return service(service -> service.setEndpoint(EndpointSpec.newBuilder().addPorts(
                 IngressPort.newBuilder().setProtocol(protocol).setTargetPort(80).setPublishedPort(port))));
@@ -163,17 +167,17 @@ public final class Scenario {
         return service(service -> service.setEndpoint(EndpointSpec.newBuilder().setDrainPeriod(period)));
     }
 
-    /** A new revision with that image, and the rest of the one before. */
+    /** Creates a revision that differs from the current one only in its image. */
     public Scenario update(String image) {
         return update(spec -> spec.setContainer(spec.getContainer().toBuilder().setImage(image)));
     }
 
-    /** A new revision with a spec that is made from the one before. */
+    /** Creates a revision by modifying the current task spec. */
     public Scenario update(UnaryOperator<TaskSpec.Builder> change) {
         return commit(web.updated(change));
     }
 
-    /** Another version of the secret {@code db}, to which the service is updated. */
+    /** Creates a new version of the secret {@code db} and updates the service to use it. */
     public Scenario secret(String id) {
         return commit(Mutation.newBuilder()
                 .setPutObject(NamedObject.newBuilder().setId(id).setName("db")
@@ -186,14 +190,14 @@ public final class Scenario {
         return commit(Mutation.newBuilder().setRemoveObject(id));
     }
 
-    /** One of the id {@code id-of-NAME}. The first one brings the mesh. */
+    /** Creates a network with the id {@code id-of-NAME}. The first network also enables the mesh. */
     public Scenario network(String name, String subnet) {
         return cluster(cluster -> cluster.setMeshSubnet("10.127.240.0/20"))
                 .put(NamedObject.newBuilder().setId("id-of-" + name).setName(name)
                         .setNetwork(Network.newBuilder().setSubnet(subnet)).build());
     }
 
-    /** The service is updated to be in these networks and no others. */
+    /** Updates the service to be attached to exactly these networks. */
     public Scenario attach(String... networks) {
         return update(spec -> spec.clearNetworks().addAllNetworks(Stream.of(networks).sorted()
                 .map(network -> NetworkAttachment.newBuilder().setTarget("id-of-" + network).build()).toList()));
@@ -203,7 +207,7 @@ public final class Scenario {
         return steer(RolloutControl.resume(state(), service(), now()));
     }
 
-    /** What a user asked for of the rollout; it must be possible. */
+    /** Commits a user's operation on the rollout, and asserts that it was not rejected. */
     public Scenario steer(RolloutControl.Outcome outcome) {
         assertThat(outcome).isInstanceOf(RolloutControl.Outcome.Changed.class);
         return commit(((RolloutControl.Outcome.Changed) outcome).mutations());
@@ -217,19 +221,19 @@ public final class Scenario {
         return commit(nodes.availability(node, availability));
     }
 
-    /** The node's only label is {@code zone} then. */
+    /** Replaces the node's labels with the single label {@code zone}. */
     public Scenario zone(String node, String zone) {
         return commit(nodes.label(node, Label.newBuilder().setKey("zone").setValue(zone).build()));
     }
 
-    // ---- what nodes do
+    // ---- node events
 
-    /** The session is lost; the node counts as down after the grace of 5 s. */
+    /** Marks the session as lost; the node is declared down after the grace period of 5 s. */
     public Scenario sessionLost(String node) {
         return commit(nodes.lost(node, false));
     }
 
-    /** The agent was killed, or starts again; its machine is up. */
+    /** Ends the session as when the agent is killed or restarts while its host stays up. */
     public Scenario agentGone(String node) {
         return commit(nodes.lost(node, true));
     }
@@ -242,37 +246,41 @@ public final class Scenario {
         return commit(nodes.back(node));
     }
 
-    /** Its agent takes part in networks. */
+    /** Makes the node's agent a member of the network mesh. */
     public Scenario joinsNetworks(String node) {
         return membership(node, NetworkMembership.newBuilder().setPublicKey(ByteString.copyFromUtf8(node)));
     }
 
-    /** Its agent is of a build with that feature level, and passes connections on. */
+    /** Reconnects the node with an agent that has the given feature level and proxies connections. */
     public Scenario agentOfLevel(String node, int level) {
         return commit(nodes.changed(node, description -> description.setFeatureLevel(level)));
     }
 
-    /** What the node's administrator says that it has. */
+    /** Adds generic resources to the node, as its administrator would declare them. */
     public Scenario declares(String node, GenericResource... resources) {
         return commit(nodes.changed(node, description -> description.addAllGenericResources(List.of(resources))));
     }
 
-    /** What the node's machine calls itself. */
+    /** Sets the hostname that the node reports. */
     public Scenario machineCalled(String node, String hostname) {
         return commit(nodes.changed(node, description -> description.setHostname(hostname)));
     }
 
-    /** What the node's agent says of networks, in a new session. */
+    /** Opens a new session in which the agent reports the given network membership. */
     public Scenario membership(String node, NetworkMembership.Builder membership) {
         return commit(nodes.changed(node, description -> description.setNetworks(membership)));
     }
 
-    /** What `node rm` does to a node that is down. */
+    /** Removes a node that is down, as {@code node rm} does. */
     public Scenario removeNode(String node) {
         return removeNode(node, false);
     }
 
-    /** @param release whether those who had data there are let go */
+    /**
+     * Removes a node.
+     *
+     * @param release true to release the slots that had data on the node
+     */
     public Scenario removeNode(String node, boolean release) {
         return commit(NodeRemoval.of(state(), state().node(node).orElseThrow(), release));
     }
@@ -285,18 +293,21 @@ public final class Scenario {
         return commit(Mutation.newBuilder().setCondemnTask(CondemnTask.newBuilder().setTaskId(task).setNodeId(node)));
     }
 
-    /** The agent of the slot's newest task that is still wanted reports. */
+    /** Reports a state for the slot's newest desired task. */
     public Scenario observe(int slot, TaskState seen) {
         return observe(newest(slot), seen);
     }
 
-    /** The agent of the slot's newest task that is still wanted reports that it failed, and whose fault that was. */
+    /** Reports that the slot's newest desired task failed, with the given kind of failure. */
     public Scenario fail(int slot, TaskState seen, FailureKind kind) {
         return commit(nodes.observation(newest(slot), seen,
                 status -> status.setFailure(kind).setError(kind.name())));
     }
 
-    /** The same of a task whose registry is busy: it waits for it, or gives way. */
+    /**
+     * Reports a busy registry for the slot's newest desired task, which keeps waiting or, if the state is REJECTED,
+     * yields to another node.
+     */
     public Scenario registryBusy(int slot, TaskState seen) {
         return commit(nodes.observation(newest(slot), seen, status -> status.setRegistryTrouble(true)
                 .setFailure(seen == TaskState.TASK_STATE_REJECTED
@@ -305,7 +316,10 @@ public final class Scenario {
                 .setError("registry r.example is busy (toomanyrequests: slow down)")));
     }
 
-    /** The same of one that was started, as its agent says. */
+    /**
+     * Reports an infrastructure failure of the slot's newest desired task after it started, with the given container
+     * status.
+     */
     public Scenario failWith(int slot, ContainerStatus container) {
         return commit(nodes.observation(newest(slot), TaskState.TASK_STATE_FAILED,
                 status -> status.setFailure(FailureKind.FAILURE_KIND_INFRASTRUCTURE).setContainer(container)));
@@ -315,7 +329,10 @@ public final class Scenario {
         return commit(nodes.observation(task, seen, status -> status));
     }
 
-    /** All agents with a session do what they are told and report it, one step each. Says whether there was anything to do. */
+    /**
+     * Lets every connected agent move each of its tasks one step towards the desired state and report it. Returns false
+     * if there was nothing to do.
+     */
     public boolean agentsStep() {
         List<Mutation.Builder> news = nodes.step();
         if (!news.isEmpty()) {
@@ -324,7 +341,7 @@ public final class Scenario {
         return !news.isEmpty();
     }
 
-    /** Agents act until there is nothing left to do without time passing. */
+    /** Steps the agents until nothing changes any more, without advancing time. */
     public Scenario settle() {
         for (int i = 0; agentsStep(); i++) {
             assertThat(i).as("steps without time passing").isLessThan(200);
@@ -332,7 +349,7 @@ public final class Scenario {
         return this;
     }
 
-    /** Agents act, so many steps of each. */
+    /** Steps the agents the given number of times. */
     public Scenario agents(int steps) {
         for (int i = 0; i < steps; i++) {
             agentsStep();
@@ -340,7 +357,7 @@ public final class Scenario {
         return this;
     }
 
-    /** Time passes, agents act at once. */
+    /** Advances time while the agents act immediately. */
     public Scenario settleFor(long millis) {
         settle();
         for (long passed = 0; passed < millis; passed += 100) {
@@ -351,19 +368,19 @@ public final class Scenario {
 
     // ---- time
 
-    /** Time passes; what is due is looked at when it is due. */
+    /** Advances time, and runs the planners whenever a timer is due. */
     public Scenario pass(long millis) {
         leader.pass(millis);
         return this;
     }
 
-    /** Time passes, and nobody looks. */
+    /** Advances time without running the planners. */
     public Scenario passWithoutLeader(long millis) {
         leader.passUnseen(millis);
         return this;
     }
 
-    /** A new leader: no timers, everything counts as changed. */
+    /** Simulates a new leader, which has no timers and treats everything as changed. */
     public Scenario leaderChange() {
         leader.beginAnew();
         return this;
@@ -373,7 +390,7 @@ public final class Scenario {
         return leader.now();
     }
 
-    // ---- what is to be seen
+    // ---- queries
 
     public ClusterState state() {
         return leader.state();
@@ -387,7 +404,7 @@ public final class Scenario {
         return state().rollout(ScenarioService.ID).orElseThrow();
     }
 
-    /** State and message of the rollout; "none" if there is no rollout. */
+    /** Returns the state and message of the rollout, or "none" if there is no rollout. */
     public String update() {
         return web.rollout();
     }
@@ -404,37 +421,37 @@ public final class Scenario {
         return tasks(slot).getFirst();
     }
 
-    /** All tasks of a slot, the oldest first. */
+    /** Formats all tasks of a slot, oldest first. */
     public String slot(int slot) {
         return web.slot(slot);
     }
 
-    /** Per slot the wanted tasks. */
+    /** Formats the desired tasks of every slot. */
     public String wanted() {
         return web.wanted();
     }
 
-    /** Where the wanted tasks are, by slot. */
+    /** Formats the nodes of the desired tasks, as {@code slot@node}. */
     public String placement() {
         return web.placement();
     }
 
-    /** How many slots run an image, as observed. */
+    /** Counts the tasks that are observed to run the image. */
     public long running(String image) {
         return web.running(image);
     }
 
-    /** Everything that happened so far. */
+    /** Returns all transactions so far. */
     public List<Transaction> history() {
         return leader.history();
     }
 
-    /** Everything that was decided by planners so far. */
+    /** Returns the transactions that the planners produced so far. */
     public List<Transaction> decisions() {
         return leader.decisions();
     }
 
-    // ---- how it goes on
+    // ---- committing changes
 
     private Scenario service(UnaryOperator<Service.Builder> change) {
         return commit(web.changed(change));

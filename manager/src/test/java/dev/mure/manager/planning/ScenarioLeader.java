@@ -16,7 +16,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** The leader of a {@link Scenario}: after each event, and when something is due, it plans until there is nothing left to do. */
+/**
+ * The leader of a {@link Scenario}: runs the planners to a fixed point after each event and whenever a timer is due.
+ */
 final class ScenarioLeader {
 
     private final List<Transaction> history = new ArrayList<>();
@@ -33,7 +35,7 @@ final class ScenarioLeader {
         round = new PlanningRound(Planners.inOrder(() -> "t" + ++lastId));
     }
 
-    /** Plannings count from here on. */
+    /** Schedules a failover; plans are counted from this call. */
     void failOver(Failover when) {
         plannings = 0;
         failover = when;
@@ -94,7 +96,7 @@ final class ScenarioLeader {
         now += millis;
     }
 
-    /** As a new leader does: it has no timers, everything counts as changed. */
+    /** Starts a new term: clears the timers and treats everything as changed. */
     void beginAnew() {
         timers.clear();
         Changes _ = apply(

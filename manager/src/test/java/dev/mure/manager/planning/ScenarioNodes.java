@@ -22,7 +22,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
 
-/** What is told of the nodes of a {@link Scenario}, and what their agents report. */
+/** Builds the mutations for the nodes of a {@link Scenario}, and simulates their agents. */
 final class ScenarioNodes {
 
     private final ScenarioLeader leader;
@@ -52,7 +52,10 @@ final class ScenarioNodes {
 
     // ---- sessions
 
-    /** As it described itself the last time, if networks were part of that. */
+    /**
+     * Opens a new session. The previous description is reused if it included network membership; otherwise the default
+     * is used.
+     */
     Mutation.Builder back(String node) {
         return session(node, leader.state().node(node)
                 .map(Node::getDescription)
@@ -61,7 +64,7 @@ final class ScenarioNodes {
                         .setFeatureLevel(FeatureLevel.CURRENT).build()));
     }
 
-    /** The node describes itself anew, and passes connections on. */
+    /** Opens a new session with a modified description, in which the agent proxies connections. */
     Mutation.Builder changed(String node, UnaryOperator<NodeDescription.Builder> change) {
         NodeDescription.Builder known = leader.state().node(node).orElseThrow().getDescription().toBuilder();
         return session(node, change.apply(known.setTrafficAddress(node + ":7373")).build());
@@ -90,7 +93,7 @@ final class ScenarioNodes {
 
     // ---- tasks
 
-    /** What all agents with a session have to report after one step of what they are told. */
+    /** Returns the reports of all connected agents after each task has moved one step towards its desired state. */
     List<Mutation.Builder> step() {
         List<Mutation.Builder> news = new ArrayList<>();
         ClusterState state = leader.state();
@@ -106,7 +109,10 @@ final class ScenarioNodes {
         return news;
     }
 
-    /** Only these wait until their stop is released: other scenarios need no time to pass for a stop. */
+    /**
+     * Only tasks with a shutdown delay wait for their stop to be released, so that other scenarios need not advance
+     * time for a stop.
+     */
     private boolean hasShutdownDelay(Task task) {
         return leader.state().service(task.getServiceId())
                 .filter(service -> service.getEndpoint().hasShutdownDelay() || ShutdownDelay.millis(service) > 0)

@@ -19,7 +19,10 @@ import java.util.Locale;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
-/** The service {@code web} of a {@link Scenario}: how users create and change it, and how it is doing, in a few words. */
+/**
+ * The service {@code web} of a {@link Scenario}: builds the mutations that create and update it, and formats its status
+ * compactly.
+ */
 final class ScenarioService {
 
     static final String ID = "web";
@@ -34,7 +37,7 @@ final class ScenarioService {
         return leader.state().service(ID).orElseThrow();
     }
 
-    // ---- what users ask for
+    // ---- user requests
 
     static Mutation.Builder[] replicated(String image, int replicas, UnaryOperator<RestartPolicy.Builder> restart) {
         return created(image, restart, service -> service
@@ -83,7 +86,7 @@ final class ScenarioService {
             Mutation.newBuilder().setPutService(service.setRevision(number))};
     }
 
-    // ---- how it is doing
+    // ---- status
 
     String rollout() {
         return leader.state().rollout(ID)

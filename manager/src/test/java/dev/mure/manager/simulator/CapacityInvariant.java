@@ -25,14 +25,14 @@ import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 
 /**
- * I14: no node is promised twice, neither its CPUs and memory nor a port. All is counted anew from the tasks, without the loads that
- * the state keeps.
+ * Checks I14: no node is overcommitted in CPUs, memory or host ports. All usage is recomputed from the tasks,
+ * independently of the node loads cached in the state.
  */
 final class CapacityInvariant {
 
     private CapacityInvariant() {}
 
-    /** What the tasks of a node need at once fits, as far as the managers can know. */
+    /** Checks that the peak demand of the node's tasks, as known to the managers, fits the node. */
     static void check(ClusterState state, String nodeId) {
         Optional<Node> node = state.node(nodeId);
         List<Task> there = occupants(state, nodeId).filter(task -> asks(spec(state, task))).toList();
@@ -46,7 +46,7 @@ final class CapacityInvariant {
         assertThat(claims(state, there)).as("ports promised on " + nodeId).doesNotHaveDuplicates();
     }
 
-    /** What really runs on a machine fits. */
+    /** Checks that the containers that actually run on a host fit it. */
     static void check(NodeDescription machine, Collection<TaskSpec> running) {
         if (running.stream().noneMatch(CapacityInvariant::asks)) {
             return;
@@ -60,7 +60,9 @@ final class CapacityInvariant {
                 .doesNotHaveDuplicates();
     }
 
-    /** Whether some node can take the task beyond doubt: also if it shares nothing with others of its slot. */
+    /**
+     * True if some node can certainly run the task, even without taking over resources from other tasks of its slot.
+     */
     static boolean hasPlace(ClusterState state, Task task) {
         return state.nodes().stream().anyMatch(node -> takes(state, node, task));
     }
@@ -82,7 +84,7 @@ final class CapacityInvariant {
                 && all.stream().mapToLong(CapacityInvariant::memory).sum() <= node.getDescription().getMemoryBytes();
     }
 
-    /** Whether the node is one of those that a spec asks for. */
+    /** True if the node satisfies the spec's placement constraints. */
     static boolean meets(TaskSpec spec, Node node) {
         return spec.getPlacement().getConstraintsList().stream().allMatch(constraint -> {
             boolean equal = constraint.contains("==");
@@ -118,7 +120,10 @@ final class CapacityInvariant {
         return state.tasksOnNode(nodeId).stream().filter(TaskStates::occupiesNode);
     }
 
-    /** Of a slot's tasks those that may be at work count together, and any other only if it is larger: it has to wait for them. */
+    /**
+     * Returns the peak demand of the tasks. Per slot, the tasks that may be running add up; any other task has to wait
+     * for them, so it counts only if it is larger.
+     */
     private static long atOnce(ClusterState state, List<Task> tasks, ToLongFunction<TaskSpec> amount) {
         Map<String, Long> together = new HashMap<>();
         Map<String, Long> largest = new HashMap<>();
@@ -131,7 +136,10 @@ final class CapacityInvariant {
                 slot -> Math.max(slot.getValue(), largest.getOrDefault(slot.getKey(), 0L))).sum();
     }
 
-    /** Each port as often as it is claimed: once by the tasks of a slot that follow one another, else by each task that may be at work. */
+    /**
+     * Returns each port once per claim: the sequential tasks of a slot share one claim, and each task that may be
+     * running has its own.
+     */
     private static List<Integer> claims(ClusterState state, List<Task> tasks) {
         List<Integer> claims = new ArrayList<>();
         Map<String, List<Integer>> waiting = new HashMap<>();
@@ -152,7 +160,10 @@ final class CapacityInvariant {
         return task.getServiceId() + "." + task.getSlot();
     }
 
-    /** Told to run, and not only after the end of another. What was told to stop before it started does not start any more. */
+    /**
+     * True if the task has desired state RUNNING and does not wait for another task to stop, or was stopped after it
+     * started. A task that is stopped before it starts never starts.
+     */
     private static boolean mayBeAtWork(ClusterState state, Task task) {
         if (!TaskStates.isDesired(task)) {
             return !TaskStates.isBefore(task.getStatus().getState(), TaskState.TASK_STATE_STARTING);
@@ -175,7 +186,7 @@ final class CapacityInvariant {
         return spec.getResources().getReservations();
     }
 
-    /** Those that the runtime does not choose. */
+    /** Returns the fixed host ports, excluding those that the runtime allocates. */
     private static Stream<Integer> ports(TaskSpec spec) {
         return spec.getPortsList().stream().map(PortConfig::getPublishedPort).filter(port -> port != 0);
     }

@@ -10,14 +10,14 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** What somebody knows who heard nothing but the events. */
+/** Reconstructs the set of services and nodes from the events alone, to compare it with the state. */
 final class EventReplay {
 
     private final Set<String> there = new TreeSet<>();
 
     void applied(ClusterState before, ClusterState after, Transaction transaction) {
         for (Event event : transaction.getEventsList()) {
-            // An update of a secret or config gives it another id.
+            // Secrets and configs cannot be tracked by id, because an update changes it.
             if (!event.getType().equals("service") && !event.getType().equals("node")) {
                 continue;
             }

@@ -30,8 +30,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * The leader is killed at every step of a rollout, with every part of its last decision surviving: the decisions per slot, and those
- * about the rollout, equal the ones without the kill, apart from time and ids.
+ * Kills the leader at every step of a rollout, with every prefix of its last decision surviving. The decisions for each
+ * slot and for the rollout must equal those of an undisturbed run, apart from times and ids.
  */
 @Tag("long-3")
 class FailoverTest {
@@ -156,7 +156,7 @@ class FailoverTest {
                         .settleFor(8_000)));
     }
 
-    /** The first revision has been seen to work. */
+    /** Creates the service and runs it until its first revision is stable. */
     private static Scenario stable(Scenario web, int replicas) {
         return web.create("v1", replicas).settleFor(6_000);
     }
@@ -183,7 +183,10 @@ class FailoverTest {
         }
     }
 
-    /** What was decided by planners and users, per slot and for the rollout, each in its order. A task is named by its place among those of its slot. */
+    /**
+     * Returns the decisions of planners and users in order, grouped by slot and for the rollout. A task is identified
+     * by its ordinal within its slot.
+     */
     private static Map<String, List<String>> decisions(Scenario scenario) {
         Map<String, String> names = new HashMap<>();
         Map<Integer, Integer> made = new HashMap<>();
@@ -204,7 +207,7 @@ class FailoverTest {
         switch (mutation.getKindCase()) {
             case CREATE_TASK -> tell(told, names.get(mutation.getCreateTask().getId()),
                     "create r" + mutation.getCreateTask().getRevision());
-            // Where a task goes and when it may start is decided independently.
+            // A task's placement and its start are decided independently, so they are compared separately.
             case ASSIGN_TASK -> tell(told, names.get(mutation.getAssignTask().getTaskId()) + " is placed",
                     "on " + mutation.getAssignTask().getNodeId());
             case SET_DESIRED_STATE -> tell(told, names.get(mutation.getSetDesiredState().getTaskId()),
@@ -213,10 +216,10 @@ class FailoverTest {
             case REMOVE_TASK -> tell(told, names.get(mutation.getRemoveTask()), "forget");
             case PUT_ROLLOUT -> tellOnce(told, "rollout", rollout(mutation.getPutRollout(), names));
             case OBSERVE_TASK, OPEN_SESSION, LOSE_SESSION -> {
-                // What agents do is part of the story.
+                // Agent activity is test input, not a decision.
             }
             case LEADER_BEGAN -> {
-                // The kill itself.
+                // Caused by the failover itself.
             }
             default -> tell(told, "cluster", mutation.getKindCase().name());
         }
@@ -227,7 +230,7 @@ class FailoverTest {
         told.computeIfAbsent(String.valueOf(about), name -> new ArrayList<>()).add(what);
     }
 
-    /** A new leader may write the same progress once more, with another time. */
+    /** Skips a consecutive duplicate, because a new leader may write the same progress again with a different time. */
     private static void tellOnce(Map<String, List<String>> told, String about, String what) {
         List<String> lines = told.computeIfAbsent(about, name -> new ArrayList<>());
         if (lines.isEmpty() || !lines.getLast().equals(what)) {

@@ -28,12 +28,12 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * Counts failures of rollouts a second time, from what was observed, to compare with what the rollouts counted and what they did
- * about it (I16, I17).
+ * Counts rollout failures independently from observed task states, and compares the result with each rollout's own
+ * count and its reaction (I16, I17).
  */
 final class FailureCount {
 
-    /** So many failures of a slot may be blamed on nodes before one counts. */
+    /** Number of failures of a slot that may be attributed to the infrastructure before one counts. */
     private static final int INFRASTRUCTURE_LIMIT = 3;
 
     private record Run(String serviceId, long toRevision, long startedClockMillis) {
@@ -42,13 +42,16 @@ final class FailureCount {
         }
     }
 
-    /** What was seen of the slots of one run. */
+    /** Observed failures of the slots of one rollout. */
     private static final class Seen {
-        /** Failures that have to be counted. */
+        /** Slots whose failure must be counted. */
         private final Set<Integer> certain = new TreeSet<>();
-        /** Failures that may be counted: what was added meanwhile, or made pointless by something else at the same time. */
+        /**
+         * Slots whose failure may be counted: the slot was added meanwhile, or a concurrent change made the failure
+         * irrelevant.
+         */
         private final Set<Integer> possible = new TreeSet<>();
-        /** Slots whose new task was late. */
+        /** Slots whose new task missed its deadline. */
         private final Set<Integer> late = new TreeSet<>();
         private final Map<Integer, Integer> blamedOnNodes = new TreeMap<>();
         private boolean policyChanged;
@@ -88,7 +91,10 @@ final class FailureCount {
         }
     }
 
-    /** A rollout that notes a failure of a task that has not ended does so because the slot's time was over. */
+    /**
+     * Handles a rollout write. If the rollout records a failure for a task that has not terminated, the slot's deadline
+     * must have expired.
+     */
     void noted(ClusterState before, ClusterState after, Rollout was, Rollout rollout) {
         Seen seen = runs.computeIfAbsent(Run.of(rollout), run -> new Seen());
         if (Run.of(was).equals(Run.of(rollout)) && !was.getPolicy().equals(rollout.getPolicy())) {
@@ -117,7 +123,7 @@ final class FailureCount {
                         || policy.getCondition() == RestartPolicy.Condition.ANY);
     }
 
-    /** A slot that is bound to a node which takes no tasks is none of the rollout's business. */
+    /** False if the task is pinned to a node that accepts no tasks; the rollout ignores such a slot. */
     private static boolean usable(ClusterState state, Task task) {
         return task.getOnlyNodeId().isEmpty() || state.node(task.getOnlyNodeId())
                 .filter(node -> node.getState() == NodeState.NODE_STATE_READY
@@ -125,7 +131,7 @@ final class FailureCount {
                 .isPresent();
     }
 
-    /** When nothing is on its way. */
+    /** Checks all rollouts. Call only when no entry is in flight. */
     void check(ClusterState state) {
         for (Service service : state.services()) {
             state.rollout(service.getId()).filter(rollout -> !service.getRemoved()).ifPresent(FailureCount.this::check);

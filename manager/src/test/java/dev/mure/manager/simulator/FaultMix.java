@@ -2,7 +2,9 @@ package dev.mure.manager.simulator;
 
 import java.util.Random;
 
-/** How bad the world is. Each history has its own mix, and towards its end it turns good. */
+/**
+ * Fault probabilities and delays of a simulation. Each history draws its own mix, and the faults stop towards its end.
+ */
 final class FaultMix {
 
     private final Random random;
@@ -38,7 +40,7 @@ final class FaultMix {
         return random.nextInt(over ? 3 : 20);
     }
 
-    /** How long a message takes; now and then very long. */
+    /** Returns the latency of a message, which is occasionally very high. */
     long messageDelay() {
         return !over && random.nextInt(40) == 0 ? random.nextInt(10_000) : random.nextInt(30);
     }
@@ -55,7 +57,7 @@ final class FaultMix {
         return !over && random.nextInt(100) < crashPercent;
     }
 
-    /** A container can't be made, for a reason that has to do with neither image nor spec. */
+    /** True if creating a container fails for a reason unrelated to its image or spec. */
     boolean engineFails() {
         return !over && random.nextInt(100) < enginePercent;
     }

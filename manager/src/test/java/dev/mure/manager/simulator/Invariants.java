@@ -31,7 +31,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** What must hold of every applied transaction and of every moment, whatever goes wrong. */
+/** Checks the safety invariants that must hold for every applied transaction and at every moment, under any fault. */
 final class Invariants {
 
     private final Trace trace;
@@ -40,9 +40,9 @@ final class Invariants {
     private final FailureCount failures = new FailureCount();
     private final RolloutRules rollouts = new RolloutRules(failures);
     private final Set<Transaction> asked = Collections.newSetFromMap(new IdentityHashMap<>());
-    /** Tasks that were on a node while it counted as down: they may run beside their successors. */
+    /** Tasks that were on a node while it was marked down; they may run concurrently with their successors. */
     private final Set<String> excused = new HashSet<>();
-    /** Tasks that were told to run beside the one that they replace. */
+    /** Tasks that were started alongside the task that they replace (start-first). */
     private final Set<String> beside = new HashSet<>();
 
     Invariants(Trace trace, SimulatedVolumes volumes) {
@@ -50,7 +50,7 @@ final class Invariants {
         this.volumes = volumes;
     }
 
-    /** That transaction is what a user asked for. */
+    /** Marks the transaction as requested by a user. */
     void askedFor(Transaction transaction) {
         asked.add(transaction);
     }
@@ -118,7 +118,9 @@ final class Invariants {
 
     // ---- tasks
 
-    /** I11. */
+    /**
+     * I11: desired and observed states only move forward, a terminal state is final, and a task never changes its node.
+     */
     private static void onlyForward(Task old, Task task) {
         boolean forward = task.getDesired().getState().getNumber() >= old.getDesired().getState().getNumber()
                 && task.getStatus().getState().getNumber() >= old.getStatus().getState().getNumber()
@@ -130,8 +132,9 @@ final class Invariants {
     }
 
     /**
-     * A task is told to run only when everything else in its slot is over, or its agent is told to wait for the last one; or as
-     * the one that takes over from another that serves, start-first, and then with nothing else in the slot.
+     * Checks that a task gets desired state RUNNING only if all other tasks of its slot have terminated, or its agent
+     * is instructed to wait for the last one. The exception is a start-first replacement of a serving task, with no
+     * further task in the slot.
      */
     private void startsAlone(ClusterState before, ClusterState after, Optional<Task> was, Task task) {
         boolean toldNow = task.getDesired().getState() == TaskState.TASK_STATE_RUNNING
@@ -170,14 +173,17 @@ final class Invariants {
         }
     }
 
-    /** Both are told to run in one transaction: then the younger one is looked at. */
+    /** True if both tasks are started in one transaction and the other one is newer; only the newer task is checked. */
     private static boolean followed(ClusterState before, Task task, Task other) {
         return before.task(other.getId())
                 .filter(old -> old.getDesired().getState() == TaskState.TASK_STATE_RUNNING)
                 .isEmpty() && other.getMeta().getCreatedVersion() > task.getMeta().getCreatedVersion();
     }
 
-    /** I13: nobody stops a task that is at work without a reason, and what is taken out of service has to fit the budget. */
+    /**
+     * I13: an active task is never stopped without a reason, and the slots taken out of service must fit the disruption
+     * budget.
+     */
     private void stoppedForAReason(ClusterState before, ClusterState after, Task old, Task task) {
         if (!EffectiveTaskState.mayBeRunning(after, old.toBuilder().setStatus(task.getStatus()).build())
                 || TaskStates.isDesired(task)) {
@@ -208,7 +214,7 @@ final class Invariants {
             assertThat(rest).as("successor of " + TraceText.task(task))
                     .anyMatch(other -> TaskStates.isRunning(other) || SimulatedVolumes.waitsForNode(after, other, task)
                             || !TaskStates.isBefore(other.getStatus().getState(), TaskState.TASK_STATE_READY));
-            // As it was before: what an older agent can't make is told so only while it is wanted.
+            // Evaluates the old task, because a task counts as unsupported by an older agent only while it is desired.
             boolean evicted = Eviction.isDue(after, old);
             boolean replaced = !current.isUpToDate(task) && rest.stream()
                     .anyMatch(other -> current.isUpToDate(other) && other.getRevision() != task.getRevision());
@@ -236,7 +242,7 @@ final class Invariants {
 
     // ---- revisions
 
-    /** What is noted as stable is run by all slots at once, or has done in them what it is there for. */
+    /** Checks that a revision is marked stable only when every slot is running it or has completed it successfully. */
     private static void reallyStable(ClusterState before, ClusterState after, Revision revision) {
         boolean news = revision.getStable() && before.revision(revision.getServiceId(), revision.getNumber())
                 .filter(Revision::getStable)
@@ -256,7 +262,7 @@ final class Invariants {
             assertThat(slot.tasks()).as("what runs in slot " + slot.number() + " of a stable revision")
                     .anyMatch(task -> current.isUpToDate(task) && (EffectiveTaskState.hasSucceeded(after, task)
                             || (TaskStates.isRunning(task) && (EffectiveTaskState.holdsSlot(after, task)
-                                    // A node that is emptied may take it out of service in the same step.
+                                    // A node drain may take the task out of service in the same step.
                                     || before.task(task.getId())
                                             .filter(old -> EffectiveTaskState.holdsSlot(before, old))
                                             .isPresent()))));
@@ -273,22 +279,22 @@ final class Invariants {
         assertThat(gone || newer || !stable).as("forgets revision " + number + ", the newest stable one").isTrue();
     }
 
-    /** Where an aborted update goes: to what is stable, or else to what all slots ran for a moment. */
+    /** Checks the target of an aborted update: a stable revision, or else one that all slots ran at least briefly. */
     static void leadsToWhatRan(ClusterState state, Service service) {
         assertThat(state.currentRevision(service)).as("the revision to go back to")
                 .hasValueSatisfying(revision -> assertThat(revision.hasStableAt()).isTrue());
     }
 
-    // ---- now and then
+    // ---- periodic checks
 
-    /** When nothing is on its way, a rollout has counted exactly the failures that were observed. */
+    /** Checks that each rollout has counted exactly the observed failures. Call only when no entry is in flight. */
     void checkCounters(ClusterState state) {
         failures.check(state);
     }
 
     /**
-     * What really runs, to be looked at when a process starts: at most one per slot, and the one that takes over, and on each node no
-     * more than it has; those apart whose node was given up.
+     * Checks the running containers; called when a process starts. A slot has at most one, plus a start-first
+     * replacement, and no node exceeds its capacity. Tasks whose node was marked down are exempt.
      */
     void checkContainers(Simulation world) {
         Map<SlotId, String> alive = new HashMap<>();
@@ -315,7 +321,10 @@ final class Invariants {
         }
     }
 
-    /** I20: what a slot has on a node, volumes and directories, is used by one task at a time, also where the node was given up in between. */
+    /**
+     * I20: a slot's volumes and bind mounts on a node are used by one task at a time, even if the node was marked down
+     * in between.
+     */
     private void aloneWithItsData(SimulatedAgent agent) {
         Map<SlotId, String> alive = new HashMap<>();
         for (SimulatedContainer container : agent.containers()) {

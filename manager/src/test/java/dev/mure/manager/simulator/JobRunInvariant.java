@@ -18,19 +18,22 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Checks I25: a job with restart condition none starts at most one process per run in each slot, or on each node if it is global. Runs are
- * told apart by what users changed, independently of the planners: every update begins one, unless it changes only the placement.
+ * Checks I25: a job with restart condition none starts at most one process per run in each slot, or on each node if it
+ * is global. Runs are derived from the users' changes, independently of the planners: every update starts a new run,
+ * unless it changes only the placement.
  */
 final class JobRunInvariant {
 
     private record Run(String serviceId, long number) {}
 
-    /** @param generation how often the user has scaled the slot away */
+    /**
+     * @param generation the number of times that a scale-down has removed the slot
+     */
     private record Work(Run run, String place, int generation) {}
 
-    /** By service and revision. */
+    /** Maps each service revision to the run that it belongs to. */
     private final Map<Run, Run> runs = new HashMap<>();
-    /** Runs that had another restart condition at some time. */
+    /** Runs whose restart condition was not none at some point. */
     private final Set<Run> repeatable = new HashSet<>();
     private final Map<String, Integer> generations = new HashMap<>();
     private final Map<String, Work> workByTask = new HashMap<>();
@@ -90,7 +93,7 @@ final class JobRunInvariant {
                 + (task.getOnlyNodeId().isEmpty() ? "." + task.getSlot() : "@" + task.getOnlyNodeId());
     }
 
-    /** To be called when a process of the task starts. */
+    /** Must be called when a process of the task starts. */
     void starts(Task task) {
         Work work = workByTask.get(task.getId());
         if (work != null && !repeatable.contains(work.run)) {

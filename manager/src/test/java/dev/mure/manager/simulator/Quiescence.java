@@ -26,10 +26,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** I9 and I15: some time after the last fault what runs is what was asked for, and every rollout has come to an end with a reason. */
+/**
+ * Checks I9 and I15: some time after the last fault the cluster has converged to the desired state, and every rollout
+ * has finished or paused with a reason.
+ */
 final class Quiescence {
 
-    /** What takes its time is explained only when it takes long. */
+    /** Time added to the clock for explanations, because a slow operation is explained only after it has taken long. */
     private static final long A_WHILE_MILLIS = 20_000;
 
     private final Simulation world;
@@ -54,7 +57,7 @@ final class Quiescence {
                     .stream()
                     .allMatch(task -> EffectiveTaskState.isLost(state, task)
                             && LocalVolumes.hasPersistentData(state, task))) {
-                continue; // It may still run with its data, on the node that stays away.
+                continue; // Its task may still be running on its data, on the node that stays down.
             }
             if (service.getRemoved()) {
                 problems.add("service " + service.getId() + " is still being removed");
@@ -97,7 +100,10 @@ final class Quiescence {
         }
     }
 
-    /** A user who asks why a slot does not run gets a reason and something to do, whatever happened before. */
+    /**
+     * True if the slot is running or done, or if its explanation has both a reason and a remedy. This must hold after
+     * any history.
+     */
     private boolean isExplained(ClusterState state, Slot slot) {
         boolean runs = slot.desiredTasks().stream().anyMatch(task -> EffectiveTaskState.isRunning(state, task));
         boolean done = slot.desiredTasks().isEmpty()
@@ -110,7 +116,7 @@ final class Quiescence {
         return runs || done || told.stream().anyMatch(one -> !one.getSummary().isEmpty() && !one.getStep().isEmpty());
     }
 
-    /** One slot on each node that takes tasks, and none on those that are to be emptied. */
+    /** Checks that a global service has one slot on each eligible node, and none on nodes that it has to leave. */
     private static void inspectNodes(ClusterState state, Service service, List<Slot> slots, List<String> problems) {
         TaskSpec spec = state.currentRevision(service).map(Revision::getTask).orElseThrow();
         List<String> nodes = slots.stream().map(slot -> slot.tasks().getLast().getOnlyNodeId()).toList();
@@ -138,7 +144,7 @@ final class Quiescence {
 
     private void inspect(ClusterState state, Service service, CurrentSpec current, Slot slot, boolean mayBeOld,
             List<String> problems) {
-        // One that is lost with its data goes on when its node is back; another may wait with it.
+        // A lost task with local data resumes when its node returns; a replacement may be waiting alongside it.
         List<Task> wanted =
                 slot.desiredTasks().stream().filter(task -> !EffectiveTaskState.isLost(state, task)).toList();
         if (wanted.isEmpty() && !slot.desiredTasks().isEmpty()) {
@@ -146,9 +152,9 @@ final class Quiescence {
         }
         String name = service.getId() + "." + slot.number();
         boolean onlyGood = wanted.stream().allMatch(task -> image(state, service, task.getRevision()).stays());
-        // Where no node has what it needs a task waits, be it beside the one that it is to replace.
+        // A task stays pending if no node can run it, even alongside the task that it replaces.
         boolean waits = wanted.stream().anyMatch(task -> waitsForRoom(state, task));
-        // With a limit of its own a service that has broken slots is not broken further by emptying a node.
+        // With its own max-unavailable limit, a service that has failed slots is not disrupted further by a drain.
         boolean leaves = service.hasReplicated() && wanted.stream().anyMatch(task -> Eviction.isDue(state, task));
         if (wanted.size() > 1 && onlyGood && !(leaves && (service.hasMaxUnavailable() || waits))) {
             problems.add(name + " is held twice");
@@ -172,7 +178,10 @@ final class Quiescence {
         }
     }
 
-    /** One that waits also keeps others of its service from leaving their nodes: these go a few at a time. */
+    /**
+     * True if any task of the service is unschedulable. Such a task also blocks the eviction of the others, because
+     * they move a few at a time.
+     */
     private static boolean anyWaitsForRoom(ClusterState state, Service service) {
         return state.tasksOfService(service.getId()).stream().anyMatch(task -> waitsForRoom(state, task));
     }

@@ -9,10 +9,10 @@ import dev.mure.v1.Transaction;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The log as all managers agree on it, and the state that it gives. */
+/** Simulates the committed log and the state that results from it. */
 final class ReplicatedLog {
 
-    /** Sees each transaction that is applied. */
+    /** Receives each applied transaction. */
     @FunctionalInterface
     interface Listener {
         void applied(ClusterState before, ClusterState after, Transaction transaction);
@@ -40,12 +40,15 @@ final class ReplicatedLog {
         return entries.size();
     }
 
-    /** The state clock as a manager reckons it: that of the last entry and what has passed since. */
+    /** Returns the state clock as a manager computes it: the clock of the last entry plus the time elapsed since. */
     long clock() {
         return state.clockMillis() + timeline.now() - appliedAt;
     }
 
-    /** Appends what leads to that state; another member that applies it is checked to come to the same one at the end. */
+    /**
+     * Appends a transaction with its resulting state. {@link #checkReplicas} later verifies that replaying the log
+     * yields the same state.
+     */
     void append(long term, Transaction transaction, ClusterState result) {
         Batch batch = Batch.newBuilder().setTerm(term).addTransactions(transaction).build();
         entries.add(batch);
@@ -55,7 +58,10 @@ final class ReplicatedLog {
         listeners.forEach(listener -> listener.applied(before, state, transaction));
     }
 
-    /** Another member that applies the whole log comes to the same state, and the indexes are those that the objects give. */
+    /**
+     * Checks that replaying the whole log on another member yields the same state, and that the indexes match those
+     * rebuilt from the objects.
+     */
     void checkReplicas() {
         ClusterState replica = ClusterState.empty();
         for (Batch entry : entries) {

@@ -31,7 +31,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** I15 to I18: what a rollout may do, seen from outside of the planners. */
+/** Checks the rollout invariants I15 to I18, independently of the planners. */
 final class RolloutRules {
 
     private final FailureCount failures;
@@ -40,9 +40,9 @@ final class RolloutRules {
         this.failures = failures;
     }
 
-    // ---- the rollout itself
+    // ---- rollout state
 
-    /** A rollout was written. */
+    /** Checks a rollout that has just been written. */
     void check(ClusterState before, ClusterState after, String serviceId, boolean byUser) {
         Optional<Rollout> now = after.rollout(serviceId);
         Rollout was = before.rollout(serviceId).orElseGet(Rollout::getDefaultInstance);
@@ -100,8 +100,9 @@ final class RolloutRules {
     }
 
     /**
-     * I16, I18: a slot takes a lane only while the rollout is under way, a lane is free, and its stage allows it. What was told to run
-     * beside its predecessor before, by a rollout that is forgotten, is only finished.
+     * I16, I18: a slot takes a lane only while the rollout is in progress, a lane is free, and the stage allows it. A
+     * slot is exempt if an earlier, discarded rollout already started its new task alongside the predecessor, because
+     * it is only being completed.
      */
     private static void beginsOnlyWhatItMay(ClusterState before, ClusterState after, Service service, Rollout was,
             Rollout rollout) {
@@ -144,7 +145,7 @@ final class RolloutRules {
                 most -> assertThat(begun).as("slots begun, with " + taken).isLessThanOrEqualTo(most));
     }
 
-    /** How many slots may be begun before it has to pause. */
+    /** Returns the number of slots that may be started before the rollout has to pause. */
     private static OptionalInt stage(Rollout rollout, int size) {
         IntStream steps = IntStream.of(rollout.getStepUntilSlots()).filter(slots -> slots > 0);
         if (rollout.getPromoted()) {
@@ -159,7 +160,10 @@ final class RolloutRules {
                 .filter(slots -> slots > rollout.getReleasedSlots())).min();
     }
 
-    /** I16: a slot is good only when its new task has been running for as long as the policy wants, or has done its work. */
+    /**
+     * I16: a slot is marked healthy only when its new task has been running for the policy's minimum time, or has
+     * completed.
+     */
     private static void goodForAReason(ClusterState after, Service service, Rollout was, Rollout rollout) {
         CurrentSpec current = new CurrentSpec(after, service);
         long minHealthy = Durations.toMillis(rollout.getPolicy().getMinHealthy());
@@ -179,7 +183,10 @@ final class RolloutRules {
         }
     }
 
-    /** I17: what a rollout makes of its end, and that it makes it once. */
+    /**
+     * I17: checks the conditions for completing, pausing and rolling back, and that a rollback is never itself rolled
+     * back.
+     */
     private static void endsForAReason(ClusterState after, Service service, Rollout was, Rollout rollout) {
         RolloutState state = rollout.getState();
         boolean ended = state == RolloutState.ROLLOUT_STATE_COMPLETED
@@ -221,7 +228,7 @@ final class RolloutRules {
                 .isPresent();
     }
 
-    /** I15: the time without progress begins anew only with progress, or at the end of a canary that was watched. */
+    /** I15: the progress deadline is reset only by progress, or when the canary wait ends. */
     private static void deadlineMovedForAReason(ClusterState after, Rollout was, Rollout rollout) {
         long moved = rollout.getProgressDeadlineClockMillis();
         if (moved == 0) {
@@ -249,9 +256,12 @@ final class RolloutRules {
         return millis > 0 ? millis : otherwise;
     }
 
-    // ---- what it does to tasks
+    // ---- effects on tasks
 
-    /** I16, I18: a task of another revision than its predecessor starts only where the rollout has begun the slot. */
+    /**
+     * I16, I18: a task whose revision differs from its predecessor's starts only in a slot that the rollout has
+     * started.
+     */
     void mayStart(ClusterState before, ClusterState after, Task task) {
         Optional<Service> service = after.service(task.getServiceId()).filter(known -> !known.getRemoved());
         Optional<Task> predecessor = after.task(task.getPredecessorId())
@@ -265,7 +275,8 @@ final class RolloutRules {
             return;
         }
         Optional<Rollout> rollout = rollout(after, service.get());
-        // What an earlier rollout left between two tasks is finished, also if it turns out to be on the wanted spec already.
+        // A swap that an earlier rollout left unfinished is completed, even if the slot turns out to have the desired
+        // spec already.
         boolean known = before.task(task.getId()).isPresent();
         boolean leftOver = before.task(predecessor.get().getId())
                 .filter(old -> !TaskStates.isDesired(old) || (known && !EffectiveTaskState.holdsSlot(after, old)))
@@ -279,7 +290,10 @@ final class RolloutRules {
                 .isFalse();
     }
 
-    /** One extra task per slot, where the policy wants or allows start-first, and in no more slots than there are lanes. */
+    /**
+     * Checks a start-first overlap: one extra task per slot, only if the policy requests or allows start-first, and in
+     * at most as many slots as there are lanes.
+     */
     void mayRunBeside(ClusterState before, ClusterState after, Slot slot, Task task, Task other) {
         Service service = after.service(task.getServiceId()).orElseThrow();
         CurrentSpec current = new CurrentSpec(after, service);
@@ -310,7 +324,7 @@ final class RolloutRules {
                 .isLessThanOrEqualTo(UpdateBudget.lanes(rollout.orElseThrow().getPolicy().getParallelism(), size));
     }
 
-    /** I18: while it is paused a rollout stops nothing that serves, unless the new task has taken over already. */
+    /** I18: a paused rollout stops no serving task, unless the new task has already taken over. */
     void mayReplace(ClusterState before, ClusterState after, Service service, Task task, boolean served) {
         Optional<Rollout> rollout = rollout(after, service);
         assertThat(begun(rollout, task.getSlot())).as("a rollout that stops " + TraceText.task(task)).isTrue();
@@ -319,7 +333,7 @@ final class RolloutRules {
         assertThat(paused && !served).as("stopped while it is paused: " + TraceText.task(task)).isFalse();
     }
 
-    /** Slots go when there are too many of them, and global ones when their node has to be left. */
+    /** Checks that a slot is removed only if it is in excess or, for a global service, if it has to leave its node. */
     void mayRemove(ClusterState after, Service service, Task task) {
         if (service.hasReplicated()) {
             assertThat(Slot.existingOf(after, service.getId()).size()).as("scaled down too far")
@@ -346,7 +360,10 @@ final class RolloutRules {
 
     // ---- restarts
 
-    /** The delay doubles with each restart in a row, up to its cap, and the attempts are limited. */
+    /**
+     * Checks that the restart delay doubles with each consecutive restart up to its cap, and that the number of
+     * attempts is limited.
+     */
     void backsOff(ClusterState after, Task task) {
         Optional<Task> failed = after.task(task.getPredecessorId());
         if (task.getRestart().getNotBeforeClockMillis() == 0 || failed.isEmpty()

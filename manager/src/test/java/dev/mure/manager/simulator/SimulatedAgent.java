@@ -30,10 +30,13 @@ import java.util.List;
 import java.util.Random;
 import java.util.TreeMap;
 
-/** A node with its agent: supervises containers by what it is told, reports what it sees, loses its session, dies, comes back. */
+/**
+ * Simulates a node and its agent: runs containers according to their desired states, reports their statuses, and can
+ * lose its session, crash and recover.
+ */
 final class SimulatedAgent {
 
-    /** Of what nobody knows any more. */
+    /** Spec for a task whose revision no longer exists. */
     private static final TaskSpec UNKNOWN = TaskSpec.newBuilder()
             .setContainer(ContainerSpec.newBuilder().setImage(SimulatedImage.GOOD.tagged(0)))
             .build();
@@ -88,7 +91,7 @@ final class SimulatedAgent {
         connect();
     }
 
-    /** Loses its session, with the machine going on, the agent restarting, or the whole machine going down. */
+    /** Drops the session while the host keeps running, the agent restarts, or the whole host crashes. */
     void haveTrouble() {
         if (dead || !machineUp) {
             return;
@@ -113,7 +116,7 @@ final class SimulatedAgent {
         connect();
     }
 
-    /** The node gets the newest build, if it has an older one. */
+    /** Upgrades the agent to the latest version, if it is older. */
     void upgrade() {
         NodeDescription newest = world.networks().upgraded(SimulatedBuilds.upgraded(description));
         if (!newest.equals(description)) {
@@ -122,7 +125,10 @@ final class SimulatedAgent {
         }
     }
 
-    /** A process of another build knows only of containers that were made, and is told of the rest. */
+    /**
+     * Restarts the agent if its description changed. The new process knows only the containers that were created, and
+     * receives the other tasks again.
+     */
     private void startAgain(NodeDescription build) {
         if (!build.equals(description)) {
             description = build;
@@ -155,7 +161,7 @@ final class SimulatedAgent {
         }
     }
 
-    // ---- the session
+    // ---- session
 
     private void disconnect() {
         world.trace().say(() -> nodeId + " loses its session");
@@ -163,7 +169,7 @@ final class SimulatedAgent {
         world.timeline().after(random.nextInt(2_000), this::reportLost);
     }
 
-    /** The manager that holds the session says so until it is known, or until there is a new one. */
+    /** Reports the session as lost, as its manager would. Retries until a new session is being opened. */
     private void reportLost() {
         if (connected || connecting) {
             return;
@@ -195,7 +201,7 @@ final class SimulatedAgent {
         }
         Node node = world.log().state().node(nodeId).orElse(Node.getDefaultInstance());
         if (node.getSession().getId().equals(id) && !node.getDescription().equals(description)) {
-            openSession(nodeId + "-" + ++sessions); // Another process of another build has taken over meanwhile.
+            openSession(nodeId + "-" + ++sessions); // An agent of another version has replaced the process meanwhile.
             return;
         }
         if (node.getSession().getId().equals(id)) {
@@ -216,7 +222,10 @@ final class SimulatedAgent {
         world.timeline().after(100, () -> openSession(id));
     }
 
-    /** Says what it holds; what nobody knows is condemned. Then everything is told to it and by it. */
+    /**
+     * Reports the agent's containers, so that unknown ones are condemned. Then resynchronizes all assignments and
+     * statuses.
+     */
     private void hello() {
         world.trace().say(() -> nodeId + " has session " + session);
         String mine = session;
@@ -232,7 +241,7 @@ final class SimulatedAgent {
                         .build())
                 .toList()));
         if (!heard || stray) {
-            // Until it is known that it was committed.
+            // Retries until the condemnation is known to be committed.
             world.timeline().after(200, () -> {
                 if (connected && session.equals(mine)) {
                     hello();
@@ -249,9 +258,12 @@ final class SimulatedAgent {
         reportSoon();
     }
 
-    // ---- orders
+    // ---- assignments
 
-    /** Something of its tasks was committed: the agent hears of it some time later, perhaps together with what follows. */
+    /**
+     * Handles a commit that affects this node's tasks. The agent receives it after a delay, possibly merged with later
+     * commits.
+     */
     void applied(ClusterState state) {
         NodeDescription build = description;
         if (connected) {
@@ -273,7 +285,7 @@ final class SimulatedAgent {
                         .toList();
         files.hear(state, tasks);
         tasks.forEach(task -> obey(state, task));
-        // An ended container goes when its task was forgotten; one that lives needs an order.
+        // A terminated container is removed once its task is deleted; a live one is stopped only by its desired state.
         containers.values().removeIf(container -> container.ended() && state.task(container.task.getId()).isEmpty());
     }
 
@@ -302,7 +314,7 @@ final class SimulatedAgent {
         return state.revision(task.getServiceId(), task.getRevision()).map(Revision::getTask).orElse(UNKNOWN);
     }
 
-    /** One step of supervision: from what is and what is wanted to the next thing to do. */
+    /** Performs the next action that moves the container from its current state towards its desired state. */
     private void step(SimulatedContainer container) {
         if (!machineUp || container.ended()) {
             return;
@@ -411,7 +423,9 @@ final class SimulatedAgent {
 
     // ---- statuses
 
-    /** One report is on its way at a time; it is repeated until what it says is known. */
+    /**
+     * Schedules a status report. Only one is pending at a time, and it is retried until its statuses are acknowledged.
+     */
     private void reportSoon() {
         if (!reporting && connected) {
             reporting = true;

@@ -15,8 +15,9 @@ import java.util.Random;
 import java.util.stream.IntStream;
 
 /**
- * Which builds managers and agents run. In some histories they are of two levels, and are replaced by newer and older ones all the time,
- * while users ask for what only the newer ones do. Draws from a source of its own, so that the other histories do not depend on it.
+ * Simulates the versions that managers and agents run. Some histories mix two feature levels with continual upgrades
+ * and downgrades, while users request features that only the newer level supports. Uses its own random source, so that
+ * other histories do not depend on it.
  */
 final class SimulatedBuilds {
 
@@ -37,7 +38,7 @@ final class SimulatedBuilds {
         return mixed && random.nextBoolean() ? FeatureLevel.FIRST : FeatureLevel.CURRENT;
     }
 
-    /** Some manager is started with another build, and one that can read the log is elected. */
+    /** Restarts a random manager with a random version, then elects one that can read the log. */
     void elect(ClusterState state) {
         managers[random.nextInt(MANAGERS)] = anyLevel();
         int[] able = IntStream.range(0, MANAGERS)
@@ -47,7 +48,7 @@ final class SimulatedBuilds {
         managers[leader] = Math.max(managers[leader], state.featureLevel());
     }
 
-    /** What the others say to the leader; now and then one does not answer. */
+    /** Returns the levels that the other managers report to the leader. Occasionally one does not respond. */
     List<ManagerLevel> survey() {
         List<ManagerLevel> levels = new ArrayList<>();
         for (int i = 0; i < MANAGERS; i++) {
@@ -60,24 +61,24 @@ final class SimulatedBuilds {
         return levels;
     }
 
-    /** Clients and followers keep what a leader does not know from it. */
+    /** True if the leader supports the fields. Clients and followers do not forward unsupported requests to it. */
     boolean reachesTheLeader(NewFields wanted) {
         return managers[leader] >= wanted.level();
     }
 
-    /** Nobody who was there when the level rose has to stop. */
+    /** Checks that raising the cluster's level does not force any current manager to stop. */
     void checkRise(ClusterState before, ClusterState after) {
         if (after.featureLevel() > before.featureLevel() && before.cluster().isPresent()) {
             assertThat(managers).as("levels of the managers").doesNotContain(FeatureLevel.FIRST);
         }
     }
 
-    /** What an agent that was started again says of itself. */
+    /** Returns the description of an agent that restarted with a random version. */
     NodeDescription restarted(NodeDescription description) {
         return of(description, anyLevel());
     }
 
-    /** What it says when all nodes were upgraded. */
+    /** Returns the description of an agent that runs the latest version. */
     static NodeDescription upgraded(NodeDescription description) {
         return of(description, FeatureLevel.CURRENT);
     }
@@ -89,7 +90,7 @@ final class SimulatedBuilds {
                 .build();
     }
 
-    /** A service may ask for what only newer agents do, and ask for it no more. */
+    /** Randomly sets or clears a field that only newer agents support. */
     void ask(TaskSpec.Builder spec) {
         if (mixed && random.nextInt(3) == 0) {
             spec.getContainerBuilder().setReadOnly(random.nextBoolean());

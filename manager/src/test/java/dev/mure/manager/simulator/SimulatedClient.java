@@ -33,7 +33,10 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.stream.Stream;
 
-/** Users: they create, scale, update, steer, roll back and remove services, and take nodes out of use, at the worst of times. */
+/**
+ * Simulates users who, at random times, create, scale, update, roll back and remove services, control rollouts, and
+ * pause or drain nodes.
+ */
 final class SimulatedClient {
 
     private static final int MOST_SERVICES = 2;
@@ -109,7 +112,9 @@ final class SimulatedClient {
 
     // ---- services
 
-    /** @param mounts those of a service that it replaces, if any */
+    /**
+     * @param mounts the mounts of the service that the new one replaces, if any
+     */
     private List<Mutation> create(ClusterState state, List<Mount> mounts) {
         String id = "s" + ids.next();
         SimulatedImage image = random.nextInt(4) == 0 ? SimulatedImage.any(random) : SimulatedImage.GOOD;
@@ -154,7 +159,9 @@ final class SimulatedClient {
         return updated(state, service, revision(service.getId(), next, spec.build()), next);
     }
 
-    /** Drains or relabels the node of a run, or changes only the job's placement: none of it may repeat the job. */
+    /**
+     * Drains or relabels the node of a running job, or changes only the job's placement. Neither may run the job again.
+     */
     private List<Mutation> disturb(ClusterState state, Service job, TaskSpec spec) {
         if (random.nextBoolean()) {
             Node.Availability availability = random.nextBoolean() ? Node.Availability.DRAIN : Node.Availability.ACTIVE;
@@ -172,7 +179,10 @@ final class SimulatedClient {
                 : updated(state, job, revision(job.getId(), next, placed.build()), next);
     }
 
-    /** An update to a spec that the service had before: tasks that still run it are clean. To the one that it has: its tag was pushed anew. */
+    /**
+     * Updates the service to an earlier spec, so that tasks which still run that spec are clean. Choosing the current
+     * spec simulates a tag that was pushed again.
+     */
     private List<Mutation> updateToAnOldSpec(ClusterState state, Service service) {
         Revision old = anyRevision(state, service);
         long next = nextRevision(state, service);
@@ -189,7 +199,10 @@ final class SimulatedClient {
         return updated(state, service, revision(service.getId(), next, old.getTask()), next);
     }
 
-    /** The rollout that is there is taken away with the update, or found by the planner to lead elsewhere. */
+    /**
+     * Returns the mutations of an update. An existing rollout is either removed with it, or left for the planner to
+     * detect as superseded.
+     */
     private List<Mutation> updated(ClusterState state, Service service, Mutation revision, long number) {
         List<Mutation> mutations = new ArrayList<>();
         CurrentSpec current = new CurrentSpec(state, service);
@@ -252,7 +265,7 @@ final class SimulatedClient {
         });
     }
 
-    /** I18: it leads to a revision that is known to have worked. */
+    /** Aborts the rollout and checks I18: the target is a revision that is known to have worked. */
     private static RolloutControl.Outcome abort(ClusterState state, Service service, long nowMillis) {
         RolloutControl.Outcome outcome = RolloutControl.abort(state, service, nowMillis);
         mutations(outcome).stream()

@@ -7,25 +7,25 @@ import dev.mure.v1.Task;
 import dev.mure.v1.TaskSpec;
 import dev.mure.v1.TaskState;
 
-/** A container that an agent holds, and what it was last told to do with it. */
+/** A container of a simulated agent, with the last desired state received for it. */
 final class SimulatedContainer {
 
     final Task task;
     final TaskSpec spec;
     final SimulatedImage image;
     FailureKind failure = FailureKind.FAILURE_KIND_NONE;
-    /** The failure is only that a registry was busy. */
+    /** True if the failure was caused only by an unavailable registry. */
     boolean registryTrouble;
     TaskState state = TaskState.TASK_STATE_ACCEPTED;
     DesiredState desired;
-    /** What the managers are known to know of it. */
+    /** The latest state that the managers are known to have recorded. */
     TaskState acknowledged = TaskState.TASK_STATE_ASSIGNED;
-    /** Something is under way (prepare, start, stop); a newer one makes the older moot. */
+    /** Id of the operation in progress (prepare, start, stop); a newer one cancels the older. */
     long activity;
     boolean stopping;
-    /** A process of it existed. */
+    /** True if a process was ever started. */
     boolean started;
-    /** The machine went down in the middle of it. */
+    /** True if a host crash interrupted the operation in progress. */
     boolean interrupted;
 
     SimulatedContainer(Task task, TaskSpec spec) {
@@ -39,7 +39,7 @@ final class SimulatedContainer {
         return spec.getContainer().getImage();
     }
 
-    /** Whether a process of it exists. */
+    /** True if the container has a process. */
     boolean alive() {
         return state == TaskState.TASK_STATE_STARTING || state == TaskState.TASK_STATE_RUNNING;
     }

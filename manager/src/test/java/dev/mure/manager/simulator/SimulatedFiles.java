@@ -37,9 +37,10 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Services with secrets and configs, in four histories of eleven, whose users change, exchange and remove them, and I22: what a revision
- * refers to is there and never changes as long as it is the current one or has tasks, and no older version outlives the last revision
- * that refers to it. Draws from a source of its own, so that the other histories do not depend on it.
+ * Simulates users who create, rotate and remove secrets and configs, in four of eleven histories. Checks I22: the files
+ * that a revision references exist and are immutable while the revision is current or has tasks, and no superseded
+ * version outlives the last revision that references it. Uses its own random source, so that other histories do not
+ * depend on it.
  */
 final class SimulatedFiles {
 
@@ -50,7 +51,7 @@ final class SimulatedFiles {
     private final Random random;
     private final boolean used;
     private final Map<String, ByteString> contents = new HashMap<>();
-    /** Services of which the Control API gave older revisions the newest restart policy. */
+    /** Services whose older revisions received the newest restart policy from the Control API. */
     private final Set<String> otherPolicies = new HashSet<>();
 
     SimulatedFiles(long seed, Trace trace, IdSource ids) {
@@ -62,7 +63,7 @@ final class SimulatedFiles {
 
     // ---- users
 
-    /** Now and then a user makes, changes or removes a secret or config. */
+    /** Occasionally creates, updates or removes a secret or config. */
     Optional<List<Mutation>> change(ClusterState state, long nowMillis) {
         if (!used || random.nextInt(5) > 0) {
             return Optional.empty();
@@ -87,7 +88,10 @@ final class SimulatedFiles {
         return kind == FileKind.FILE_KIND_SECRET ? KindCase.SECRET : KindCase.CONFIG;
     }
 
-    /** A service asks for others, or for none: Docker's way to change one, by another name. */
+    /**
+     * Randomly replaces the spec's references with others or none. This is how Docker users rotate a file: under a new
+     * name.
+     */
     void ask(ClusterState state, TaskSpec.Builder spec) {
         if (!used || random.nextInt(3) == 0) {
             return;
@@ -113,7 +117,10 @@ final class SimulatedFiles {
         return FileTarget.newBuilder().setName("target" + number).setUid("0").setGid("0").setMode(0444).build();
     }
 
-    /** The Control API looks at the whole service again when a secret of it changes: no service has what that refuses. */
+    /**
+     * Makes the service pass validation, because the Control API validates the whole service again when one of its
+     * secrets changes.
+     */
     Service.Builder valid(Service.Builder service) {
         if (!used) {
             return service;
@@ -143,7 +150,7 @@ final class SimulatedFiles {
 
     // ---- I22
 
-    /** Of every moment. */
+    /** Checks I22 after each transaction. */
     void applied(ClusterState before, ClusterState after, Transaction transaction) {
         if (!used) {
             return;
@@ -165,7 +172,7 @@ final class SimulatedFiles {
                 .forEach(task -> isThere(after, CapacityInvariant.spec(after, task), TraceText.task(task)));
     }
 
-    /** Content never changes under an id, and no service stays behind. */
+    /** Checks that the content under an id never changes, and that every service moves to the new version. */
     private void isNew(ClusterState before, ClusterState after, NamedObject file) {
         if (!file.hasSecret() && !file.hasConfig()) {
             return;
@@ -192,7 +199,10 @@ final class SimulatedFiles {
         });
     }
 
-    /** A slot may have been given up by a policy that its revision has no more; only an update fills it again. */
+    /**
+     * True if a slot may have been abandoned under a restart policy that its revision no longer has. Only an update
+     * refills such a slot.
+     */
     boolean hadOtherPolicies(Service service) {
         return otherPolicies.contains(service.getId());
     }
@@ -205,7 +215,10 @@ final class SimulatedFiles {
         return TaskStates.isDesired(task) && !TaskStates.isTerminal(task);
     }
 
-    /** A container starts with exactly what its revision refers to. Says no if it has to fail, since nobody wants it any more. */
+    /**
+     * Checks that a container starts with exactly the files that its revision references. Returns false if the start
+     * has to fail because the task is no longer desired and its files are gone.
+     */
     boolean start(ClusterState state, SimulatedContainer container, SentFiles sent) {
         List<FileReference> missing = FileReference.in(container.spec)
                 .filter(reference -> sent.content(reference.id()).isEmpty())
@@ -220,7 +233,7 @@ final class SimulatedFiles {
         return missing.isEmpty();
     }
 
-    /** When nothing is on its way. */
+    /** Adds the problems that remain at quiescence. */
     static void inspect(ClusterState state, List<SimulatedAgent> agents, List<String> problems) {
         Set<String> needed = state.services().stream()
                 .flatMap(service -> state.revisionsOf(service.getId()).stream())

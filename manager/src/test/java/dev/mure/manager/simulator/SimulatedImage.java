@@ -3,25 +3,25 @@ package dev.mure.manager.simulator;
 import java.util.Locale;
 import java.util.Random;
 
-/** How the image of a simulated container behaves; part of its name, so that a task's spec says all. */
+/** Behaviour of a simulated container's image. It is encoded in the image name, so that a task's spec determines it. */
 enum SimulatedImage {
-    /** Runs for ever, apart from the faults of the world. */
+    /** Runs indefinitely, apart from injected faults. */
     GOOD,
-    /** Runs for ever, but takes its time to start. */
+    /** Runs indefinitely, but starts slowly. */
     SLOW,
-    /** The registry does not have it. */
+    /** Does not exist in the registry. */
     MISSING,
-    /** Fails when it is started. */
+    /** Fails on start. */
     CRASHES,
-    /** Fails some time after it was started. */
+    /** Fails some time after it has started. */
     CRASHES_LATER,
-    /** Sometimes fails at once, sometimes later, sometimes not at all. */
+    /** Fails immediately, later or never, at random. */
     FLAPS,
-    /** Is started and never gets healthy. */
+    /** Starts but never becomes healthy. */
     NEVER_HEALTHY,
-    /** Can't be prepared on some nodes through no fault of its own; runs for ever on the others. */
+    /** Cannot be prepared on some nodes because of an infrastructure failure; runs indefinitely on the others. */
     PICKY,
-    /** Ends by itself with exit code 0. */
+    /** Exits on its own with code 0. */
     COMPLETES;
 
     String tagged(long tag) {
@@ -36,12 +36,12 @@ enum SimulatedImage {
         return random.nextInt(100) < 50 ? GOOD : values()[random.nextInt(values().length)];
     }
 
-    /** Whether a task of it, once it could be started, runs for ever. */
+    /** True if a task of this image runs indefinitely once it has started. */
     boolean stays() {
         return this == GOOD || this == SLOW;
     }
 
-    /** Whether a node has what it needs; differs from tag to tag. */
+    /** True if the node can prepare the image. The result varies by tag. */
     static boolean fits(String reference, String nodeId) {
         return of(reference) != PICKY || (reference.toUpperCase(Locale.ROOT) + nodeId).hashCode() % 2 == 0;
     }

@@ -16,8 +16,8 @@ import java.util.List;
 import java.util.Random;
 
 /**
- * Every fifth service runs to its end. I21: none of its runs is lost, and none is repeated that is known to have done its work; no more of them
- * are at work at a time than was asked for.
+ * Turns every fifth service into a job. Checks I21: no run is lost, no run that is known to have succeeded is repeated,
+ * and the requested concurrency is not exceeded.
  */
 final class SimulatedJobs {
 
@@ -25,12 +25,12 @@ final class SimulatedJobs {
 
     private final Random random;
 
-    /** It draws for itself, so that the other histories do not depend on it. */
+    /** Uses its own random source, so that other histories do not depend on it. */
     SimulatedJobs(long seed) {
         random = new Random(~seed);
     }
 
-    /** Makes a job of a new service, maybe. */
+    /** Randomly turns a new service into a job. */
     void ask(Service.Builder service, TaskSpec.Builder spec) {
         if (random.nextInt(5) > 0) {
             return;
@@ -44,12 +44,12 @@ final class SimulatedJobs {
         settle(service, spec);
     }
 
-    /** Whether the user now does something that concerns where a job runs. */
+    /** True if the user's next action should affect the placement of this job. */
     boolean isDisturbed(Service service) {
         return service.hasJob() && random.nextBoolean();
     }
 
-    /** What the managers make of any spec of a job. */
+    /** Normalizes a job's spec as the managers do. */
     static void settle(Service.Builder service, TaskSpec.Builder spec) {
         if (service.hasJob()) {
             service.setUpdate(UpdateConfig.getDefaultInstance()).setRollback(UpdateConfig.getDefaultInstance())
@@ -60,7 +60,7 @@ final class SimulatedJobs {
         }
     }
 
-    /** A task of it was told to run. */
+    /** Checks a job task that has just received desired state RUNNING. */
     static void mayStart(ClusterState after, Service service, Task task) {
         CurrentSpec current = new CurrentSpec(after, service);
         assertThat(after.tasksOfSlot(service.getId(), task.getSlot()))
@@ -79,7 +79,7 @@ final class SimulatedJobs {
         }
     }
 
-    /** Long after the last fault everything that can end well has. */
+    /** Adds the problems that remain at quiescence, when every slot that can succeed must have succeeded. */
     static void inspect(ClusterState state, Service service, List<String> problems) {
         List<Slot> slots = Slot.existingOf(state, service.getId());
         CurrentSpec current = new CurrentSpec(state, service);
@@ -110,7 +110,7 @@ final class SimulatedJobs {
         }
     }
 
-    /** What is left of the run before, and repeats of a run that has got done after all. */
+    /** True if the task belongs to a previous run, or is a retry in a slot that has succeeded after all. */
     static boolean mayStop(ClusterState state, Service service, Task task) {
         return service.hasJob()
                 && (!new CurrentSpec(state, service).isInCurrentRun(task) || isDone(state, service, task.getSlot()));

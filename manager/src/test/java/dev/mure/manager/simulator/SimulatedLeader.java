@@ -35,10 +35,10 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.BiFunction;
 
-/** One term of a leader that works ahead of the log, with the planning round that real leaders run. */
+/** Simulates one term of a leader that decides ahead of the log, using the same planning round as a real leader. */
 final class SimulatedLeader {
 
-    /** What was proposed, and the state that it leads to. */
+    /** A proposed transaction and its resulting state. */
     private record Proposed(Transaction transaction, ClusterState result) {}
 
     private final Simulation world;
@@ -84,12 +84,15 @@ final class SimulatedLeader {
         return inFlight.isEmpty();
     }
 
-    /** A request of an agent or a session holder, decided on the pending state. */
+    /** Decides a request of an agent, or of the manager that holds its session, on the pending state. */
     void decide(BiFunction<ClusterState, Long, List<Mutation>> decision) {
         decide(decision, false);
     }
 
-    /** A request of a user, decided on the pending state: what it asks for needs no other reason. Refused while a manager does not know it. */
+    /**
+     * Decides a user's request on the pending state; the invariants require no further reason for its changes. The
+     * request is rejected if a manager does not support it.
+     */
     void decideForUser(BiFunction<ClusterState, Long, List<Mutation>> decision) {
         List<Mutation> wanted = decision.apply(pending, clock());
         if (!world.builds().reachesTheLeader(NewFields.of(Transaction.newBuilder().addAllMutations(wanted).build()))) {
@@ -105,7 +108,7 @@ final class SimulatedLeader {
         }
     }
 
-    /** Decides here and now. */
+    /** Commits decisions synchronously. */
     private final class AtOnce implements Decisions {
 
         @Override
@@ -134,7 +137,7 @@ final class SimulatedLeader {
         return taken;
     }
 
-    /** Looks again and again while stops wait for nodes to take up routes. */
+    /** Polls while stops are held until the nodes acknowledge the routes. */
     void letStopsGoOn() {
         if (!lookingAtStops && !deposed && HeldStops.needsRelease(world.log().state())) {
             lookingAtStops = true;
@@ -148,7 +151,7 @@ final class SimulatedLeader {
         }
     }
 
-    /** Looks again and again while one is under way. */
+    /** Polls while a stack deployment is in progress. */
     void letStacksGoOn() {
         if (!lookingAtStacks && !deposed && world.stacks().areUnderWay(world.log().state())) {
             lookingAtStacks = true;
@@ -160,7 +163,10 @@ final class SimulatedLeader {
         }
     }
 
-    /** The first of the entries on their way still come through, the others are lost; nobody is told which. */
+    /**
+     * Ends the term. The first {@code survivors} in-flight entries still commit and the rest are lost, without any
+     * notification.
+     */
     void depose(int survivors) {
         world.trace()
                 .say(() -> "--- leader of term " + term + " gone, " + survivors + " of " + inFlight.size()
@@ -179,10 +185,10 @@ final class SimulatedLeader {
         return inFlight.size();
     }
 
-    /** Looking everywhere finds nothing that looking at what changed has missed. */
+    /** Checks that a full reconcile finds nothing that incremental planning has missed. */
     void checkNothingMissed() {
         while (lookAtWhatIsDue()) {
-            // What is done in steps goes on.
+            // Finishes work that is spread over several rounds.
         }
         Plan plan = round.run(pending, Changes.everything(pending), clock());
         assertThat(plan.mutations()).as("what the planners missed").isEmpty();
@@ -226,7 +232,7 @@ final class SimulatedLeader {
         world.timeline().after(atMillis - clock(), this::lookAtWhatIsDue);
     }
 
-    /** Says whether anything was. */
+    /** Plans for all expired timers, and returns true if there were any. */
     private boolean lookAtWhatIsDue() {
         if (deposed) {
             return false;

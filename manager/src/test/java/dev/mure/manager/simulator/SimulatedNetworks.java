@@ -33,13 +33,13 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /**
- * Services in networks, in three histories of seven, and I21: nobody has a number or an address that another one has, and whoever needs one
- * has one, of the right part. Some nodes take no part, and some networks are too small for all. Draws from a source of its own, so that the
- * other histories do not depend on it.
+ * Attaches services to networks, in three of seven histories. Checks I21: mesh numbers and addresses are unique, and
+ * every node, service and task that needs one has one, from the correct range. Some nodes are not in the mesh, and some
+ * networks are too small for all tasks. Uses its own random source, so that other histories do not depend on it.
  */
 final class SimulatedNetworks {
 
-    /** From one address on each of three nodes to more than any history needs. */
+    /** Subnets that range from one address on each of three nodes to more than any history needs. */
     private static final List<String> SUBNETS = List.of("10.80.0.0/28", "10.80.1.0/26", "10.81.0.0/18");
 
     private final Random random;
@@ -54,13 +54,13 @@ final class SimulatedNetworks {
         return used;
     }
 
-    /** What an agent says of itself that was started again: now and then its machine has lost what networks need, or got it back. */
+    /** Returns the description of a restarted agent, whose host occasionally loses or regains network support. */
     NodeDescription restarted(NodeDescription description) {
         boolean able = random.nextInt(4) > 0;
         return used ? of(description, able) : description;
     }
 
-    /** The same of one that is replaced by the newest build. */
+    /** Returns the description of an agent that is upgraded to the latest version. */
     NodeDescription upgraded(NodeDescription description) {
         return used && !description.hasNetworks() ? of(description, true) : description;
     }
@@ -77,7 +77,7 @@ final class SimulatedNetworks {
                 .build();
     }
 
-    /** Now and then a user makes a network, or removes one that nothing is in. */
+    /** Occasionally creates a network, or removes an unused one. */
     Optional<List<Mutation>> change(ClusterState state) {
         if (!used || random.nextInt(8) > 0) {
             return Optional.empty();
@@ -100,7 +100,7 @@ final class SimulatedNetworks {
                         .build()));
     }
 
-    /** A service may come into networks, or leave them. */
+    /** Randomly attaches the spec to networks or detaches it. */
     void ask(ClusterState state, TaskSpec.Builder spec) {
         if (used && random.nextInt(3) == 0) {
             spec.clearNetworks();
@@ -112,7 +112,7 @@ final class SimulatedNetworks {
         }
     }
 
-    /** It may be found by the addresses of its tasks only. */
+    /** Randomly switches the service to DNS round robin, without a virtual IP. */
     void ask(Service.Builder service) {
         if (used && service.getEndpoint().getPortsCount() == 0 && random.nextInt(3) == 0) {
             service.clearEndpoint();
@@ -122,7 +122,7 @@ final class SimulatedNetworks {
         }
     }
 
-    /** Whether a node has an address in each network of a spec, whoever else gets one. */
+    /** True if the node has a free address in each network of the spec, regardless of other allocations. */
     static boolean hasPlace(ClusterState state, Node node, TaskSpec spec) {
         return spec.getNetworksList().stream().map(NetworkAttachment::getTarget).allMatch(id -> {
             Optional<SubnetLayout> parts = parts(state, id);
@@ -131,7 +131,7 @@ final class SimulatedNetworks {
                     .filter(task -> !TaskStates.isTerminal(task) && addressIn(id, task.getAddressesList()).isPresent())
                     .count();
             return parts.isPresent() && takesPart(node) && node.getMeshNumber() <= parts.get().maxNodes()
-            // One may be kept for updates.
+            // One address may be reserved for updates.
                     && held < Math.max(1, parts.get().taskAddressIndexes(node.getMeshNumber(), false).count() - 1);
         });
     }
@@ -140,7 +140,7 @@ final class SimulatedNetworks {
         return node.getMeshNumber() > 0 && !node.getDescription().getNetworks().getPublicKey().isEmpty();
     }
 
-    /** I21, of every moment. */
+    /** Checks I21 after each transaction. */
     void applied(ClusterState before, ClusterState after, Transaction transaction) {
         if (!used) {
             return;
@@ -172,7 +172,7 @@ final class SimulatedNetworks {
         assertThat(held.add(address)).as(address.getAddress() + " of " + holder + " is held by one only").isTrue();
     }
 
-    /** One for each network of its spec, of its node's part. */
+    /** Checks that the task has one address for each network of its spec, from its node's range. */
     private static void hasItsAddresses(ClusterState state, Task task) {
         TaskSpec spec = CapacityInvariant.spec(state, task);
         assertThat(task.getAddressesList()).as("networks of " + TraceText.task(task))
@@ -188,7 +188,7 @@ final class SimulatedNetworks {
         }
     }
 
-    /** I21, when nothing is on its way: no service has too few addresses of its own, or too many. */
+    /** Checks I21 at quiescence: the service has exactly the virtual IPs that it needs. */
     static void inspect(ClusterState state, Service service, List<String> problems) {
         Set<String> wanted = new TreeSet<>();
         if (service.getEndpoint().getMode() != EndpointSpec.Mode.DNSRR) {

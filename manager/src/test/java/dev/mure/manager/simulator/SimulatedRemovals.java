@@ -17,22 +17,23 @@ import java.util.Random;
 import java.util.Set;
 
 /**
- * Has users remove a service and create another on its data at once, and checks I24: a task never runs beside a task of a removed service
- * on the same data. Only a task that was told to run while that service still existed may: the user asked for both.
+ * Simulates users who remove a service and immediately create another on its data. Checks I24: a task never runs
+ * concurrently with a task of a removed service on the same data. A task that was started while that service still
+ * existed is exempt, because the user requested both.
  */
 final class SimulatedRemovals {
 
     private final Random random;
     private final Set<String> removed = new HashSet<>();
-    /** By task, the services that had been removed when it was first told to run on a node. */
+    /** For each task, the services that were already removed when it first had a node and desired state RUNNING. */
     private final Map<String, Set<String>> removedBefore = new HashMap<>();
 
-    /** Draws from a source of its own, so that the other histories do not depend on it. */
+    /** Uses its own random source, so that other histories do not depend on it. */
     SimulatedRemovals(long seed) {
         random = new Random(seed * 41);
     }
 
-    /** Whether the user now replaces the service with that spec by a new one. */
+    /** True if the user should now replace the service that has this spec with a new one. */
     boolean replaces(TaskSpec spec) {
         return spec.getContainer().getMountsCount() > 0 && random.nextInt(10) == 0;
     }
@@ -47,7 +48,7 @@ final class SimulatedRemovals {
                 .forEach(id -> removedBefore.computeIfAbsent(id, _ -> Set.copyOf(removed)));
     }
 
-    /** To be called when a process starts on the agent's node. */
+    /** Must be called when a process starts on the agent's node. */
     void check(SimulatedAgent agent) {
         List<SimulatedContainer> alive = agent.containers().stream().filter(SimulatedContainer::alive).toList();
         for (SimulatedContainer container : alive) {

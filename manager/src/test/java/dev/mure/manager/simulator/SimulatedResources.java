@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.Random;
 
 /**
- * What nodes have and what tasks ask of them. In every other history nothing is scarce: nobody asks for anything. Draws from a source
- * of its own, so that these histories do not depend on it.
+ * Generates node capacities and task requirements. In every other history, tasks have no requirements. Uses its own
+ * random source, so that those histories do not depend on it.
  */
 final class SimulatedResources {
 
@@ -28,7 +28,7 @@ final class SimulatedResources {
         random = new Random(~seed);
     }
 
-    /** What a node that joins says of itself. It is asked once per node: machines do not grow. */
+    /** Returns the description of a joining node. Called once per node, because capacities never change. */
     NodeDescription node(String hostname) {
         NodeDescription.Builder description = NodeDescription.newBuilder().setHostname(hostname);
         if (scarce) {
@@ -37,7 +37,7 @@ final class SimulatedResources {
         return description.build();
     }
 
-    /** The labels of a node whose spec is written; most of the time it keeps those that it has. */
+    /** Returns the labels for a node update, which are usually the current ones. */
     List<Label> labels(List<Label> known) {
         if (!scarce || random.nextInt(3) > 0) {
             return known;
@@ -53,12 +53,12 @@ final class SimulatedResources {
         return Label.newBuilder().setKey("zone").setValue(name).build();
     }
 
-    /** Whether an update leaves the image as it is and changes nothing but what is asked for. */
+    /** True if an update should keep the image and change only the requirements. */
     boolean onlyChanges() {
         return scarce && random.nextInt(4) == 0;
     }
 
-    /** What the first tasks of a service ask for. */
+    /** Sets random requirements for a new service. */
     void ask(TaskSpec.Builder spec) {
         if (scarce) {
             askForRoom(spec);
@@ -67,7 +67,7 @@ final class SimulatedResources {
         }
     }
 
-    /** An update may ask for something else. */
+    /** Randomly changes one requirement in an update. */
     void change(TaskSpec.Builder spec) {
         if (!scarce) {
             return;

@@ -23,15 +23,15 @@ import java.util.Optional;
 import java.util.Random;
 
 /**
- * In one history of six an application is deployed again and again, taken back and removed. I23: whatever happens, it comes to an end. Draws from a
- * source of its own, so that the other histories do not depend on it.
+ * Repeatedly deploys, rolls back and removes a stack, in one of six histories. Checks I23: every stack deployment
+ * eventually finishes. Uses its own random source, so that other histories do not depend on it.
  */
 final class SimulatedStacks {
 
     private static final String NAME = "shop";
     private static final List<String> SERVICES = List.of("shop_db", "shop_web", "shop_proxy");
 
-    /** Another name for the first service, which has the volume. */
+    /** Alternative name of the first service, which has the volume. */
     private static final String RENAMED = "shop_store";
 
     private final Trace trace;
@@ -48,7 +48,7 @@ final class SimulatedStacks {
         random = new Random(seed * 37);
     }
 
-    /** Now and then a user wants another application. */
+    /** Occasionally deploys, rolls back or removes the stack. */
     Optional<List<Mutation>> change(ClusterState state, long nowMillis) {
         if (!used || random.nextInt(5) > 0) {
             return Optional.empty();
@@ -94,7 +94,7 @@ final class SimulatedStacks {
                 .build();
     }
 
-    /** What its leader does by itself. */
+    /** Returns the mutations with which the leader advances the deployment. */
     List<Mutation> progress(ClusterState state, long nowMillis) {
         return used ? StackDecisions.progress(state, ids, nowMillis) : List.of();
     }
@@ -103,7 +103,10 @@ final class SimulatedStacks {
         return used && StackDecisions.isAnyUnderWay(state);
     }
 
-    /** When nothing is on its way. Whoever pauses the update of one of its services has the application wait. */
+    /**
+     * Adds the problems that remain at quiescence. A deployment may keep waiting while the update of one of its
+     * services is paused.
+     */
     void inspect(ClusterState state, List<String> problems) {
         for (NamedObject stack : state.objects(KindCase.STACK)) {
             boolean waits = stack.getStack().getRollout().getStepsList()

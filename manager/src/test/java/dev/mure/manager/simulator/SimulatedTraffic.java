@@ -26,13 +26,14 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * Services with published ports, in every third history, or networks, and I20: no task is told to stop while a node that has had its session all the time
- * passes connections on to it, unless that node is late. Nodes take up routes when they like. Draws from a source of its own, so that the
- * other histories do not depend on it.
+ * Simulates routes for services with published ports (in every third history) or networks. Checks I20: no task is
+ * stopped while a node with an uninterrupted session still routes connections to it, unless that node has missed the
+ * deadline. Nodes apply routes after random delays. Uses its own random source, so that other histories do not depend
+ * on it.
  */
 final class SimulatedTraffic {
 
-    /** What one node goes by. A process that starts again has nothing. */
+    /** The routes that one node uses. A restarted agent has none. */
     private static final class Taken {
         private String session = "";
         private long index;
@@ -41,9 +42,9 @@ final class SimulatedTraffic {
 
     private final Simulation world;
     private final Random random;
-    /** Whether services publish ports. */
+    /** True if services publish ports. */
     private final boolean publishes;
-    /** Whether those have shutdown delays. */
+    /** True if services with published ports have shutdown delays. */
     private final boolean delays;
     private final boolean used;
     private final Map<String, Taken> byNode = new HashMap<>();
@@ -56,7 +57,7 @@ final class SimulatedTraffic {
         random = new Random(seed * 13);
     }
 
-    /** A service may get a port, another one, or lose it. */
+    /** Randomly adds, changes or removes the service's published port. */
     void ask(Service.Builder service) {
         if (publishes && random.nextInt(3) > 0) {
             service.clearEndpoint();
@@ -70,7 +71,7 @@ final class SimulatedTraffic {
         }
     }
 
-    /** The managers tell every agent; each takes its time. */
+    /** Checks held stops and sends changed routes to every agent, each with its own delay. */
     void applied(ClusterState before, ClusterState after, Transaction transaction) {
         if (!used) {
             return;
@@ -101,7 +102,7 @@ final class SimulatedTraffic {
                 .collect(Collectors.toCollection(TreeSet::new));
     }
 
-    /** What was in the routes and is told to stop is held from that moment on. */
+    /** Checks that the stop of a routed task is held from the transaction that requests it. */
     private static void leavesInTime(ClusterState before, Task now) {
         boolean stopped =
                 !TaskStates.isDesired(now) && before.task(now.getId()).filter(TaskStates::isDesired).isPresent();
@@ -110,7 +111,7 @@ final class SimulatedTraffic {
         }
     }
 
-    /** A new session: the agent is told everything. */
+    /** Sends the complete routes to an agent that has a new session. */
     void begins(SimulatedAgent agent) {
         if (used) {
             tell(agent, world.log().state());
@@ -137,7 +138,7 @@ final class SimulatedTraffic {
         });
     }
 
-    /** Nobody is told what nobody waits for. */
+    /** Forwards an agent's acknowledgement to the leader, but only while a stop is held. */
     private void report(SimulatedLeader leader, SimulatedAgent agent) {
         Taken taken = byNode.get(agent.nodeId());
         if (taken != null && agent.connected() && agent.session().equals(taken.session)
@@ -149,7 +150,7 @@ final class SimulatedTraffic {
         }
     }
 
-    /** The managers see that somebody else leads, and tell it again. */
+    /** Resends all acknowledgements, as the managers do when they detect a new leader. */
     void elected(SimulatedLeader leader) {
         if (used) {
             world.timeline().after(random.nextInt(200),
@@ -157,7 +158,7 @@ final class SimulatedTraffic {
         }
     }
 
-    /** I20. */
+    /** Checks I20 when an agent stops the task. */
     void checkStop(String taskId) {
         ClusterState state = world.log().state();
         Optional<Task> leaving = state.task(taskId).filter(Task::hasLeaving);

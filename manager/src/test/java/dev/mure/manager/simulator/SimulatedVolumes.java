@@ -26,24 +26,27 @@ import java.util.Random;
 import java.util.Set;
 
 /**
- * Services with volumes, in three histories of eight, and with directories of their nodes, in two others, and I19: no slot ever starts elsewhere than where it started with its volume, unless a user
- * asks for it. Where that was is noted anew from what agents report. Draws from a source of its own, so that the other histories do not
- * depend on it.
+ * Gives services volumes in three of eight histories, and bind mounts in two others. Checks I19: a slot that has
+ * started with a volume never starts on another node, unless a user requests it. The locations are tracked
+ * independently, from the agents' reports. Uses its own random source, so that other histories do not depend on it.
  */
 final class SimulatedVolumes {
 
     private record Use(SlotKey slot, String volume) {}
 
-    /** Nested ones, and one that only shares a prefix. */
+    /** Nested paths, and one that only shares a prefix. */
     private static final List<String> PATHS = List.of("/srv", "/srv/db", "/srv/db", "/srv/db2");
 
     private final Random random;
     private final boolean used;
     private final boolean directories;
     private final Map<Use, String> homes = new HashMap<>();
-    /** Data that may be in several places, until somebody is seen to run with it. */
+    /** Data that may be on several nodes, until a task is observed running with it. */
     private final Set<Use> scattered = new HashSet<>();
-    /** What a user let go, once each: a task may have been prepared elsewhere by then, and the slot have gone on where it was. */
+    /**
+     * Data that a user released, which permits one move each: a task may already have been prepared elsewhere while the
+     * slot kept running on its node.
+     */
     private final Set<Use> released = new HashSet<>();
 
     SimulatedVolumes(long seed) {
@@ -52,7 +55,7 @@ final class SimulatedVolumes {
         random = new Random(seed * 17);
     }
 
-    /** What the first tasks of a service ask for: a volume of its own or one that others have too. */
+    /** Randomly adds a mount for a new service: a volume, which other services may share, or a bind mount. */
     void ask(TaskSpec.Builder spec) {
         if (used && random.nextInt(4) > 0) {
             mount(spec);
@@ -65,7 +68,7 @@ final class SimulatedVolumes {
         }
     }
 
-    /** An update may ask for another one, or none. */
+    /** Randomly replaces or removes the mount in an update. */
     void change(TaskSpec.Builder spec) {
         if ((used || directories) && random.nextInt(8) == 0) {
             spec.getContainerBuilder().clearMounts();
@@ -85,7 +88,7 @@ final class SimulatedVolumes {
         }
     }
 
-    /** Now and then a user does not want to wait for a node. */
+    /** Occasionally releases a volume, as a user who does not want to wait for a node would. */
     Optional<List<Mutation>> release(ClusterState state) {
         List<NamedObject> volumes = used ? state.objects(NamedObject.KindCase.VOLUME) : List.of();
         if (volumes.isEmpty() || random.nextInt(20) > 0) {
@@ -96,7 +99,7 @@ final class SimulatedVolumes {
                 List.of(Mutation.newBuilder().setPutObject(SlotRelease.of(state, volume)).build()));
     }
 
-    /** Now and then a user removes the node that stays away, and seldom gives up its data. */
+    /** Randomly removes the node that stays down, and occasionally releases its data too. */
     void removeNode(Simulation world, String nodeId) {
         boolean release = random.nextInt(4) == 0;
         if (random.nextInt(3) > 0) {
@@ -107,7 +110,7 @@ final class SimulatedVolumes {
         }
     }
 
-    /** What can be prepared only where an old task's data is, and not while that node is emptied. */
+    /** True if the task can be prepared only on the node with the old task's data, and that node is drained. */
     static boolean waitsForNode(ClusterState state, Task task, Task old) {
         return task.getNodeId().isEmpty() && new DataLocator(state).of(task).isOnly(old.getNodeId())
                 && state.node(old.getNodeId())
@@ -115,7 +118,7 @@ final class SimulatedVolumes {
                         .isPresent();
     }
 
-    /** A user let slots go: those that the volume does not name any more. */
+    /** Handles a user's release, which covers the slots that the volume no longer lists. */
     void released(NamedObject volume) {
         for (Use use : List.copyOf(homes.keySet())) {
             if (use.volume.equals(volume.getName()) && volume.getVolume().getHoldersList().stream()
@@ -133,7 +136,10 @@ final class SimulatedVolumes {
                 || task.getStatus().getContainer().getStarted();
     }
 
-    /** A task was seen to start. One that was given up with its node says nothing when it is back. */
+    /**
+     * Checks the node of a task that is observed starting. Ignores a task that was abandoned with its node and reports
+     * when the node returns.
+     */
     void observe(ClusterState after, Task was, Task task) {
         boolean starts = mayHaveWritten(task) && !mayHaveWritten(was) && TaskStates.isDesired(task);
         TaskSpec spec = CapacityInvariant.spec(after, task);
@@ -141,8 +147,8 @@ final class SimulatedVolumes {
             return;
         }
         SlotKey slot = SlotKey.newBuilder().setServiceId(task.getServiceId()).setSlot(task.getSlot()).build();
-        // Who lets a slot start anywhere, or go while its task runs, may have it in two places, until one is left; and then its data is where
-        // it ran last.
+        // If a user allows a slot to start anywhere, or releases it while its task runs, the slot may run on two nodes
+        // until only one task is left. Its data is then on the node where it ran last.
         boolean anywhere = after.tasksOfSlot(task.getServiceId(), task.getSlot())
                 .stream()
                 .filter(other -> other.equals(task) || !TaskStates.isTerminal(other))

@@ -16,10 +16,13 @@ import java.util.Random;
 import java.util.Set;
 import java.util.function.Consumer;
 
-/** One history: a log, its leaders, agents and clients, driven by one seed. */
+/** One simulated history: a log, its leaders, agents and clients, all driven by one seed. */
 final class Simulation {
 
-    /** Longer than the default deadlines of an update and of the rollback that it may end in. */
+    /**
+     * Maximum time to converge after the faults stop. Exceeds the default deadlines of an update plus the rollback that
+     * may follow it.
+     */
     private static final long CALM_MILLIS = 60 * 60 * 1000L;
 
     private final Timeline timeline = new Timeline();
@@ -55,7 +58,8 @@ final class Simulation {
         scarcity = new SimulatedResources(seed);
         jobs = new SimulatedJobs(seed);
         removals = new SimulatedRemovals(seed);
-        // What a real leader does with thousands of slots: one to three at a time, in every other history.
+        // Every other history limits a plan to between one and three slots, to exercise the batching that a real leader
+        // applies to thousands.
         mostAtOnce = seed % 2 == 0 ? 1_000 : 1 + new Random(seed).nextInt(3);
         builds = new SimulatedBuilds(seed);
         ids = () -> Integer.toString(random.nextInt(36 * 36), 36) + "x" + ++lastId;
@@ -82,7 +86,7 @@ final class Simulation {
         log.listen((before, after, transaction) -> withLeader(SimulatedLeader::letStacksGoOn));
     }
 
-    /** Lives the history: trouble first, then calm. Throws when an invariant breaks. */
+    /** Runs the history: first with faults, then without until it converges. Throws if an invariant is violated. */
     void live() {
         elect();
         withLeader(lead -> lead.decide((state, now) -> cluster(state)));
@@ -132,12 +136,12 @@ final class Simulation {
             agent.upgrade();
             agent.recover();
         }
-        // One node may stay away for good, as long as there is another.
+        // One node may stay down permanently, provided that there is another.
         if (agents.size() > 1 && random.nextInt(3) == 0) {
             agents.getFirst().dieForGood();
             timeline.after(10_000, () -> volumes.removeNode(this, agents.getFirst().nodeId()));
         }
-        // Some nodes may stay out of use, as long as one is left that is none of these.
+        // Some nodes may stay paused or drained, provided that one node is up and active.
         boolean allActive = random.nextBoolean();
         withLeader(lead -> lead.decideForUser((state, now) -> agents.stream()
                 .filter(agent -> allActive || agent == agents.getLast())
@@ -172,7 +176,7 @@ final class Simulation {
         }
     }
 
-    /** An agent hears only of what concerns its own tasks. */
+    /** Notifies only the agents whose tasks the transaction affects. */
     private void tellAgents(ClusterState before, ClusterState after, Transaction transaction) {
         Set<String> concerned = new HashSet<>();
         for (String task : Invariants.changedTasks(transaction)) {
@@ -205,7 +209,7 @@ final class Simulation {
         return mutations;
     }
 
-    /** Runs the action if there is a leader; says whether there was. */
+    /** Runs the action if there is a leader, and returns true if there was one. */
     boolean withLeader(Consumer<SimulatedLeader> action) {
         leader.ifPresent(action);
         return leader.isPresent();
@@ -227,7 +231,7 @@ final class Simulation {
         return faults;
     }
 
-    /** Slots that come or go in one plan. */
+    /** Returns the maximum number of slots that one plan adds or removes. */
     int mostAtOnce() {
         return mostAtOnce;
     }

@@ -8,8 +8,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
 
 /**
- * Simulates random cluster histories. {@code -Dmure.sim.histories=N} sets how many, and {@code -Dmure.seed=N} the seed of the first.
- * {@code -Dmure.sim.seed=N} replays one history with a readable trace.
+ * Simulates random cluster histories. {@code -Dmure.sim.histories=N} sets how many, and {@code -Dmure.seed=N} the seed
+ * of the first. {@code -Dmure.sim.seed=N} replays one history with a readable trace.
  */
 @Isolated("lives its histories on all cores")
 @Tag("random")
@@ -25,7 +25,7 @@ class SimulationTest {
         if (one != null) {
             live(one, true);
         } else {
-            // Each history is a world of its own, lived by one thread.
+            // Histories are independent, and each runs on a single thread.
             LongStream.range(FIRST, FIRST + HISTORIES).parallel().forEach(seed -> live(seed, false));
         }
     }

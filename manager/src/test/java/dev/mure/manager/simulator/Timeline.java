@@ -2,7 +2,7 @@ package dev.mure.manager.simulator;
 
 import java.util.PriorityQueue;
 
-/** Virtual time: events in order of time, and of their making where times are equal. */
+/** Event queue in virtual time. Events run in time order, and in insertion order at equal times. */
 final class Timeline {
 
     private record Event(long at, long sequence, Runnable action) implements Comparable<Event> {
@@ -24,14 +24,14 @@ final class Timeline {
         events.add(new Event(now + Math.max(0, delayMillis), sequence++, action));
     }
 
-    /** Runs all events up to the end, those included that they lead to. */
+    /** Runs all events up to {@code end}, including those that they schedule. */
     void runUntil(long end) {
         while (step(end)) {
-            // Each step is one event.
+            // Each step runs one event.
         }
     }
 
-    /** Runs the next event if it lies before the end; returns false if there is none. */
+    /** Runs the next event if it is due by {@code end}; returns false if there is none. */
     boolean step(long end) {
         Event next = events.peek();
         if (next == null || next.at() > end) {

@@ -2,7 +2,7 @@ package dev.mure.manager.simulator;
 
 import java.util.function.Supplier;
 
-/** What happened, line by line, when somebody wants to read it. */
+/** Optional line-by-line log of a simulation. */
 final class Trace {
 
     private final StringBuilder lines = new StringBuilder();

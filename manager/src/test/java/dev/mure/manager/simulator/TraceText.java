@@ -8,7 +8,7 @@ import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
 import java.util.stream.Collectors;
 
-/** Objects in a few words, for traces. */
+/** Formats objects concisely for traces. */
 final class TraceText {
 
     private TraceText() {}

@@ -24,26 +24,28 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * I10: never more slots out of service because of us than the budget allows, whether an update, a rollback or a drain takes them
- * out. Remembers which slots were taken out; the planners read the same off the state.
+ * Checks I10: updates, rollbacks and drains never take more slots out of service than the disruption budget allows.
+ * Tracks the disrupted slots itself, whereas the planners derive them from the state.
  */
 final class UpdateBudget {
 
     private final Map<String, Set<Integer>> taken = new HashMap<>();
 
-    /** A task that runs is told to stop, and no other task of its slot runs. */
+    /** Checks the budget when a running task is stopped and no other task of its slot is running. */
     void take(ClusterState before, ClusterState after, Service service, int slot) {
         Set<Integer> slots = taken.computeIfAbsent(service.getId(), id -> new TreeSet<>());
         slots.removeIf(number -> !onItsWay(after, service, number));
         slots.add(slot);
         Set<Integer> out = new TreeSet<>(slots);
         if (!onItsWay(after, service, slot)) {
-            // Its data keeps it on the node that it leaves. Nobody waits for it, so others may have gone after it in one transaction.
+            // The slot's data pins it to the node that it is leaving. The planners do not wait for it, so other slots
+            // may have followed in the same transaction.
             out.removeIf(other -> other != slot
                     && !out(before, Slot.of(before, new SlotId(service.getId(), other))));
         }
         if (service.hasMaxUnavailable()) {
-            // Whatever the reason they are out for, with a limit of its own they count; not those that only just are filled again.
+            // With an explicit max-unavailable limit, unavailable slots count whatever the cause, except those that
+            // have only just been refilled.
             Slot.existingOf(after, service.getId())
                     .stream()
                     .filter(other -> out(after, other) && out(before, Slot.of(before, other.id()))
@@ -54,7 +56,7 @@ final class UpdateBudget {
                 .hasSizeLessThanOrEqualTo(Math.max(allowed(before, service), allowed(after, service)));
     }
 
-    /** After each transaction: who is back. */
+    /** Drops the slots that have recovered. Called after each transaction. */
     void settle(ClusterState after, Service service) {
         Set<Integer> slots = taken.get(service.getId());
         if (slots != null) {
@@ -69,7 +71,7 @@ final class UpdateBudget {
                 : lanes(policy(state, service).getParallelism(), slots);
     }
 
-    /** What is in force. */
+    /** Returns the update policy in effect. */
     private static UpdateConfig policy(ClusterState state, Service service) {
         return state.rollout(service.getId())
                 .filter(RolloutStates::isInProgress)
@@ -77,7 +79,7 @@ final class UpdateBudget {
                 .orElse(service.getUpdate());
     }
 
-    /** Slots in work at once by a parallelism. */
+    /** Returns the number of slots that the parallelism allows to be updated concurrently. */
     static int lanes(Share parallelism, int slots) {
         if (!parallelism.hasCount() && !parallelism.hasPercent()) {
             return 1;
@@ -98,7 +100,10 @@ final class UpdateBudget {
                 .noneMatch(task -> EffectiveTaskState.holdsSlot(state, task) && TaskStates.isRunning(task));
     }
 
-    /** A slot whose node can't be used is out until the node is back, and nobody waits for it. */
+    /**
+     * False if the slot is pinned to an unusable node. Such a slot is unavailable until the node returns, and the
+     * planners do not wait for it.
+     */
     private static boolean usable(ClusterState state, Slot slot) {
         String bound = slot.tasks().getLast().getOnlyNodeId();
         return bound.isEmpty() || state.node(bound)
@@ -107,7 +112,9 @@ final class UpdateBudget {
                 .isPresent();
     }
 
-    /** Its new task has not come to run yet, has a place, and neither has it failed nor was the slot given up. */
+    /**
+     * True if the slot's new task is assigned but not yet running, has not failed, and the slot has not been abandoned.
+     */
     private static boolean onItsWay(ClusterState state, Service service, int number) {
         Slot slot = Slot.of(state, new SlotId(service.getId(), number));
         List<SlotProgress> progress = state.rollout(service.getId())
@@ -126,7 +133,7 @@ final class UpdateBudget {
                 && state.clockMillis() - task.getStatus().getClockMillis() < timeoutMillis(state, task);
     }
 
-    /** What does not come to run within the start deadline is not waited for. */
+    /** Returns the start deadline, after which the planners stop waiting for a task. */
     private static long timeoutMillis(ClusterState state, Task task) {
         Service service = state.service(task.getServiceId()).orElseThrow();
         long deadline = Durations.toMillis(policy(state, service).getStartDeadline());

@@ -1,7 +1,8 @@
 /**
- * The deterministic simulator: the real planners, the real store and the real planning round in a world of one thread, one seed
- * and virtual time. Leaders come and go with unknown outcomes; agents, images and messages misbehave; clients ask for anything.
- * After each step the invariants are checked, and at the end, when the faults have stopped, that all came to what was asked for.
+ * Deterministic simulator that runs the real planners, store and planning round on one thread, with one seed and in
+ * virtual time. Leaders fail with unknown outcomes; agents, images and messages misbehave; clients send arbitrary
+ * requests. The invariants are checked after each step, and convergence to the desired state is checked at the end,
+ * after the faults have stopped.
  */
 @NullMarked
 package dev.mure.manager.simulator;

@@ -11,7 +11,10 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.TestInstanceFactoryContext;
 import org.junit.jupiter.api.extension.TestInstancePreConstructCallback;
 
-/** For each class an engine whose containers have a network, and for each test a node of its own on it. */
+/**
+ * JUnit extension that starts an engine with a bridge network per test class, and opens a runtime with a new node scope
+ * per test.
+ */
 final class BridgedRuntime
         implements
             BeforeAllCallback,

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Secrets and configs as a container finds them, and what stays of them outside. */
+/** Tests how secrets and configs appear inside a container, and what remains of them on the host. */
 class ContainerFilesTest {
 
     private static final NodeScope SCOPE = new NodeScope("cluster", "node");
@@ -157,7 +157,7 @@ class ContainerFilesTest {
         return Path.of(engine.address().substring("unix://".length())).resolveSibling("data");
     }
 
-    /** Files that hold a text. */
+    /** Returns the files under the directory that contain the text. */
     private static List<Path> find(Path directory, String text) throws IOException, InterruptedException {
         Process grep = new ProcessBuilder("grep", "-rlF", text, directory.toString())
                 .redirectError(ProcessBuilder.Redirect.DISCARD).start();
@@ -166,7 +166,7 @@ class ContainerFilesTest {
         return found.lines().map(Path::of).toList();
     }
 
-    /** What was in memory is gone when the machine starts again; the container is not. */
+    /** A reboot loses the tmpfs content, but not the container. */
     @Test
     void aPreparedContainerStartsAfterTheMachineDid() throws Exception {
         ContainerRequest request = request("t1", "read -r line </run/secrets/db; echo $line", FILES);

@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class ContainerInspectionTest {
 
-    /** The engine kills the container, and a check that it just began fails for that. */
+    /** When the engine kills the container, a health check that has just started fails as a side effect. */
     @Test
     void whyItIsUnhealthyIsWhatTheLastCheckSaidThatRan() throws Exception {
         ContainerInspection inspection = inspection(false, """
@@ -78,7 +78,7 @@ class ContainerInspectionTest {
                 .isEqualTo(new ContainerState.Exited(code, Objects.requireNonNullElse(cause, "")));
     }
 
-    /** As rootless engines have it, whose containers this machine reaches in no other way. */
+    /** Rootless engines publish ports on loopback, because the host has no other route to their containers. */
     @Test
     void whatIsPublishedForThisMachineAloneIsNoPortOfTheTask() throws Exception {
         String running = """

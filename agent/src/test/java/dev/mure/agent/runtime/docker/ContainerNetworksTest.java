@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Containers in networks that the node has made before. */
+/** Tests containers in networks that already exist on the node. */
 @Timeout(120)
 class ContainerNetworksTest {
 
@@ -54,7 +54,7 @@ class ContainerNetworksTest {
 
             assertThat(addresses(engine, container)).isEqualTo(Map.of(shop, "10.213.0.7", back, "10.213.1.9"));
             assertThat(runtime.endpoint(container, PortConfig.Protocol.TCP, 80)).isPresent();
-            // An answer that nobody lived to see: all of it is tried again.
+            // Must be idempotent: if the response is lost, the whole operation is retried.
             ContainerNetworks.connectAdditional(engine, container, attachments);
             runtime.remove(container);
             for (String network : List.of(shop, back)) {

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a container sees of its mounts, from inside. */
+/** Tests mounts as seen from inside a container. */
 class DockerMountsTest {
 
     private static final Duration SOON = Duration.ofSeconds(30);
@@ -136,7 +136,7 @@ class DockerMountsTest {
         assertThat(directory.resolve("file")).hasContent("kept");
     }
 
-    /** The engine would take the directory that it had before. */
+    /** The engine would silently reuse the volume's existing directory. */
     @Test
     void aVolumeThatIsThereWithOtherOptionsIsRefused(@TempDir Path directory) throws Exception {
         Path other = Files.createDirectory(directory.resolve("other"));
@@ -187,7 +187,7 @@ class DockerMountsTest {
         return made;
     }
 
-    /** What a container with these mounts wrote. It is removed. */
+    /** Runs a script in a container with the given mounts, removes the container, and returns its output. */
     private static List<String> output(String script, String mounts) throws Exception {
         ContainerRef made = runtime.prepare(SCOPE, request(script, mounts)).container();
         try {

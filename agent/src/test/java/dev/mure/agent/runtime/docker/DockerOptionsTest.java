@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What a container has of its engine and of the kernel, looked at from inside. */
+/** Tests the engine and kernel options of a container, as seen from inside it. */
 class DockerOptionsTest {
 
     private static final NodeScope SCOPE = new NodeScope("cluster", "node");
@@ -56,7 +56,7 @@ class DockerOptionsTest {
         runtime.remove(container);
     }
 
-    /** Kernels of test machines don't do all of it. */
+    /** Checks only the engine's configuration, because the kernels of test hosts do not enforce all of these limits. */
     @Test
     void whatTheKernelCountsIsToldToTheEngine() throws Exception {
         String made = inspect("""
@@ -68,7 +68,10 @@ class DockerOptionsTest {
                 "{{.HostConfig.MemorySwap}}")).isEqualTo("-1");
     }
 
-    /** Without options of its own for that a log stays within bounds, also that of the first container of an engine. */
+    /**
+     * Logs are size-limited unless the task sets its own rotation options. This includes the first container of an
+     * engine.
+     */
     @Test
     void theTasksLogDriverHoldsAndItsLogsStayWithinBounds() throws Exception {
         assertThat(log("log_driver { options { key: 'labels' value: 'a' } }"))

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Ports published on the node, by an engine whose containers have a network. */
+/** Tests ports published on the node, on an engine with a bridge network. */
 @Timeout(120)
 class DockerPortsTest {
 
@@ -58,7 +58,7 @@ class DockerPortsTest {
         });
     }
 
-    /** Published or not. */
+    /** The port does not have to be published. */
     @Test
     void aContainerIsReachedAtItsOwnAddress() throws Exception {
         ContainerRef container = runtime.prepare(scope, request(List.of())).container();
@@ -66,7 +66,7 @@ class DockerPortsTest {
         runtime.start(container);
         InetSocketAddress endpoint = runtime.endpoint(container, PortConfig.Protocol.TCP, 80).orElseThrow();
         assertThat(endpoint.getPort()).isEqualTo(80);
-        // Nobody listens there, which only the container's own kernel tables can say.
+        // Nothing listens there, so a refused connection proves that the container's network stack was reached.
         assertThatExceptionOfType(ConnectException.class)
                 .isThrownBy(() -> new Socket(endpoint.getAddress(), endpoint.getPort()).close())
                 .withMessageContaining("refused");

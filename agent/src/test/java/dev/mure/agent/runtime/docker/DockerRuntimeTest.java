@@ -217,7 +217,7 @@ class DockerRuntimeTest extends ContainerRuntimeContract {
         }
     }
 
-    /** Its exit code is 0 as if it were done, and a service that restarts on failure would lose it. */
+    /** The exit code is 0, as on completion, so a service that restarts only on failure would lose the task. */
     @Test
     void whatSomebodyElseStoppedIsNotDone() throws Exception {
         ContainerRef container = start("trap 'exit 0' TERM; echo ready; while :; do sleep 0.1; done");
@@ -301,7 +301,10 @@ class DockerRuntimeTest extends ContainerRuntimeContract {
         }
     }
 
-    /** Also the first container, by which it is found out that this engine keeps everything. */
+    /**
+     * The options also apply to the first container, with which the runtime detects that this engine does not rotate
+     * logs.
+     */
     @Test
     void aTaskHasTheTerminalGroupsAndRootFilesystemThatItAsksFor() throws Exception {
         ContainerSpec.Builder spec =
@@ -387,7 +390,7 @@ class DockerRuntimeTest extends ContainerRuntimeContract {
                 .isEqualTo(ContainerRuntimeException.Kind.APPLICATION);
     }
 
-    /** Of which the engine says that it is unhealthy, since it can't check it. */
+    /** The engine reports a paused container as unhealthy, because it cannot run the check. */
     @Test
     void aPausedContainerIsNotTakenForUnhealthy() throws Exception {
         ContainerRef container = startHealthy();
@@ -407,7 +410,8 @@ class DockerRuntimeTest extends ContainerRuntimeContract {
         ContainerSpec.Builder spec = ContainerSpec.newBuilder()
                 .setHealth(HealthConfig.newBuilder()
                         .addAllTest(List.of("CMD-SHELL", "exit 0"))
-                        // Not in the middle of the next check: an engine says nothing of a container while it begins one in it.
+                        // A long interval avoids pausing during the next check: the engine does not respond about a
+                        // container while it starts a check in it.
                         .setInterval(com.google.protobuf.Duration.newBuilder().setSeconds(1)));
         ContainerRef container = runtime.prepare(scope, request(UNTIL_TOLD, spec)).container();
         runtime.start(container);

@@ -50,7 +50,7 @@ class DockerTaskAccessTest extends TaskAccessContract {
         return PrivateEngine.IMAGE;
     }
 
-    /** Its first lines have times that are later than those of all others. */
+    /** The first lines of the log have later timestamps than all the others. */
     @Test
     void aClockThatWasSetBackHidesNoLine() throws Exception {
         ContainerRef container = ended("for i in 1 2 3 4 5; do echo $i; done");
@@ -72,7 +72,7 @@ class DockerTaskAccessTest extends TaskAccessContract {
         }
     }
 
-    /** A power cut leaves zeros. Not every engine has the line that stands right behind them. */
+    /** A power failure leaves zero bytes in the file. Not every engine returns the line that directly follows them. */
     @ParameterizedTest
     @CsvSource({"false,9,1 2 3 5 6 7 8 9", "true,9,1 2 3 5 6 7 8 9", "false,2,8 9", "true,2,8 9"})
     void whatStandsBehindADamagedPartIsRead(boolean follow, int tail, String wanted) throws Exception {

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** How a container ended, by the answers of an engine that only plays one. */
+/** Tests how the exit of a container is classified, against a stub engine. */
 @Timeout(60)
 class EndOfContainerTest {
 

@@ -45,7 +45,7 @@ class EngineCapabilitiesTest {
         return new Info().withSwarm(new SwarmInfo().withLocalNodeState(state));
     }
 
-    /** An engine that is too old mounts the whole volume in place of a part, and says nothing. */
+    /** An engine that is too old silently mounts the whole volume instead of the subpath. */
     @ParameterizedTest
     @CsvSource({"1.41, 4", "1.42, 3", "1.44, 1", "1.45, 0", "1.50, 0", "'', 4"})
     void refusesWhatAnOlderEngineWouldPassOver(String version, int fields) {

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Which directories fill up with images. */
+/** Tests which directories hold the engine's images. */
 class EngineDataDirectoriesTest {
 
     @TempDir

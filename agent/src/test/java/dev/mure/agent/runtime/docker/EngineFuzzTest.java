@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What an engine sends, or whatever answers in its place. */
+/** Fuzzes the parsers of responses from an engine, or from any other server at its address. */
 @Timeout(600)
 @Tag("random")
 class EngineFuzzTest {

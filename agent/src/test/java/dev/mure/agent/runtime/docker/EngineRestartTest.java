@@ -27,8 +27,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * What becomes of containers whose engine is restarted, as by an upgrade or with the machine, crashed or hangs. An engine that has had many
- * containers takes long for a start after a crash, so this one is for these tests alone.
+ * Tests containers whose engine restarts (as in an upgrade or a reboot), crashes or hangs. Uses a dedicated engine,
+ * because an engine that has run many containers starts slowly after a crash.
  */
 @Order(1)
 @Timeout(180)
@@ -47,7 +47,9 @@ class EngineRestartTest {
     private final DockerRuntime runtime = DOCKER.runtime();
     private final NodeScope scope = DOCKER.scope();
 
-    /** A server that is asked to end says 0, 143 or anything else, and none of it is its own fault or success. */
+    /**
+     * On SIGTERM a server may exit with 0, 143 or any other code; none of them indicates its own failure or success.
+     */
     @Test
     void whatTheEngineStoppedDidNotEndByItself() throws Exception {
         ContainerRef completes = start(UNTIL_TOLD);
@@ -95,7 +97,7 @@ class EngineRestartTest {
         }
 
         assertThat(eventually(() -> runtime.listContainers(scope))).hasSize(2);
-        // Without live-restore the engine kills what still runs; how it ended is known nevertheless.
+        // Without live-restore the engine kills containers that still run, but their final state is still known.
         assertThat(eventually(() -> runtime.await(running))).isInstanceOfAny(ContainerState.Exited.class,
                 ContainerState.Lost.class);
         eventually(() -> runtime.start(prepared));
@@ -116,7 +118,10 @@ class EngineRestartTest {
         }
     }
 
-    /** It counts checks as failed that it could not make, and says so until the next one, when all is well again. */
+    /**
+     * The engine counts checks that it could not run as failed, and reports unhealthy until the first check after it
+     * recovers.
+     */
     @Test
     void anEngineThatHangsMakesNoProgramUnhealthy() throws Exception {
         ContainerRef container = start(request(UNTIL_TOLD, ContainerSpec.newBuilder()
@@ -160,7 +165,7 @@ class EngineRestartTest {
                         .setInterval(com.google.protobuf.Duration.newBuilder().setNanos(100_000_000)))));
     }
 
-    /** As supervision does it: trouble with the engine is outlasted. */
+    /** Waits for the exit and retries on engine errors, as task supervision does. */
     private ContainerState end(ContainerRef container) {
         return eventually(() -> runtime.await(container));
     }
@@ -183,7 +188,7 @@ class EngineRestartTest {
                 TaskSpec.newBuilder().setContainer(spec).build(), Optional.empty());
     }
 
-    /** Connections of before a restart fail once. */
+    /** Retries the call, because each connection from before a restart fails once. */
     private static <T> T eventually(Callable<T> call) {
         return await().atMost(SOON).ignoreExceptionsInstanceOf(ContainerRuntimeException.class).until(call, _ -> true);
     }

@@ -19,13 +19,13 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.zip.GZIPOutputStream;
 
 /**
- * A registry that has only what a test puts into it. Of all else it says that there is none, or takes its time for repositories that
- * are called `slow`.
+ * A registry that serves only the images that a test pushes. Responds with 404 for all other images, and hangs for
+ * repositories named `slow`.
  */
 final class FakeRegistry implements AutoCloseable {
 
     private static final int TLS_HANDSHAKE = 0x16;
-    /** By these words containerd learns that it has to go on without TLS. */
+    /** The response to a TLS handshake, which makes containerd fall back to plain HTTP. */
     private static final byte[] NO_TLS =
             "HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
 
@@ -40,7 +40,7 @@ final class FakeRegistry implements AutoCloseable {
     private final CountDownLatch closed = new CountDownLatch(1);
     private final CountDownLatch slowAsked = new CountDownLatch(1);
     private final AtomicInteger asked = new AtomicInteger();
-    /** By path below `/v2/`. */
+    /** Keyed by the path below `/v2/`. */
     private final Map<String, Content> contents = new ConcurrentHashMap<>();
 
     private volatile boolean busy;
@@ -52,23 +52,25 @@ final class FakeRegistry implements AutoCloseable {
         Thread.ofVirtual().name("fake-registry").start(this::accept);
     }
 
-    /** An image of this registry. Engines take `localhost` without TLS, after they have tried with it. */
+    /**
+     * Returns a reference to an image in this registry. Engines try TLS first, and accept plain HTTP for `localhost`.
+     */
     String image(String repository) {
         return "localhost:" + server.getLocalPort() + "/" + repository + ":1";
     }
 
-    /** Waits until a slow repository was asked for. */
+    /** Waits until a request for a slow repository has arrived. */
     void awaitSlowAsked() throws InterruptedException {
         slowAsked.await();
     }
 
     /**
-     * Gives the tag `1` of the repository to an image that is empty but for its label.
+     * Points the tag `1` of the repository to an image that is empty except for its label.
      *
-     * @return its digest, by which it stays known
+     * @return the digest, under which the image remains available
      */
     String push(String repository, String label) throws IOException {
-        byte[] tar = new byte[1024]; // Without an entry.
+        byte[] tar = new byte[1024]; // An empty archive.
         byte[] layer = gzip(tar);
         byte[] config = """
                 {"architecture":"amd64","os":"linux","config":{"Cmd":["/none"],"Labels":{"label":"%s"}},
@@ -95,12 +97,12 @@ final class FakeRegistry implements AutoCloseable {
                 + json.length() + "\r\n\r\n" + json).getBytes(StandardCharsets.US_ASCII);
     }
 
-    /** From now on it gives nothing to anybody, or does again. */
+    /** Sets whether all requests are rejected with status 429. */
     void busy(boolean is) {
         busy = is;
     }
 
-    /** How often anything was asked for. */
+    /** Returns the number of requests so far. */
     int asked() {
         return asked.get();
     }
@@ -117,7 +119,7 @@ final class FakeRegistry implements AutoCloseable {
                 Socket connection = server.accept();
                 Thread.ofVirtual().name("fake-registry-connection").start(() -> serve(connection));
             } catch (IOException e) {
-                return; // closed
+                return; // The server socket was closed.
             }
         }
     }
@@ -143,7 +145,7 @@ final class FakeRegistry implements AutoCloseable {
             }
             connection.getOutputStream().write(busy ? TOO_MANY : answer(request));
         } catch (IOException e) {
-            // The engine gave up.
+            // The engine closed the connection.
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

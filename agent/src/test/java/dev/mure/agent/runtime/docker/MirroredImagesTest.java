@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Images without a registry in their name, on an engine that only answers: no test may ask the real one for them. */
+/** Tests image names without a registry against a stub engine, because no test may query the real default registry. */
 @Timeout(60)
 class MirroredImagesTest {
 
@@ -61,7 +61,10 @@ class MirroredImagesTest {
         engine.stop(0);
     }
 
-    /** Engines before 25 ask a mirror alone which image a tag means, and pull from elsewhere what it lacks. */
+    /**
+     * Engines before version 25 resolve a tag only at the mirror, but pull an image that the mirror lacks from
+     * elsewhere.
+     */
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
             1.41 | "http://127.0.0.1:1/" | web:1             | INFRASTRUCTURE | the container engine queries only its mirror
@@ -79,7 +82,7 @@ class MirroredImagesTest {
                 .withMessageStartingWith(words).extracting(ContainerRuntimeException::kind).isEqualTo(kind);
     }
 
-    /** Engines with containerd's store use a login only for the registry that it names. */
+    /** Engines with the containerd image store use a login only for the registry that the login names. */
     @Test
     void aLoginNamesItsRegistryAsEnginesKnowIt() {
         version = "1.43";

@@ -9,7 +9,7 @@ import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Test;
 
-/** A manager speaks Docker's API as well, and has no containers. */
+/** A manager also serves the Docker API but has no containers, so it must not be used as an engine. */
 class NoEngineTest {
 
     @Test

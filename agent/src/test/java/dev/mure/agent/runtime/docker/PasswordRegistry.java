@@ -13,11 +13,11 @@ import java.util.Comparator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Assumptions;
 
-/** A registry of Docker's on this machine's loopback that wants a password. Its data goes with it. */
+/** A Docker registry on the loopback interface that requires a password. Closing it deletes its data. */
 final class PasswordRegistry implements AutoCloseable {
 
     static final String USER = "me";
-    /** The header that is made of it has a plus or a slash, unless it is encoded for URLs. */
+    /** Chosen so that the auth header contains a plus or a slash unless it uses URL-safe Base64. */
     static final String PASSWORD = "a>>>b???c>>>d???~~~";
     private static final String HASH = "$2y$05$abcdefghijklmnopqrstuuNVXGaLYLQAVAYUR4orGBE6nEpOm8RSm";
 
@@ -27,7 +27,10 @@ final class PasswordRegistry implements AutoCloseable {
     private final int port;
     private final Process process;
 
-    /** Skips the calling test where it is not installed, or fails it with {@code -Dmure.docker=required}. */
+    /**
+     * Starts the registry. If it is not installed, skips the calling test, or fails it with
+     * {@code -Dmure.docker=required}.
+     */
     static PasswordRegistry startOrSkip() throws IOException {
         if (!Files.isExecutable(Path.of(PROGRAM))) {
             String why = PROGRAM + " is not installed";
@@ -73,7 +76,7 @@ final class PasswordRegistry implements AutoCloseable {
         }
     }
 
-    /** `HOST:PORT`. */
+    /** Returns `HOST:PORT`. */
     String name() {
         return "127.0.0.1:" + port;
     }

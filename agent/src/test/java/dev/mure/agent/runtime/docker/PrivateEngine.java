@@ -19,12 +19,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Assumptions;
 
-/** A Docker Engine of our own, with its own socket and data, that is stopped and deleted at the end. Needs root. */
+/** A private Docker Engine with its own socket and data directory, which {@link #stop} deletes. Requires root. */
 final class PrivateEngine {
 
-    /** Has `sh`, `sleep`, `stty` and what they need, taken from this machine: no registry can be asked in a test. */
+    /**
+     * An image with `sh`, `sleep`, `stty` and their libraries, copied from this host because tests cannot reach a
+     * public registry.
+     */
     static final String IMAGE = "mure-test/shell:1";
-    /** The same with the health check of the contract. */
+    /** Like {@link #IMAGE}, with the health check of {@link ContainerRuntimeContract}. */
     static final String CHECKED_IMAGE = "mure-test/checked:1";
 
     private static final String IP = "ip";
@@ -33,7 +36,7 @@ final class PrivateEngine {
     private static final String NO_BRIDGE = "none";
 
     private final Path directory;
-    /** The network interface that connects containers, ours as well, or {@link #NO_BRIDGE}. */
+    /** The dedicated bridge interface that connects the containers, or {@link #NO_BRIDGE}. */
     private final String bridge;
     private final List<String> options;
     private Process daemon;
@@ -45,13 +48,16 @@ final class PrivateEngine {
         this.daemon = launch();
     }
 
-    /** Skips the calling test where none can be started, or fails it with {@code -Dmure.docker=required}. */
+    /**
+     * Starts an engine. If that is not possible, skips the calling test, or fails it with
+     * {@code -Dmure.docker=required}.
+     */
     static PrivateEngine startOrSkip(String... options) throws Exception {
         skipIfImpossible();
         return start(NO_BRIDGE, options);
     }
 
-    /** One whose containers have a network, so that ports can be published. */
+    /** Like {@link #startOrSkip}, but with a bridge network, so that ports can be published. */
     static PrivateEngine startWithBridgeOrSkip() throws Exception {
         skipIfImpossible();
         int random = ThreadLocalRandom.current().nextInt(1 << 16);
@@ -94,19 +100,19 @@ final class PrivateEngine {
         return "unix://" + directory.resolve("docker.sock");
     }
 
-    /** Has Docker's client do something with the engine; returns what it prints. */
+    /** Runs the Docker CLI against this engine and returns its output. */
     String docker(String... words) throws IOException, InterruptedException {
         List<String> command = new ArrayList<>(List.of("docker", "-H", address()));
         command.addAll(List.of(words));
         return run(command);
     }
 
-    /** Gives a name to a new image that is like the others but for its label. */
+    /** Imports an image with the given name that differs from the others only in its label. */
     void importImage(String name, String label) throws IOException, InterruptedException {
         String _ = docker("import", "-c", "LABEL label=" + label, directory.resolve("image.tar").toString(), name);
     }
 
-    /** Gives a name to a new image that declares a volume and claims to be for that architecture. */
+    /** Loads an image with the given name that declares a volume and claims the given architecture. */
     void loadImage(String name, String architecture, String volume) throws IOException, InterruptedException {
         String layer = run(List.of("sha256sum", directory.resolve("image.tar").toString())).substring(0, 64);
         Files.writeString(directory.resolve("config.json"), """
@@ -119,7 +125,7 @@ final class PrivateEngine {
         String _ = docker("load", "-i", archive);
     }
 
-    /** Has what runs the containers answer nobody, until it is told to go on. */
+    /** Suspends containerd, so that it does not respond until {@link #resume}. */
     void hang() throws IOException, InterruptedException {
         run(List.of("kill", "-STOP", Long.toString(containerd())));
     }
@@ -132,17 +138,17 @@ final class PrivateEngine {
         return Long.parseLong(Files.readString(directory.resolve("exec/containerd/containerd.pid")).strip());
     }
 
-    /** Kills the engine as a crash would, and starts it again on the same data. */
+    /** Kills the engine to simulate a crash, and restarts it on the same data. */
     void crashAndRestart() throws Exception {
         long containerd = containerd();
         daemon.destroyForcibly().waitFor();
-        // It dies with its parent; a new engine must not take it for alive.
+        // Wait for containerd to die with its parent, so that the new engine does not consider it alive.
         await().atMost(START_LIMIT).until(() -> ProcessHandle.of(containerd).filter(ProcessHandle::isAlive).isEmpty());
         daemon = launch();
         awaitReady();
     }
 
-    /** Stops the engine and starts it again, as a service manager does. */
+    /** Stops the engine gracefully and starts it again, as a service manager does. */
     void restart() throws IOException, InterruptedException {
         daemon.destroy();
         if (!daemon.waitFor(START_LIMIT.toSeconds(), TimeUnit.SECONDS)) {
@@ -218,7 +224,7 @@ final class PrivateEngine {
         }
     }
 
-    /** A crashed engine leaves mounts behind. */
+    /** Unmounts the mounts that a crashed engine leaves behind. */
     private void unmount() throws IOException, InterruptedException {
         List<String> mounts = Files.readAllLines(Path.of("/proc/self/mounts")).stream()
                 .map(line -> line.split(" ", -1)[1])

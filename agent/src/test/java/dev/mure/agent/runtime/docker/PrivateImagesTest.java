@@ -42,7 +42,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Images of a registry that wants a login, on an engine that has none of them. */
+/** Tests images in a registry that requires a login, on an engine that has not pulled any of them. */
 @Tag("long-2")
 class PrivateImagesTest {
 
@@ -87,7 +87,7 @@ class PrivateImagesTest {
         repository = registry.name() + "/team/" + UUID.randomUUID();
     }
 
-    /** Gives the tag `1` to another image, which only the registry has then; returns its digest. */
+    /** Points the tag `1` to a new image that exists only in the registry, and returns its digest. */
     private String push(String label) throws Exception {
         engine.importImage(repository + ":1", label);
         engine.docker("--config", user.toString(), "push", repository + ":1");
@@ -174,7 +174,7 @@ class PrivateImagesTest {
         assertThat(prepare(runtime, Optional.of(first), Optional.of(LOGIN)).imageDigest()).contains(first);
     }
 
-    /** Only what this node pulled goes, and only what no container uses; names that others gave to an image stay. */
+    /** Only images that this node pulled and that no container uses are removed; tags added by others remain. */
     @Test
     void removesImagesThatItPulled(@TempDir Path state) throws Exception {
         String others = repository + "/others:1";
@@ -271,7 +271,7 @@ class PrivateImagesTest {
         assertThat(engine.docker("inspect", "-f", "{{.Architecture}}", repository + ":1")).startsWith("s390x");
     }
 
-    /** The image declares a volume that is named after its architecture. */
+    /** Pushes an image that declares a volume named after its architecture. */
     private void pushFor(String architecture, String tag) throws Exception {
         engine.loadImage(repository + ':' + tag, architecture, '/' + architecture);
         engine.docker("--config", user.toString(), "push", repository + ':' + tag);
@@ -301,7 +301,7 @@ class PrivateImagesTest {
         return runtime.resolveDigest(repository + ":1", login, LIMIT);
     }
 
-    /** Another node may have a login of its own. */
+    /** Without a login the failure is node-specific, because another node may have its own login. */
     @Test
     void saysWhetherAnotherNodeMayKnowMore() throws Exception {
         assertThatExceptionOfType(ContainerRuntimeException.class).isThrownBy(() -> lookUp(Optional.of(LOGIN)))

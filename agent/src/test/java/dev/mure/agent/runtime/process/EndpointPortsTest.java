@@ -12,7 +12,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class EndpointPortsTest {
 
-    /** Free ports are 20001, 20002 and so on. */
+    /** The allocator returns the free ports 20001, 20002 and so on. */
     @ParameterizedTest
     @CsvSource(delimiter = '|', nullValues = "-", textBlock = """
             -      | -                     | {}                       | {}

@@ -7,10 +7,10 @@ import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What a row of checks means, by Docker's rules. */
+/** Tests the health status that results from a sequence of check results, following Docker's rules. */
 class HealthCheckStateTest {
 
-    /** Unhealthy after 3 failures; every 10, in the first 30 every 2. */
+    /** Unhealthy after 3 failures. The interval is 10, or 2 during the start period of 30. */
     private static final HealthCheck CHECK = new HealthCheck(List.of("true"), 10, 5, 3, 30, 2);
 
     @ParameterizedTest(name = "checks at {0}: {1}")

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Files that users write or that a crash may have cut, and references to images. */
+/** Fuzzes image references, and files that users write or that a crash may truncate. */
 @Timeout(600)
 @Tag("random")
 class ProcessFilesFuzzTest {
@@ -50,7 +50,7 @@ class ProcessFilesFuzzTest {
                 .hasMessageContaining("is not an OCI image config");
     }
 
-    /** None leads out of the directory of the images. */
+    /** No reference may resolve to a path outside the image directory. */
     @Test
     void references() {
         Fuzz.allowing(ContainerRuntimeException.class).fuzzStrings(

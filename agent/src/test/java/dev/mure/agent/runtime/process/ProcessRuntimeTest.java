@@ -73,7 +73,7 @@ class ProcessRuntimeTest extends ContainerRuntimeContract {
         return "box:2";
     }
 
-    /** Somebody emptied the data directory, and the machine joined as another node. */
+    /** Simulates a host that joined as a new node after its data directory was wiped. */
     @Test
     void aTaskOfAnotherNodeIsFoundAndEndedAlsoWithoutItsDirectory() throws Exception {
         for (boolean emptied : new boolean[]{true, false}) {
@@ -199,7 +199,7 @@ class ProcessRuntimeTest extends ContainerRuntimeContract {
         ContainerRef container = prepare(UNTIL_TOLD).container();
         Process other = new ProcessBuilder("setsid", "sleep", "1000").start();
         try {
-            // As left by an agent whose task ended long ago.
+            // Simulate files left by a task that exited long ago and whose pid was reused.
             long ticks = ProcFiles.startTicks(other.pid()).orElseThrow() - 1;
             String identity = other.pid() + " " + ticks + " " + ProcFiles.bootId() + "\n";
             Files.writeString(file(container, "identity"), identity);
@@ -221,7 +221,7 @@ class ProcessRuntimeTest extends ContainerRuntimeContract {
         assertThat(runtime.await(container)).isEqualTo(new ContainerState.Lost("ended when the machine was restarted"));
     }
 
-    /** A power loss leaves files that were just written empty, or full of zeros; a full disk does so too. */
+    /** A power failure or a full disk leaves recently written files empty or filled with zeros. */
     @ParameterizedTest
     @ValueSource(strings = {"exit", "identity", "command", "plan.json", "unhealthy"})
     void aFileThatWasLostWithThePowerCostsOneTaskAndNotTheNode(String lost) throws Exception {
@@ -264,7 +264,7 @@ class ProcessRuntimeTest extends ContainerRuntimeContract {
     void ofTwoShimsOnlyOneRunsTheCommand() throws Exception {
         ContainerRef container = start("echo once; " + UNTIL_TOLD);
         awaitOutput(container, "once");
-        // As an agent that was killed while it started the task may have left it on its way.
+        // Simulate a shim that an agent launched just before it was killed.
         Process second = new ProcessBuilder("setsid", "/bin/sh", stateOfNode(scope).resolve("shim.sh").toString(),
                 stateOfNode(scope).resolve(container.taskId()).toString(), "/bin/echo", "twice").start();
         assertThat(second.waitFor()).isZero();

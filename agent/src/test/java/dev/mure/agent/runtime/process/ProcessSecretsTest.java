@@ -27,7 +27,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Secrets and configs of plain processes. */
+/** Tests secrets and configs with the process runtime. */
 class ProcessSecretsTest {
 
     private static final NodeScope SCOPE = new NodeScope("cluster", "node");

@@ -43,7 +43,7 @@ class ProcessTaskAccessTest extends TaskAccessContract {
         return "box:1";
     }
 
-    /** Else somebody who follows would hear lines again after an agent's restart. */
+    /** Otherwise a follower would receive lines twice after an agent restart. */
     @Test
     void timesAreTheSameWhenALogIsOpenedAgain() throws IOException {
         OutputLog output = new OutputLog(directory.resolve("output.log"));
@@ -59,7 +59,10 @@ class ProcessTaskAccessTest extends TaskAccessContract {
         assertThat(readAll(TaskLog.open(output))).isEqualTo(before);
     }
 
-    /** A task that says something now and then has a time for each line, and a reader takes only some of them at once. */
+    /**
+     * A task that writes only occasionally has a separate timestamp for each line, and a reader loads the timestamps in
+     * batches.
+     */
     @Test
     void eachLineMayHaveATimeOfItsOwn() throws IOException {
         OutputLog output = new OutputLog(directory.resolve("output.log"));
@@ -79,7 +82,7 @@ class ProcessTaskAccessTest extends TaskAccessContract {
         assertThat(texts(readAll(reader))).containsExactly("more\n");
     }
 
-    /** As the first build that noted times wrote it. */
+    /** The file has the format of the first version that recorded timestamps. */
     @Test
     void timesOfTheFirstBuildAreRead() throws IOException {
         OutputLog output = new OutputLog(directory.resolve("output.log"));

@@ -17,7 +17,7 @@ class FlowLimiterTest {
 
     private final EmbeddedChannel channel = new EmbeddedChannel();
 
-    /** What it was told. */
+    /** An endpoint that records the datagrams and the close that it receives. */
     private static final class Heard implements FlowEndpoint {
 
         private final List<String> heard = new ArrayList<>();

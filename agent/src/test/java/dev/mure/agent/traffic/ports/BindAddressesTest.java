@@ -32,7 +32,7 @@ class BindAddressesTest {
                         new Binding(ofInterface, Optional.of(LAN)), new Binding(ofInterface, Optional.of(LAN6)));
     }
 
-    /** Else answers would come from another address than was asked. */
+    /** Otherwise responses would come from a different address than the client sent to. */
     @Test
     void datagramsAndNamesAreTakenAtEachAddress() {
         PublishedPort datagrams = new PublishedPort(PortConfig.Protocol.UDP, "", 514, false);

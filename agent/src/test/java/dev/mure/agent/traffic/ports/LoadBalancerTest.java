@@ -39,7 +39,7 @@ class LoadBalancerTest {
         signpost.onConnected(staying);
     }
 
-    /** Under load somebody is always on the way to it. */
+    /** Under load, a task that is back in the routes always has a connection in flight. */
     @Test
     void aTaskThatCameBackHoldsUpNobody() {
         assertThat(follow("a")).isDone();
@@ -66,7 +66,7 @@ class LoadBalancerTest {
         assertThat(signpost.select(PORT, Set.of())).isEqualTo(new Selection.Unavailable());
     }
 
-    /** An agent of an older build has no door. */
+    /** An agent of an older version has no tunnel server. */
     @Test
     void tasksOfOtherNodesNeedADoor() {
         assertThat(signpost.applyRoutes(table(Route.newBuilder().addTargets(target("a").setNodeId("there"))))).isDone();
@@ -76,7 +76,7 @@ class LoadBalancerTest {
         assertThat(signpost.select(PORT, Set.of())).isInstanceOf(Selection.Target.class);
     }
 
-    /** An agent of level 4 takes connections only. */
+    /** An agent at feature level 4 accepts only TCP connections. */
     @Test
     void datagramsGoOnlyToAgentsThatTakeThem() {
         PublishedPort dns = new PublishedPort(PortConfig.Protocol.UDP, "", 53, false);

@@ -9,7 +9,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class TargetSelectorTest {
 
-    /** Small letters are tasks, capital ones have failed lately. */
+    /** Each letter is a task; an uppercase letter is a task that failed recently. */
     @ParameterizedTest
     @CsvSource(delimiter = '|', nullValues = "-", textBlock = """
             abc | 0 | -   | a

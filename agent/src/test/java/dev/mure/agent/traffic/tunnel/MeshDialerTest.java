@@ -22,7 +22,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** A mesh of loopback addresses. */
+/** Tests {@link MeshDialer} on a mesh of loopback addresses. */
 class MeshDialerTest {
 
     private static final Duration SOON = Duration.ofSeconds(20);

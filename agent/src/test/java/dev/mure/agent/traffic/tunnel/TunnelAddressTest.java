@@ -10,7 +10,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class TunnelAddressTest {
 
-    /** The port that it gets is 40000 if it may have any. */
+    /** If any port is allowed, the test assumes that port 40000 was bound. */
     @ParameterizedTest
     @CsvSource(delimiter = '|', nullValues = "-", textBlock = """
             -        | -    | -             | 10.0.0.1  | 0.0.0.0:7373   | true  | 10.0.0.1:40000

@@ -44,7 +44,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Who gets in at an agent's door, and how far. */
+/** Tests which peers an agent's tunnel server admits, and what they can reach. */
 @Timeout(60)
 class TunnelServerTest {
 
@@ -98,7 +98,7 @@ class TunnelServerTest {
         assertThat(connect(cluster.tls("third"), task, 80)).succeedsWithin(Duration.ofSeconds(10));
     }
 
-    /** Another node may have got its address. */
+    /** Another node may have taken over the address. */
     @Test
     void aConnectionForOneNodeIsNotGivenToAnother() {
         assertThat(refusal(cluster.tls("other"), task.toBuilder().setNodeId("gone").build(), 80))
@@ -146,14 +146,14 @@ class TunnelServerTest {
         }
     }
 
-    /** A handshake for each connection would take more of the processor than most of what is passed on. */
+    /** A TLS handshake per proxied connection would cost more CPU time than most of the proxied traffic. */
     @Test
     void aConnectionServesOnePassageAfterTheOther() throws Exception {
         TunnelDialer agents = new TunnelDialer(TunnelTls.client(cluster.tls("other")), _ -> false);
         Channel first = connect(agents, task, 80).get();
         assertThat(connect(agents, task, 80).get()).isNotSameAs(first);
         loop.submit(() -> {
-            var _ = first.writeAndFlush(HalfClose.END); // As a relay does; the task ends then, too.
+            var _ = first.writeAndFlush(HalfClose.END); // As the relay does; the task then closes its side too.
             first.config().setAutoRead(false);
             TunnelDialer.release(first);
         }).get();
@@ -178,7 +178,7 @@ class TunnelServerTest {
         assertThat(end).succeedsWithin(Duration.ofSeconds(10));
     }
 
-    /** The next agent of the node has the door then, and other ones are to find it. */
+    /** The node's next agent takes over the tunnel port, and other agents must reconnect to it. */
     @Test
     void anAgentThatEndsClosesWhatNobodyUses() throws Exception {
         TunnelDialer agents = new TunnelDialer(TunnelTls.client(cluster.tls("other")), _ -> false);

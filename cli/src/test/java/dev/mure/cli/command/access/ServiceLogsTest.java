@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The layout is that of the golden transcript. */
+/** Tests {@code mure service logs}. The expected layout is that of the golden transcript. */
 class ServiceLogsTest extends TestWithManager {
     private static final ReadLogsResponse FIRST = source("8yq7klgoqff1aaaaaaaaaaaaa", 5);
     private static final ReadLogsResponse SECOND = source("4bmazjgp2zlfaaaaaaaaaaaaa", 12);

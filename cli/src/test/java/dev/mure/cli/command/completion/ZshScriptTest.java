@@ -11,7 +11,7 @@ import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What a real zsh makes of words and a tab. */
+/** Tests tab completion in a real zsh. */
 @EnabledIf("hasZsh")
 class ZshScriptTest extends TestWithManager {
 

@@ -35,7 +35,7 @@ class ExplainCommandTest extends TestWithManager {
             .setCommand("mure service rollback web")
             .build();
 
-    /** Was good in January 2020. */
+    /** A certificate that was valid in January 2020. */
     private static final String EXPIRED = """
             -----BEGIN CERTIFICATE-----
             MIIBOzCB4qADAgECAgkAxU2+SGRZIWEwCgYIKoZIzj0EAwMwEjEQMA4GA1UEAxMH

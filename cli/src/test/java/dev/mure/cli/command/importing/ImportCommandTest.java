@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The command against an engine whose answers are given. */
+/** Tests {@code mure import} against a stub engine. */
 class ImportCommandTest extends TestWithManager {
 
     private static final String DB =
@@ -83,7 +83,7 @@ class ImportCommandTest extends TestWithManager {
         assertThat(mure("import", "--from", "unix://" + none).err()).contains("no such socket");
     }
 
-    /** Up to the point where Mure has prepared the service. */
+    /** Stubs the responses up to the point where Mure has prepared the service. */
     private void prepared() {
         says("version", "{}");
         says("info", "{\"Swarm\": {\"LocalNodeState\": \"active\", \"ControlAvailable\": true}}");

@@ -15,10 +15,10 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** What the reference says of variables, files and exit codes, held against the sources. */
+/** Checks the variables, files and exit codes in the reference against the sources. */
 class EnvironmentReferenceTest {
 
-    /** What Mure sets for its tasks, or for its own processes. */
+    /** Variables that Mure sets for its tasks or its own processes. */
     private static final Set<String> NOT_FOR_USERS_TO_SET = Set.of("MURE_NODE_ID", "MURE_SERVICE_NAME", "MURE_TASK_DIR",
             "MURE_TASK_ID", "MURE_TASK_SLOT", "MURE_AOT_RECORD", "MURE_ENV_", "MURE_EXEC", "MURE_FIRST_ARGS",
             "MURE_LAB_FOLDER");
@@ -49,7 +49,7 @@ class EnvironmentReferenceTest {
         return glossaries.stream().flatMap(glossary -> glossary.entries().stream()).map(Glossary.Entry::name);
     }
 
-    /** In what the modules ship, but for the list itself. */
+    /** Returns all matches in the main sources of the modules, excluding the reference itself. */
     private static Set<String> found(String regex, String... modules) throws IOException {
         Pattern pattern = Pattern.compile(regex);
         Set<String> found = new TreeSet<>();
@@ -69,7 +69,7 @@ class EnvironmentReferenceTest {
         List<Path> wanted = Stream.of(modules).map(module -> Path.of("..", module)).toList();
         Stream.Builder<Path> found = Stream.builder();
         for (Path module : wanted) {
-            // Some have modules in them.
+            // Some modules have submodules.
             try (Stream<Path> inner = Files.list(module)) {
                 Stream.concat(Stream.of(module), inner).map(directory -> directory.resolve("src/main"))
                         .filter(Files::isDirectory).forEach(found::add);

@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class NetworkCommandsTest extends TestWithManager {
 
-    /** Asked before each change, since an older leader knows no networks. */
+    /** The CLI queries the status before each change, because an older leader does not support networks. */
     @BeforeEach
     void leadsOfThisBuild() {
         manager.answer("GetSwarmStatus", GetSwarmStatusResponse.getDefaultInstance());

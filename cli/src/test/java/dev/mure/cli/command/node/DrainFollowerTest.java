@@ -19,7 +19,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** {@code mure node update --availability drain --wait}. */
+/** Tests {@code mure node update --availability drain --wait}. */
 class DrainFollowerTest extends TestWithManager {
 
     @BeforeEach
@@ -59,7 +59,7 @@ class DrainFollowerTest extends TestWithManager {
 
     @Test
     void showsHowTheTasksLeave() {
-        running(2); // Before it is drained.
+        running(2); // The first response is read before the drain.
         running(2);
         running(1);
         running(0);

@@ -93,7 +93,7 @@ class NodeListTest extends TestWithManager {
                 .isEqualTo(Consistency.CONSISTENCY_STALE);
     }
 
-    /** Only where others have some. */
+    /** The error is shown only if other nodes are in the mesh. */
     @Test
     void saysWhyANodeHasNoNetworks() throws IOException {
         NodeView.Builder without = node("n2", "h2", NodeState.NODE_STATE_READY, Node.Availability.ACTIVE).toBuilder();

@@ -17,7 +17,7 @@ import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** The commands that say which nodes manage, in Docker's words. */
+/** Tests {@code mure node promote} and {@code mure node demote}, whose messages match Docker's. */
 class NodeRolesTest extends TestWithManager {
 
     private static NodeView worker(String id) {

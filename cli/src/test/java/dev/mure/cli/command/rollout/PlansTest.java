@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** {@code --plan} of what steers a rollout, takes a service back or drains a node. */
+/** Tests {@code --plan} for the commands that control a rollout, roll back a service or drain a node. */
 class PlansTest extends TestWithManager {
 
     @ParameterizedTest

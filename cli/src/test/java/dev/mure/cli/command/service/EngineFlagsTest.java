@@ -27,10 +27,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The flags for what a task asks of its engine and the kernel, and of the nodes that it shares with others. */
+/** Tests the flags for a task's engine and kernel options, and for placement and resources on shared nodes. */
 class EngineFlagsTest extends TestWithManager {
 
-    /** One that knows all that this client does. */
+    /** Stubs a leader with the same feature level as this client. */
     @BeforeEach
     void nameALeader() throws IOException {
         manager.answer("GetSwarmStatus", GetSwarmStatusResponse.newBuilder()
@@ -83,7 +83,10 @@ class EngineFlagsTest extends TestWithManager {
         assertThat(created(flags)).isEqualTo(wanted.build());
     }
 
-    /** Docker's rules: the second time counts where the first only undid something. */
+    /**
+     * Follows Docker's rules: a capability flag first cancels the opposite entry, and adds its own only when given a
+     * second time.
+     */
     @ParameterizedTest(name = "{0} {1}")
     @CsvSource(delimiter = '|', textBlock = """
             capability_drop: 'CAP_KILL'                            | --cap-add kill                  | ''

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What {@code --secret} and {@code --config} take. */
+/** Tests the values that {@code --secret} and {@code --config} accept. */
 class FileEditsTest {
 
     private static final CliEnvironment NOWHERE =

@@ -29,7 +29,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The networks of a service: what flags ask for, and how they are shown. */
+/** Tests the network flags of a service, and how its networks are shown. */
 class NetworkFlagsTest extends TestWithManager {
 
     private static final String DB = SampleViews.redis().getId();

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** {@code --with-registry-auth}. */
+/** Tests {@code --with-registry-auth}. */
 class RegistryAuthTest extends TestWithManager {
 
     private static final String IMAGE = "127.0.0.1:5000/web:1";
@@ -76,7 +76,7 @@ class RegistryAuthTest extends TestWithManager {
                 .isFalse();
     }
 
-    /** The flag alone is a change: it renews the login. */
+    /** The flag alone counts as a change, because it renews the login. */
     @Test
     void updateSendsTheLoginForTheImageThatIsThere() throws IOException {
         var service = SampleViews.redis().toBuilder();
@@ -90,7 +90,7 @@ class RegistryAuthTest extends TestWithManager {
                 .isEqualTo(LOGIN);
     }
 
-    /** As 'explain' advises: what the registry refused is tried again. */
+    /** As {@code mure explain} advises, a new login retries the pull that the registry rejected. */
     @ParameterizedTest
     @CsvSource({"FAILURE, IMAGE, false", "FAILURE, APPLICATION, true", "REQUEST, IMAGE, true", "CANARY, NONE, true"})
     void aNewLoginEndsOnlyAPauseThatIsForWantOfOne(String cause, String failure, boolean kept) throws IOException {

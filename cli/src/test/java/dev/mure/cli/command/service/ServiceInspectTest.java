@@ -40,7 +40,7 @@ class ServiceInspectTest extends TestWithManager {
                 .build();
     }
 
-    /** With everything that makes a line of its own. */
+    /** Returns a service with the optional fields set that add lines to the output. */
     private static ServiceView full() {
         ServiceView.Builder service = SampleViews.redis().toBuilder();
         service.getSpecBuilder().addLabels(Label.newBuilder().setKey("l").setValue("v"))
@@ -333,7 +333,7 @@ class ServiceInspectTest extends TestWithManager {
                 """);
     }
 
-    /** The service {@code g} of Docker's transcript. */
+    /** Returns the service {@code g} of the recorded Docker transcript. */
     private static ServiceView global() {
         ServiceView.Builder service = SampleViews.redis().toBuilder().setId("d5w1ibekh6e23g4tsr5mf3t53");
         service.getSpecBuilder().setName("g").setGlobal(GlobalMode.getDefaultInstance())

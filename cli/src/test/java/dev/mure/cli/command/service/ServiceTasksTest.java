@@ -27,7 +27,7 @@ class ServiceTasksTest extends TestWithManager {
             SampleViews.task("y72zdbyycva2aaaaaaaaaaaaa", 10, 1, TASK_STATE_SHUTDOWN, TASK_STATE_FAILED, 70,
                     "task: non-zero exit (1): the program\nsaid more");
 
-    /** The state of the golden transcript after an update and a failure. */
+    /** Returns the tasks of the golden transcript after an update and a failure. */
     private static ListTasksResponse history() {
         return ListTasksResponse.newBuilder()
                 .addTasks(LONG_ERROR)

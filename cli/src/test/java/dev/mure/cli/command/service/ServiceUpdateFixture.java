@@ -9,7 +9,7 @@ import dev.mure.v1.UpdateServiceResponse;
 import dev.mure.v1.UpdateServiceResponse.Effect;
 import java.util.List;
 
-/** A test of updates of the service {@code redis}. */
+/** Base class for tests that update the service {@code redis}. */
 abstract class ServiceUpdateFixture extends TestWithManager {
     static final ServiceSpec CURRENT = current();
 
@@ -29,7 +29,7 @@ abstract class ServiceUpdateFixture extends TestWithManager {
         answer(CURRENT, effect);
     }
 
-    /** The service is like that, and an update of it has that effect. */
+    /** Stubs the service's current spec, and the effect that an update reports. */
     void answer(ServiceSpec current, Effect effect) {
         manager.answer("GetService",
                 GetServiceResponse.newBuilder().setService(SampleViews.redis().toBuilder().setSpec(current))

@@ -27,7 +27,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.converter.ConvertWith;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What an update tells of its rollout, and how it treats one that is paused. */
+/** Tests how {@code mure service update} reports its rollout, and how it treats a paused rollout. */
 class ServiceUpdateRolloutTest extends ServiceUpdateFixture {
     private static ServiceProgress progress(RolloutState state, String message, int updated) {
         ServiceView service =
@@ -123,7 +123,7 @@ class ServiceUpdateRolloutTest extends ServiceUpdateFixture {
                         """, "service rolled back: rollback completed\nredis.1: task: non-zero exit (1)\n"));
     }
 
-    /** Back to revision 1, because of a failure. */
+    /** Builds the progress of a rollback to revision 1 after a failure. */
     private static ServiceProgress.Builder rollingBack(RolloutState state, String message, int updated) {
         ServiceProgress.Builder progress = progress(state, message, updated).toBuilder();
         progress.getServiceBuilder().setRevision(1).getRolloutBuilder().setFromRevision(2).setToRevision(1)
@@ -164,7 +164,7 @@ class ServiceUpdateRolloutTest extends ServiceUpdateFixture {
                 .isEqualTo("Nothing would change.\n");
     }
 
-    /** Only the managers can tell whether the tag was pushed anew. */
+    /** Only the managers can determine whether the tag was pushed again. */
     @Test
     void hasTheSameTagLookedUp() throws IOException {
         manager.answer("GetSwarmStatus", GetSwarmStatusResponse.newBuilder()

@@ -36,7 +36,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What an update sends, and what it refuses. */
+/** Tests the requests that {@code mure service update} sends, and the input that it rejects. */
 class ServiceUpdateTest extends ServiceUpdateFixture {
     private ServiceSpec update(String... flags) throws IOException {
         return updateOf(CURRENT, flags);
@@ -306,7 +306,7 @@ class ServiceUpdateTest extends ServiceUpdateFixture {
                 .getPortsList()).containsExactly(port(90, 8081, PortConfig.Protocol.TCP));
     }
 
-    /** The tasks' own list stays as it is, so nothing is replaced. */
+    /** The task spec's own port list is unchanged, so no task is replaced. */
     @Test
     void changesPortsOfEveryNode() throws IOException {
         ServiceSpec.Builder current = CURRENT.toBuilder();

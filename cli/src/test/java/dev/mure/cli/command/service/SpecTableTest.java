@@ -16,12 +16,12 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** A field that the schema gets is one that users can set. */
+/** Checks that users can set every field of the service spec, including fields added to the schema later. */
 class SpecTableTest {
 
     private static final String ONLY_UPDATES = "only updates have stages; a rollback goes through";
 
-    /** Fields without a row of their own, and how they are set. */
+    /** Fields without a row in {@link SpecTable}, each with how it is set or why it cannot be. */
     private static final Map<String, String> OTHERWISE = Map.ofEntries(
             Map.entry("name", "--name of create; it can't be changed"),
             Map.entry("replicated.replicas", "--replicas, which depends on the mode"),

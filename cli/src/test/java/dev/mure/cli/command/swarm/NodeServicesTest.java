@@ -20,7 +20,7 @@ class NodeServicesTest {
     private final List<String> calls = new ArrayList<>();
     private String failing = "";
 
-    /** A machine whose services see what they are started with. */
+    /** Returns a fake host that records each command, and the environment files with which the manager is started. */
     private NodeServices machine() {
         return new NodeServices(root, command -> {
             String call = String.join(" ", command);

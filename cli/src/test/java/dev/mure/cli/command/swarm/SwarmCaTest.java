@@ -89,7 +89,7 @@ class SwarmCaTest extends TestWithManager {
         assertThat(manager.bodies("GetRoot")).hasSize(2);
     }
 
-    /** An operator on another machine loses access by what he asked for; that is no failure. */
+    /** A remote operator loses access as a result of the rotation that they requested; that is not a failure. */
     @Test
     void endsWellWhenTheClientCertificateGoesWithTheOldRoot() {
         answer(halfway());
@@ -100,7 +100,7 @@ class SwarmCaTest extends TestWithManager {
                 .startsWith("mure: the root was rotated, so this command's client certificate is no longer valid");
     }
 
-    /** The certificate may be worth nothing the moment after the last look. */
+    /** The client certificate may become invalid immediately after the last poll. */
     @Test
     void asksNothingMoreOnceTheOldRootIsGone() {
         answer(halfway(), ROOT);

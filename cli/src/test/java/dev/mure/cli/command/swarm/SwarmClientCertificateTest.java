@@ -39,7 +39,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class SwarmClientCertificateTest extends TestWithManager {
 
-    /** X.509, with those names. */
+    /** X.509 certificates with the subjects {@code CN=alice} and {@code CN=root}. */
     private static final String ALICE = """
             MIIBdDCCARugAwIBAgIUNP3JbO2/7VSb/wM1VNmYMkJTIKAwCgYIKoZIzj0EAwIwEDEOMAwGA1UEAwwFYWxpY2UwHhcNMjYxMjIxMDEyMjIxWh
             cNNDYxMjE2MDEyMjIxWjAQMQ4wDAYDVQQDDAVhbGljZTBZMBMGByqGSM49AgEGCCqGSM49AwEHA0IABLaAyk5KCb0iOG3Z5Hr3dTwlFm5F7iOb
@@ -172,7 +172,10 @@ class SwarmClientCertificateTest extends TestWithManager {
         assertThat(directory.resolve("alice")).doesNotExist();
     }
 
-    /** As the manual says: one after the other, or all of a file from which the key was cut off, since else they stumble over the key. */
+    /**
+     * Reads them in the two ways that the manual describes: one by one, or all together from a file without the key,
+     * because the key would otherwise cause a parse error.
+     */
     @Test
     void javaProgramsFindTheCertificatesInFrontOfTheKey() throws Exception {
         manager.answer("IssueClientCertificate", IssueClientCertificateResponse.newBuilder()

@@ -8,7 +8,7 @@ import dev.mure.v1.WatchClusterResponse;
 import java.time.Duration;
 import java.util.Optional;
 
-/** A cluster with something in each group. */
+/** A sample cluster with at least one service or node in each status group. */
 final class SampleCluster {
 
     static final WatchClusterResponse WHOLE = parse(WatchClusterResponse.newBuilder(), """

@@ -16,14 +16,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What is on the screen after keys, at a size. */
+/** Tests the screen content for given key presses and terminal sizes. */
 class ScreenFrameTest {
 
     private static final Map<String, String> KEYS = Map.of("up", "\033[A", "down", "\033OB", "enter", "\r", "esc",
             "\033", "erase", "\177", "pgdn", "\033[6~", "pgup", "\033[5~", "tab", "\t", "ctrl-c", "\003", "f5",
             "\033[15~");
 
-    /** Empty when the keys lead out. */
+    /** Returns the view state after the key presses; empty if they quit the program. */
     private static Optional<ViewState> after(TopSnapshot sight, String keys, int rows, int columns) {
         Optional<ViewState> view = Optional.of(ViewState.INITIAL);
         for (String word : keys.split(" ", -1)) {

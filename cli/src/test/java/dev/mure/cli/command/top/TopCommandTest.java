@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Without a terminal. {@code TopIT} has one. */
+/** Tests {@code mure top} without a real terminal; {@code TopIT} uses one. */
 class TopCommandTest extends TestWithManager {
 
     private static final String OLDER = "{\"error\":{\"code\":\"unimplemented\"}}";

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The server between a browser and two managers, of which the first is dead. */
+/** Tests the UI server between a browser and two managers, the first of which is down. */
 class UiServerTest extends TestWithManager {
     private static final String LIST = "POST /mure.v1.Control/ListServices";
     private static final String WATCH = "POST /mure.v1.Control/WatchEvents";

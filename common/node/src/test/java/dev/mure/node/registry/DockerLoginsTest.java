@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class DockerLoginsTest {
 
     private static final String HOST = "127.0.0.1:5000";
-    /** {@code me:pass}. */
+    /** Base64 of {@code me:pass}. */
     private static final String AUTH = "bWU6cGFzcw==";
     private static final StoredLogin ME = new StoredLogin("me", "pass", "");
 
@@ -58,7 +58,7 @@ class DockerLoginsTest {
                         Optional.of(ME)),
                 Arguments.of("a token", "{'auths': {'127.0.0.1:5000': {'identitytoken': 'abc'}}}",
                         Optional.of(new StoredLogin("", "", "abc"))),
-                // "me:a:b", whose colons belong to the password.
+                // "me:a:b": the second colon is part of the password.
                 Arguments.of("a colon in it", "{'auths': {'127.0.0.1:5000': {'auth': 'bWU6YTpi'}}}",
                         Optional.of(new StoredLogin("me", "a:b", ""))),
                 Arguments.of("left by a helper", "{'auths': {'127.0.0.1:5000': {}}}", Optional.empty()),
@@ -152,7 +152,7 @@ class DockerLoginsTest {
                 .satisfies(failure -> assertThat(failure.getMessage()).doesNotContain("secret"));
     }
 
-    /** As Docker's client does it. */
+    /** Matches the behaviour of the Docker CLI. */
     @Test
     void whatAHelperDoesNotGiveTheFileMay() throws Exception {
         helper("all", "echo locked; exit 1");
@@ -175,7 +175,10 @@ class DockerLoginsTest {
                 .withMessageStartingWith("$DOCKER_AUTH_CONFIG: it is not a valid Docker config file");
     }
 
-    /** They keep their data in the user's home and start other programs, and a service manager gives neither. */
+    /**
+     * Credential helpers store their data in the user's home and run other programs, but a service manager provides
+     * neither a home directory nor a usable path.
+     */
     @Test
     void aHelperHasAHomeAndAPathAlsoInAService() throws Exception {
         helper("all", "test \"$HOME\" = '" + System.getProperty("user.home") + "' && command -v ls >&2"

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Secrets and configs that are filled in for each task. */
+/** Tests secrets and configs that are templates, rendered for each task. */
 class TaskTemplateTest {
 
     private static final TaskTemplate.Task TASK = new TaskTemplate.Task("s1", "web", Map.of("com.x", "y", "team", "a"),

@@ -36,7 +36,7 @@ class TemplateTest {
         assertThat(Template.parse(template).render(DATA)).isEqualTo(text);
     }
 
-    /** What Docker prints for the same template and data. */
+    /** The expected values are Docker's output for the same template and data. */
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '~', value = {
         "{{if .Leader}}yes{{else}}no{{end}}|no",

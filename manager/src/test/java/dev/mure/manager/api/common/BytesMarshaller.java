@@ -5,10 +5,10 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 
-/** Messages as they are on the wire, whatever they are. */
+/** Passes messages of any type through as raw wire bytes. */
 public final class BytesMarshaller implements MethodDescriptor.Marshaller<byte[]> {
 
-    /** The same method with bytes for messages. */
+    /** Returns a descriptor for the same method, with byte arrays as its messages. */
     public static MethodDescriptor<byte[], byte[]> of(MethodDescriptor<?, ?> method, MethodDescriptor.MethodType type) {
         return MethodDescriptor.newBuilder(new BytesMarshaller(), new BytesMarshaller())
                 .setType(type)

@@ -17,7 +17,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** An applied state that a test changes; log index and state index are the same. */
+/** An {@link AppliedState} that tests modify directly. Its log index equals its state index. */
 public final class FakeState implements AppliedState {
 
     private ClusterState state = ClusterState.empty();
@@ -44,7 +44,7 @@ public final class FakeState implements AppliedState {
         return state;
     }
 
-    /** Takes over what another member has, as a follower's log does. */
+    /** Replaces the state with that of another member, as replication does on a follower. */
     public synchronized void set(ClusterState next, StateDelta delta) {
         state = next;
         followers.forEach(follower -> follower.offer(next, delta));
@@ -91,7 +91,7 @@ public final class FakeState implements AppliedState {
         return follower;
     }
 
-    /** Whether somebody of that name waits for changes. */
+    /** Returns true if there is an open subscription with the given name. */
     public synchronized boolean isFollowed(String name) {
         return followers.stream().anyMatch(follower -> follower.name.equals(name) && !follower.isClosed());
     }

@@ -11,7 +11,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A leader without a log: what it decides is applied at once. Can be told not to lead, or to lose the outcome. */
+/**
+ * A fake leader without a log, which applies each decision immediately. Tests can make it lose leadership or report an
+ * unknown outcome.
+ */
 public final class ImmediateDecisions implements Decisions {
 
     private final FakeState state;
@@ -28,17 +31,17 @@ public final class ImmediateDecisions implements Decisions {
         this.leading = leading;
     }
 
-    /** Says that it leads and then takes nothing. */
+    /** If true, still claims leadership but rejects every commit with {@link NotLeadingException}. */
     public void refusing(boolean refusing) {
         this.refusing = refusing;
     }
 
-    /** Applies and then does not know. */
+    /** If true, applies each decision and then throws {@link OutcomeUnknownException}. */
     public void losing(boolean losing) {
         this.losing = losing;
     }
 
-    /** The mutations of each transaction so far. */
+    /** Returns the mutations of each transaction committed so far. */
     public synchronized List<List<Mutation>> transactions() {
         return List.copyOf(transactions);
     }

@@ -80,15 +80,15 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** A manager with everything of its gRPC door that is real, over a state and a leader loop that are not. */
+/** A manager with the real gRPC server and services, on top of a fake state and a fake leader loop. */
 public final class InMemoryManager implements AutoCloseable {
 
     public static final String CLUSTER_ID = "0cluster00000000000000000";
 
-    /** The data keys of all. */
+    /** The data keys that all instances share. */
     public static final KeyRing KEYS = KeyRing.generate(CLUSTER_ID, 2, new Random(3));
 
-    /** Of the one cluster that all of them belong to. */
+    /** The CA of the cluster to which all instances belong. */
     public static final TestTrust TRUST = new TestTrust(CLUSTER_ID);
 
     public final String id;
@@ -109,7 +109,7 @@ public final class InMemoryManager implements AutoCloseable {
     private final ManagerChannels channels;
     private final GrpcServer door;
 
-    /** What agents answer; nobody does unless a test says otherwise. */
+    /** Handles agent queries. By default every query fails, as if no agent were connected. */
     public volatile AgentQueries agents = (nodeId, question, timeout) -> {
         throw Status.UNAVAILABLE.withDescription("no agent of " + nodeId).asException();
     };
@@ -119,7 +119,7 @@ public final class InMemoryManager implements AutoCloseable {
         return agents.query(nodeId, question, timeout);
     }
 
-    /** Who leads, as the test says. */
+    /** Reports the leader that the test sets. */
     public static final class FakeLeadership implements KnownLeader {
         public volatile Optional<String> leader = Optional.empty();
 
@@ -139,7 +139,7 @@ public final class InMemoryManager implements AutoCloseable {
         }
     }
 
-    /** What a manager that leaves does, noted. */
+    /** Records the actions of a manager that leaves the cluster. */
     public static final class FakeDeparture implements LeaveActions {
         public volatile boolean begun;
         public volatile boolean last;
@@ -174,11 +174,11 @@ public final class InMemoryManager implements AutoCloseable {
         }
     }
 
-    /** Who answers, as the test says. */
+    /** Reports the quorum status that the test sets. */
     public static final class FakeQuorum implements Quorum {
         public volatile Optional<String> lost = Optional.empty();
         public volatile Optional<Instant> leaderlessSince = Optional.empty();
-        /** Why nobody may be released; empty if everybody may. */
+        /** The error with which removing a voter is rejected; empty to allow removals. */
         public volatile String removal = "";
 
         @Override
@@ -197,7 +197,7 @@ public final class InMemoryManager implements AutoCloseable {
         }
     }
 
-    /** A manager whose door is open on a free port of loopback. Requests wait that long for a leader. */
+    /** Starts a manager that listens on a free loopback port. Requests wait up to {@code timeout} for a leader. */
     public InMemoryManager(String id, FakeState state, Duration timeout) throws IOException {
         this(id, state, timeout, 0);
     }
@@ -298,12 +298,12 @@ public final class InMemoryManager implements AutoCloseable {
         return "127.0.0.1:" + door.port();
     }
 
-    /** A connection to this manager on which it shows its own certificate. */
+    /** Opens a channel to this manager, authenticated with its own certificate. */
     public ManagedChannel connect() {
         return connectAs(id);
     }
 
-    /** A connection to this manager on which that manager's certificate is shown. */
+    /** Opens a channel to this manager, authenticated as the given manager. */
     public ManagedChannel connectAs(String managerId) {
         NodeTls node = new NodeTls(TRUST.credentials(managerId, NodeRole.MANAGER));
         return NettyChannelBuilder.forTarget("dns:///" + address()).sslContext(GrpcTls.client(node)).build();
@@ -313,7 +313,7 @@ public final class InMemoryManager implements AutoCloseable {
         return watches.open();
     }
 
-    /** Makes the cluster, with this manager in it and leading. */
+    /** Creates the cluster, with this manager as its leader. */
     public void initialise() {
         state.apply(Mutation.newBuilder()
                 .setPutCluster(Cluster.newBuilder().setId(CLUSTER_ID).setEpoch(1).setTrust(TRUST.inState()))
@@ -322,7 +322,7 @@ public final class InMemoryManager implements AutoCloseable {
         leadership.leader = Optional.of(id);
     }
 
-    /** Lists a manager in the state, with its door's address. */
+    /** Adds a manager and its gRPC address to the state. */
     public void listManager(InMemoryManager other) {
         state.apply(
                 Mutation.newBuilder()

@@ -7,7 +7,7 @@ import dev.mure.manager.replication.leader.OutcomeUnknownException;
 import dev.mure.manager.replication.leader.RejectedException;
 import io.grpc.Status;
 
-/** Reports that are committed here, for tests of who reports. */
+/** Creates an {@link AgentReporter} that commits reports locally, for tests of the code that sends them. */
 public final class LocalAgentReporter {
 
     private LocalAgentReporter() {}

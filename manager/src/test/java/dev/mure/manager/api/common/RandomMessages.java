@@ -7,7 +7,7 @@ import com.google.protobuf.Message;
 import java.util.List;
 import java.util.Random;
 
-/** Messages of any type with random fields: right in form, and in nothing else. */
+/** Generates messages of any type with random field values: well-formed, but otherwise arbitrary. */
 public final class RandomMessages {
 
     private static final int DEEPEST = 6;
@@ -28,7 +28,7 @@ public final class RandomMessages {
         this.random = random;
     }
 
-    /** One like the prototype. */
+    /** Returns a random message of the prototype's type. */
     public Message like(Message prototype) {
         return like(prototype, 0);
     }
@@ -69,7 +69,7 @@ public final class RandomMessages {
         };
     }
 
-    /** Those that this build does not know too. */
+    /** Occasionally returns a value that this version does not know. */
     private EnumValueDescriptor enumValue(FieldDescriptor field) {
         return random.nextInt(10) == 0
                 ? field.getEnumType().findValueByNumberCreatingIfUnknown(99)

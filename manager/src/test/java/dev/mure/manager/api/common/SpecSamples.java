@@ -5,7 +5,7 @@ import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.TaskSpec;
 
-/** Specs to begin a test with. */
+/** Minimal specs for tests to build on. */
 public final class SpecSamples {
 
     private SpecSamples() {}

@@ -8,17 +8,17 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import java.util.function.Function;
 
-/** Makes a server without TLS take its callers for whom a test says. */
+/** Lets a test set the caller's identity on a server without TLS. */
 public final class TestCallers {
 
     private TestCallers() {}
 
-    /** A worker's certificate. */
+    /** Returns a caller that is authenticated as a worker. */
     public static Caller worker(String nodeId) {
         return new Caller(Caller.Kind.WORKER, nodeId);
     }
 
-    /** Finds the caller in the headers. */
+    /** Returns an interceptor that derives the caller from the request headers. */
     public static ServerInterceptor by(Function<Metadata, Caller> who) {
         return new ServerInterceptor() {
             @Override

@@ -16,7 +16,7 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
 
-/** An operator with a certificate, as any TLS client may use it. */
+/** An operator's key pair and certificate, in the forms that TLS clients need. */
 public record TestOperator(KeyPair keys, X509Certificate certificate, RootCertificate root) {
 
     public static KeyPair newKeys() {
@@ -29,7 +29,7 @@ public record TestOperator(KeyPair keys, X509Certificate certificate, RootCertif
         }
     }
 
-    /** For the JDK's TLS. */
+    /** Returns a JDK TLS context that trusts the cluster's CA. */
     public SSLContext jdk() {
         try {
             return jdk(trust().getTrustManagers());
@@ -38,7 +38,7 @@ public record TestOperator(KeyPair keys, X509Certificate certificate, RootCertif
         }
     }
 
-    /** The same, accepting whom others say. */
+    /** Returns a JDK TLS context with the given trust managers. */
     public SSLContext jdk(TrustManager... accepted) {
         try {
             SSLContext context = SSLContext.getInstance("TLSv1.3");
@@ -54,7 +54,7 @@ public record TestOperator(KeyPair keys, X509Certificate certificate, RootCertif
         }
     }
 
-    /** For gRPC. */
+    /** Returns a TLS context for gRPC. */
     public SslContext grpc() {
         try {
             return GrpcSslContexts.forClient()

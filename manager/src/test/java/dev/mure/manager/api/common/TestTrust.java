@@ -14,7 +14,7 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
 
-/** The authority of a test's cluster, and certificates of it. */
+/** The CA of a test cluster, which issues node and operator certificates. */
 public final class TestTrust {
 
     public final SecureRandom random = new SecureRandom();
@@ -28,7 +28,7 @@ public final class TestTrust {
         authority = CertificateAuthority.create(clusterId, random, Instant.now());
     }
 
-    /** As the cluster's object holds it. */
+    /** Returns the CA and the join secrets as the cluster state stores them. */
     public ClusterTrust inState() {
         return ClusterTrust.newBuilder()
                 .setRootCertificate(ByteString.copyFrom(authority.root().encoded()))
@@ -42,14 +42,14 @@ public final class TestTrust {
         return JoinToken.of(authority.root(), role == NodeRole.WORKER ? workerSecret : managerSecret);
     }
 
-    /** A certificate of an operator, good from that moment on. */
+    /** Issues an operator certificate that is valid from the given time. */
     public TestOperator operator(String name, OperatorRole role, Duration lifetime, Instant issued) {
         KeyPair keys = TestOperator.newKeys();
         return new TestOperator(keys, authority.issue(keys.getPublic(), new OperatorIdentity(name, role, clusterId),
                 lifetime, random, issued), authority.root());
     }
 
-    /** A certificate of an operator, good for a day. */
+    /** Issues an operator certificate that is valid for a day. */
     public TestOperator operator(String name, OperatorRole role) {
         return operator(name, role, Duration.ofDays(1), Instant.now());
     }

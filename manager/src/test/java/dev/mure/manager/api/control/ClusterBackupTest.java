@@ -30,7 +30,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Backups through a real gRPC door. */
+/** Tests backups through a real gRPC server. */
 @Tag("long-1")
 class ClusterBackupTest {
 

@@ -22,7 +22,7 @@ import dev.mure.v1.SetManagerRole;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** What is told of the cluster and its nodes. */
+/** Tests the calls that read the cluster and its nodes. */
 class ClusterReadsTest extends KnownServices {
 
     @Test

@@ -19,7 +19,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 
-/** A manager whose API is called through a real gRPC door. */
+/** Base class for tests that call a manager's Control API through a real gRPC server. */
 abstract class ControlApiFixture {
 
     private final Duration timeout;
@@ -27,7 +27,9 @@ abstract class ControlApiFixture {
     private ManagedChannel channel;
     ControlGrpc.ControlBlockingStub control;
 
-    /** Calls wait so long for a leader and for its decision. */
+    /**
+     * @param timeout the maximum time that a call waits for a leader and for its decision
+     */
     ControlApiFixture(Duration timeout) {
         this.timeout = timeout;
     }

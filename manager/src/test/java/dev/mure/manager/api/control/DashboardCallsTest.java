@@ -56,7 +56,10 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What pages and other dashboards call, through a real gRPC door, over a state that the planners have made. */
+/**
+ * Tests the calls that the web UI and other dashboards make, through a real gRPC server, on a state produced by the
+ * planners.
+ */
 @Timeout(120)
 class DashboardCallsTest extends ControlApiFixture {
 
@@ -64,7 +67,7 @@ class DashboardCallsTest extends ControlApiFixture {
 
     private final Scenario web = Scenario.nodes(2).create("v1", 4).settleFor(10_000);
 
-    /** The manager has applied all that happened. */
+    /** Sets the manager's state and clock to those of the scenario. */
     private void applied(Scenario cluster) {
         manager.state.advance(Duration.ofMillis(cluster.now() - manager.state.nowMillis()));
         manager.state.set(cluster.state(), StateDelta.RESTORED);

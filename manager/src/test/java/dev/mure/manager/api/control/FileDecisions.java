@@ -16,7 +16,7 @@ import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.TaskSpec;
 import dev.mure.v1.UpdateFileRequest;
 
-/** What the Control API decides about secrets and configs, for tests of other packages. */
+/** Exposes the Control API's decisions on secrets and configs to tests in other packages. */
 public final class FileDecisions {
 
     private FileDecisions() {}
@@ -35,7 +35,7 @@ public final class FileDecisions {
         return new RemoveFile(RemoveFileRequest.newBuilder().setKind(kind).setFile(name).build());
     }
 
-    /** The spec of a service's tasks with the versions that it means. */
+    /** Returns the task spec with its secret and config references pinned to specific versions. */
     public static TaskSpec pin(ClusterState state, TaskSpec task) throws RejectedException {
         return PinnedFiles.pin(state, ServiceSpec.newBuilder().setTask(task).build()).getTask();
     }

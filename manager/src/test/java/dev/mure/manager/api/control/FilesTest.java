@@ -48,7 +48,7 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Secrets and configs, and the services that refer to them, through a real gRPC door. */
+/** Tests secrets, configs and the services that refer to them, through a real gRPC server. */
 class FilesTest {
 
     private static final FileKind SECRET = FileKind.FILE_KIND_SECRET;
@@ -299,7 +299,7 @@ class FilesTest {
         assertThat(manager.state.current().services()).isEmpty();
     }
 
-    /** One decision: no moment at which a service has no version, or knows the new one only in part. */
+    /** The update is a single transaction, so no service is ever without a version or only partly updated. */
     @Test
     void newContentIsAnUpdateOfEachServiceThatHasIt() {
         String old = create(SECRET, "db", "one");

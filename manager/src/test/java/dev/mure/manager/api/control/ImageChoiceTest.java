@@ -49,7 +49,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Which image exactly a revision gets, and with which login, through a real gRPC door and agents that answer as a test says. */
+/**
+ * Tests how a revision's image digest and registry login are resolved, through a real gRPC server and stubbed agents.
+ */
 class ImageChoiceTest {
 
     private static final String IMAGE = "127.0.0.1:5000/web:1";
@@ -59,7 +61,7 @@ class ImageChoiceTest {
             .setPassword("secret")
             .build();
 
-    /** What the registry has, by image; nothing stands for an image that came from none. */
+    /** The registry's digests by image. A missing entry represents an image that did not come from a registry. */
     private final Map<String, String> digests = new ConcurrentHashMap<>();
     private final List<LookUpImage> asked = new CopyOnWriteArrayList<>();
     private InMemoryManager manager;
@@ -159,7 +161,7 @@ class ImageChoiceTest {
         assertThat(asked).isEmpty();
     }
 
-    /** The service runs `1` with digest `a`, then something is pushed, then it is updated. */
+    /** The service starts on tag `1` with digest `a`; then an image is pushed and the service is updated. */
     @ParameterizedTest(name = "{0}")
     @CsvSource(delimiter = '|', textBlock = """
             the same tag, not moved      | LOOK_UP     | 1 |     | sha256:a | UNCHANGED    | sha256:a | false
@@ -185,7 +187,7 @@ class ImageChoiceTest {
         assertThat(revision(updated.getRevision()).getTagMoved()).isEqualTo(moved);
     }
 
-    /** The variable comes and goes again; only the digest tells the last revision from the first. */
+    /** The variable is added and removed again, so only the digest distinguishes the last revision from the first. */
     @Test
     void anImageThatIsKeptIsToldFromThatOfAnOlderRevision() {
         digests.put(IMAGE, "sha256:a");

@@ -53,7 +53,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Checks specs against what their images declare, through a real gRPC server and agents that answer as a test says. */
+/** Tests the validation of specs against what their images declare, through a real gRPC server and stubbed agents. */
 class ImageDetailsTest {
 
     private static final String PUSHED = "127.0.0.1:5000/web:1";
@@ -62,9 +62,9 @@ class ImageDetailsTest {
     private static final String SECOND = "sha256:" + "2".repeat(64);
     private static final String ARM_ON_AMD = " is for linux/arm64, but the nodes are linux/amd64; nothing was changed";
 
-    /** What the registry's tag means; empty while the registry does not have it. */
+    /** The digest that the tag resolves to in the registry; empty until the image is pushed. */
     private volatile String pushedDigest = "";
-    /** By digest, and by the id of the node that has its own copy. */
+    /** Image details, keyed by digest for pushed images and by node id for local ones. */
     private final Map<String, ImageDetails> images = new ConcurrentHashMap<>();
     private final AtomicInteger questions = new AtomicInteger();
     private InMemoryManager manager;

@@ -22,7 +22,7 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
-/** Updates that begin another run of a job, and updates that continue the present one. */
+/** Tests which updates start a new run of a job and which continue the current run. */
 class JobUpdatesTest {
 
     private final FakeState state = new FakeState();

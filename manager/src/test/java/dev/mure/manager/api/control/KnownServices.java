@@ -16,10 +16,12 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 
-/** Services to look up, one of them by the name that is the id of another, and ways to add nodes and tasks. */
+/**
+ * Base class with sample services, one of which has another's id as its name, and with helpers to add nodes and tasks.
+ */
 abstract class KnownServices extends ControlApiFixture {
 
-    /** What needs a leader gives up soon when there is none. */
+    /** Uses a short timeout, so that calls that need a leader fail quickly when there is none. */
     KnownServices() {
         super(Duration.ofMillis(200));
     }

@@ -39,7 +39,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Nodes that are removed and managers that leave, through real gRPC doors. */
+/** Tests node removal and managers that leave the cluster, through real gRPC servers. */
 class LeavingTest {
 
     private final FakeState state = new FakeState();

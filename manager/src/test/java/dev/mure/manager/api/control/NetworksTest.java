@@ -42,7 +42,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Networks as clients see them, through a real gRPC door. */
+/** Tests the network calls of the Control API, through a real gRPC server. */
 class NetworksTest {
 
     private FakeState state;

@@ -15,7 +15,7 @@ import dev.mure.v1.Transaction;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Which node is meant when a name has been used before. */
+/** Tests node lookup when several nodes have the same name. */
 class ObjectLookupTest {
 
     private static final ClusterState STATE = Applier.applyAhead(ClusterState.empty(), Transaction.newBuilder()

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Lists that are too long for one answer. */
+/** Tests the pagination of lists that are too long for one response. */
 class PagesTest extends KnownServices {
 
     @Test
@@ -43,7 +43,7 @@ class PagesTest extends KnownServices {
         }
         assertThatThrownBy(() -> control.listTasks(ListTasksRequest.getDefaultInstance()))
                 .hasMessageStartingWith("RESOURCE_EXHAUSTED: the response would exceed 16 MiB");
-        // In pages it comes through to a client that takes 4 MiB.
+        // With pagination, the list reaches a client whose message limit is 4 MiB.
         assertThat(tasksInPages(ListTasksRequest.newBuilder().setPageSize(1000))).hasSize(17);
     }
 

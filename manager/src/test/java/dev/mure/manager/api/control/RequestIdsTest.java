@@ -22,7 +22,7 @@ import java.util.Objects;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** A request that comes twice is done once, as long as its id is kept. */
+/** Tests idempotency: a retried request is applied only once, as long as its id is retained. */
 class RequestIdsTest extends ControlApiFixture {
 
     @Test
@@ -35,7 +35,7 @@ class RequestIdsTest extends ControlApiFixture {
         CreateServiceResponse second = control.createService(request);
         assertThat(second).isEqualTo(first);
         assertThat(manager.state.current().services()).hasSize(1);
-        // The same id with another method is another request.
+        // The same id with a different method is a different request.
         control.removeService(RemoveServiceRequest.newBuilder()
                 .setRequest(RequestId.newBuilder().setId("r1"))
                 .setService("web")

@@ -41,7 +41,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Nodes that are promoted and demoted, and agents that leave, through real gRPC doors. */
+/** Tests node promotion and demotion, and agents that leave the cluster, through real gRPC servers. */
 class RolesTest {
 
     private static final ByteString KEY = ByteString.copyFromUtf8("key");
@@ -90,7 +90,7 @@ class RolesTest {
                 .containsExactly(KEY_BEFORE, KEY);
     }
 
-    /** Its next certificate was signed and never arrived, so it still has the one of its time as a manager. */
+    /** The node's new certificate was signed but never arrived, so the node still has its manager certificate. */
     @Test
     void whoIsPromotedAgainIsToldOfARevokedKeyThatItMayStillHave() {
         manager("m2");

@@ -61,7 +61,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Rolling back, steering rollouts and setting up nodes through a real gRPC door. */
+/** Tests rollbacks, rollout control, update plans and node updates, through a real gRPC server. */
 class RolloutWritesTest {
 
     private static final Pattern READ = Pattern.compile("Get|List|LookUp|Watch");
@@ -318,7 +318,10 @@ class RolloutWritesTest {
                 .build());
     }
 
-    /** What concerns the manager that is asked, and reads by another name. */
+    /**
+     * Methods that are not forwarded although their names do not mark them as reads: they concern the called manager
+     * itself, or only read.
+     */
     private static final Set<String> HERE = Set.of(ControlGrpc.getLeaveSwarmMethod().getFullMethodName(),
             ControlGrpc.getUnlockManagerMethod().getFullMethodName(),
             ControlGrpc.getBackUpClusterMethod().getFullMethodName(),
@@ -387,7 +390,7 @@ class RolloutWritesTest {
                 Status.Code.INVALID_ARGUMENT, "label-add: \"a\" is given twice");
     }
 
-    // ----
+    // ---- helpers
 
     private RollbackServiceResponse rollback(UnaryOperator<RollbackServiceRequest.Builder> request) {
         return control

@@ -41,7 +41,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Which networks services can be in, and by which names. */
+/** Tests the networks that services can attach to, and their aliases in those networks. */
 class ServiceNetworksTest {
 
     private final FakeState state = new FakeState();

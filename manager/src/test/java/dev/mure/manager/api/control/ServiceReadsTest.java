@@ -38,7 +38,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Looking up services with their tasks, revisions and rollouts. */
+/** Tests the calls that read services and their tasks, revisions and rollouts. */
 class ServiceReadsTest extends KnownServices {
 
     @ParameterizedTest

@@ -24,7 +24,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Which specs are refused, and how the others are completed and stored. */
+/** Tests the validation, defaulting and storage of service specs. */
 class ServiceSpecsTest extends ControlApiFixture {
 
     static Stream<Arguments> badSpecs() {

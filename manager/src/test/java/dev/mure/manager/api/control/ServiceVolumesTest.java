@@ -26,7 +26,9 @@ import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Volumes that are there already, for new services and changed ones. Plans are refused as updates are. */
+/**
+ * Tests creating and updating services that mount an existing volume. Plans are rejected in the same way as updates.
+ */
 class ServiceVolumesTest {
 
     private static final String REFUSED =
@@ -86,7 +88,7 @@ class ServiceVolumesTest {
                 .withMessage(REFUSED);
     }
 
-    /** Builds that did not look let it happen. */
+    /** Older versions did not check the options, so such services exist. */
     @Test
     void aServiceThatHasThemSinceLongCanBeUpdated() throws Exception {
         decide(create("/b"));

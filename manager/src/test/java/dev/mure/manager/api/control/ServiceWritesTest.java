@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Creating, updating and removing services. */
+/** Tests creating, updating and removing services. */
 class ServiceWritesTest extends ControlApiFixture {
 
     @Test
@@ -184,7 +184,7 @@ class ServiceWritesTest extends ControlApiFixture {
         }
     }
 
-    /** What containers don't know: it holds at once, and a rollback leaves it as it is. */
+    /** These settings are not part of the container, so they apply immediately and a rollback does not revert them. */
     @Test
     void restartPolicyAndGraceReplaceNothingAndHoldForAllRevisions() {
         String id = create(SpecSamples.redis("redis", "redis:3.0.6")).getId();

@@ -39,7 +39,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What tasks use, through a real gRPC door and agents that answer as a test says. */
+/** Tests the queries for the resource usage of tasks, through a real gRPC server and stubbed agents. */
 class UsageTest extends KnownServices {
 
     private static final GetUsageRequest ALL = GetUsageRequest.getDefaultInstance();
@@ -71,7 +71,7 @@ class UsageTest extends KnownServices {
                 .build());
     }
 
-    /** Each task of that node uses 100 bytes and a quarter of a core. */
+    /** Returns a response in which each task of the node uses 100 bytes and a quarter of a core. */
     private AgentAnswer measured(String nodeId, String trouble) {
         TasksMeasured.Builder measured = TasksMeasured.newBuilder().setTrouble(trouble);
         manager.state.current().tasksOnNode(nodeId).forEach(task -> measured.addTasksBuilder().setTaskId(task.getId())
@@ -140,7 +140,7 @@ class UsageTest extends KnownServices {
             throw Status.DEADLINE_EXCEEDED.asException();
         });
         odd.put("old", (_, _, _) -> AgentAnswer.newBuilder().setError("this agent is too old for the query").build());
-        // And what it says of the tasks of another node is not believed.
+        // This response also lists another node's tasks, which must be ignored.
         odd.put("engine", (_, _, _) -> measured("n1", "its engine hangs"));
 
         GetUsageResponse usage = control.getUsage(ALL);
@@ -165,7 +165,7 @@ class UsageTest extends KnownServices {
         assertThat(usage.getUnmeasuredList()).isEmpty();
     }
 
-    /** No node answers before all are asked. */
+    /** No agent responds until all have been queried. */
     @Test
     void hundredsOfNodesAreAskedAtOnceAndOnceForAllCallers() throws Exception {
         int more = 300;

@@ -24,7 +24,7 @@ import dev.mure.v1.VolumeNode;
 import dev.mure.v1.VolumeView;
 import org.junit.jupiter.api.Test;
 
-/** What users do with the volume of a database that runs on node n1. */
+/** Tests removing and releasing the volume of a database that runs on node n1. */
 class VolumeWritesTest {
 
     private final Scenario web = Scenario.nodes(2)
@@ -73,7 +73,10 @@ class VolumeWritesTest {
         assertThat(web.placement()).isEqualTo("1@n2");
     }
 
-    /** Another service runs with the volume, on a node that takes no new tasks: who comes later would have to go there. */
+    /**
+     * One service uses the volume on a node that accepts no new tasks, so a second service that needs the volume cannot
+     * be scheduled.
+     */
     @Test
     void whoWaitsForWhatOthersUseIsLetGoToo() throws Exception {
         web.commit(Mutation.newBuilder().setPutRevision(Revision.newBuilder().setServiceId("job").setNumber(1)

@@ -13,7 +13,7 @@ import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
 
-/** What agents say of their tasks. */
+/** Tests how the dispatcher handles the status reports of agents. */
 class AgentReportsTest extends AgentSessions {
 
     @Test

@@ -43,7 +43,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 
-/** Sessions of fake agents, with a clock that stands still unless a test moves it. */
+/** Base class for tests that connect fake agents to a dispatcher. The clock advances only when a test advances it. */
 abstract class AgentSessions {
 
     static final String CLUSTER = "0cluster00000000000000000";
@@ -76,7 +76,7 @@ abstract class AgentSessions {
         AtomicInteger next = new AtomicInteger();
         dispatcher = new Dispatcher("m1", state, leadership, reports, () -> "s" + next.incrementAndGet(), nanos::get);
         dispatcher.startWithoutClock();
-        // The first look at the clock is the first sight of the leader, which ends every pause.
+        // The first tick detects the leader as new, which resets any retry delay, so it must precede the test.
         dispatcher.tick();
         String name = InProcessServerBuilder.generateName();
         server = serve(name, dispatcher);
@@ -92,7 +92,7 @@ abstract class AgentSessions {
                 .start();
     }
 
-    /** The node that the headers name, which the cluster knows by now. */
+    /** Returns the caller that the headers identify, and adds its node to the cluster if the node is unknown. */
     private Caller enrolled(Metadata headers) {
         String id = Optional.ofNullable(headers.get(FakeAgent.NODE)).orElse("");
         if (!id.isEmpty() && state.current().node(id).isEmpty()) {

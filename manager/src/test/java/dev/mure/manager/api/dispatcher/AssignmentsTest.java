@@ -26,7 +26,7 @@ import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
 
-/** What an agent is told of tasks and volumes. */
+/** Tests the task assignments and volume deletions that are sent to an agent. */
 class AssignmentsTest extends AgentSessions {
 
     @Test
@@ -57,7 +57,7 @@ class AssignmentsTest extends AgentSessions {
         }
     }
 
-    /** Agents take messages of 4 MiB, as every client of gRPC that says nothing else. */
+    /** Agents accept messages of at most 4 MiB, the default of gRPC clients. */
     @Test
     void sendsLongListsOfTasksInParts() throws Exception {
         service("web");
@@ -153,7 +153,7 @@ class AssignmentsTest extends AgentSessions {
         }
     }
 
-    /** Only while it is needed: what runs needs no image any more. */
+    /** The login is sent only while it is needed: a task that is already prepared pulls no image. */
     @Test
     void theLoginOfAServiceComesWithATaskThatIsToBePrepared() throws Exception {
         service("web");
@@ -204,7 +204,7 @@ class AssignmentsTest extends AgentSessions {
         task("t1", "n1");
         try (FakeAgent agent = new FakeAgent(channel, 4).hello("n1")) {
             agent.welcomed();
-            // One message may be under way; the others must not pile up.
+            // One message may be in flight; the others must not queue up.
             for (int i = 0; i < 500; i++) {
                 task("more" + i, "n1");
             }

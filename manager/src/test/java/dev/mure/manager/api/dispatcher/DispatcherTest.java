@@ -38,10 +38,10 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import org.junit.jupiter.api.Test;
 
-/** When sessions begin and end, and what is asked in them. */
+/** Tests the lifecycle of agent sessions, and the queries sent over them. */
 class DispatcherTest extends AgentSessions {
 
-    /** One that stands in line says nothing, so nothing else would end it soon. */
+    /** A stream that is still waiting for its session sends nothing, so nothing else would close it soon. */
     @Test
     void takesOnlySoManyStreamsOfANode() throws Exception {
         List<FakeAgent> agents = new ArrayList<>();
@@ -65,7 +65,7 @@ class DispatcherTest extends AgentSessions {
         }
     }
 
-    /** Its containers may be another agent's that only starts again; that is known when its node counts as down. */
+    /** The containers may belong to an agent that is only restarting; that is ruled out once its node is down. */
     @Test
     void whatAMachineHasOfAnotherNodeGoesWhenThatOneIsDown() throws Exception {
         service("web");
@@ -135,7 +135,7 @@ class DispatcherTest extends AgentSessions {
             agent.send(AgentMessage.newBuilder()
                     .setHeartbeat(Heartbeat.newBuilder().addAllSpareImages(List.of(
                             "127.0.0.1:5000/old:1@sha256:0",
-                            // What a revision without a digest may mean.
+                            // A revision without a digest may resolve to this image.
                             "docker.io/library/redis:3.0.6@sha256:a",
                             "127.0.0.1:5000/renamed@sha256:b",
                             "127.0.0.1:5000/app:1@sha256:c",
@@ -201,7 +201,7 @@ class DispatcherTest extends AgentSessions {
         }
     }
 
-    /** Somebody copied the data directory to a second machine. */
+    /** Simulates a data directory that was copied to a second host. */
     @Test
     void refusesACopyAsLongAsTheFirstAgentIsThere() throws Exception {
         try (FakeAgent first = new FakeAgent(channel).hello("n1", "p1")) {
@@ -404,7 +404,7 @@ class DispatcherTest extends AgentSessions {
         }
     }
 
-    /** Until a message that was sent has arrived: only then may time go on. */
+    /** Waits until the dispatcher has received the last message; only then may the clock advance. */
     private void awaitHeard() {
         await().until(() -> dispatcher.lastActivityNanos() == nanos.get());
     }

@@ -27,10 +27,10 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** An agent that says what a test tells it to and keeps what it hears. */
+/** A scripted agent that sends the messages a test specifies and queues the messages it receives. */
 final class FakeAgent implements AutoCloseable {
 
-    /** What a certificate would say; the test's server believes it. */
+    /** Header that replaces the node id of a client certificate; the test server trusts it. */
     static final Metadata.Key<String> NODE = Metadata.Key.of("test-node", Metadata.ASCII_STRING_MARSHALLER);
 
     private final BlockingQueue<ManagerMessage> heard = new LinkedBlockingQueue<>();
@@ -43,13 +43,13 @@ final class FakeAgent implements AutoCloseable {
         this(channel, Integer.MAX_VALUE);
     }
 
-    /** An agent that takes only so many messages by itself. */
+    /** Creates an agent that requests only {@code initialDemand} messages, until {@link #requestMore} is called. */
     FakeAgent(Channel channel, int takes) {
         this.channel = channel;
         this.takes = takes;
     }
 
-    /** Opens the stream with a certificate of that node. */
+    /** Opens the stream, authenticated as the given node. */
     FakeAgent connect(String nodeId) {
         Metadata headers = new Metadata();
         headers.put(NODE, nodeId);
@@ -97,7 +97,7 @@ final class FakeAgent implements AutoCloseable {
         return this;
     }
 
-    /** The agent as another process than one with another name. */
+    /** Sends a hello with a process id, so that different agent processes of one node can be distinguished. */
     FakeAgent hello(String nodeId, String process) {
         return hello(Hello.newBuilder()
                 .setNodeId(nodeId)
@@ -138,7 +138,7 @@ final class FakeAgent implements AutoCloseable {
         stream().request(messages);
     }
 
-    /** The next message; they come in a fixed order. */
+    /** Returns the next message, waiting up to 10 s. Messages arrive in a fixed order. */
     ManagerMessage next() throws InterruptedException {
         ManagerMessage message = heard.poll(10, TimeUnit.SECONDS);
         if (message == null) {
@@ -147,7 +147,7 @@ final class FakeAgent implements AutoCloseable {
         return message;
     }
 
-    /** The first messages of a session; returns the assignments. */
+    /** Consumes the initial messages of a session and returns the first assignments. */
     Assignments welcomed() throws InterruptedException {
         List<ManagerMessage.KindCase> kinds =
                 List.of(ManagerMessage.KindCase.WELCOME, ManagerMessage.KindCase.MANAGERS,
@@ -177,7 +177,7 @@ final class FakeAgent implements AutoCloseable {
         return stream;
     }
 
-    /** Ends the stream without a word. */
+    /** Cancels the stream abruptly. */
     void breakOff() {
         stream().cancel("the test ends", null);
     }

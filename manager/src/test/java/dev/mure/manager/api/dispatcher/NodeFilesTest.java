@@ -30,7 +30,7 @@ import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Which secrets and configs go to which node, and when. */
+/** Tests which secrets and configs are sent to a node, and when. */
 class NodeFilesTest {
 
     private final FakeState state = new FakeState();

@@ -33,7 +33,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** A service asks for what only newer agents do, and node n1 has an agent that is replaced by an older one. */
+/** Tests a service that needs a feature of newer agents, including a downgrade of the agent on node n1. */
 class OlderAgentTest {
 
     private final AtomicInteger lastId = new AtomicInteger();

@@ -44,7 +44,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What agents are told of the ways to tasks, and when one is told to stop. */
+/** Tests the routes that are sent to agents, and when a task's stop is released to its agent. */
 class RoutesTest extends AgentSessions {
 
     @BeforeEach
@@ -83,7 +83,7 @@ class RoutesTest extends AgentSessions {
                 .setStatus(TaskStatus.newBuilder().setState(TaskState.TASK_STATE_RUNNING))).build());
     }
 
-    /** The state index of the order. */
+    /** Sets the task's desired state to SHUTDOWN and returns the state index of that change. */
     private long stop(String task) {
         return state.apply(Mutation.newBuilder().setSetDesiredState(
                 SetDesiredState.newBuilder().setTaskId(task).setState(TaskState.TASK_STATE_SHUTDOWN)).build()).index();
@@ -93,7 +93,7 @@ class RoutesTest extends AgentSessions {
         agent.send(AgentMessage.newBuilder().setRoutesTaken(RoutesTaken.newBuilder().setIndex(index)).build());
     }
 
-    /** The next routes, whatever else comes. */
+    /** Returns the next routes, skipping other messages. */
     private static Routes routes(FakeAgent agent) throws InterruptedException {
         ManagerMessage message = agent.next();
         while (!message.hasRoutes()) {
@@ -155,7 +155,7 @@ class RoutesTest extends AgentSessions {
         }
     }
 
-    /** It may have routes from a session before this manager's start. */
+    /** The agent may still have routes from a session that predates this manager's start. */
     @Test
     void anAgentIsAlsoToldThatThereAreNoRoutes() throws Exception {
         try (FakeAgent agent = agent("n1")) {
@@ -200,7 +200,7 @@ class RoutesTest extends AgentSessions {
         }
     }
 
-    /** One of level 4 would take a port for one over TCP. */
+    /** An agent of feature level 4 would treat a UDP port as a TCP port. */
     @Test
     void agentsHearOnlyOfPortsThatTheyKnow() throws Exception {
         Service.Builder dns = Service.newBuilder().setId("dns").setName("dns");

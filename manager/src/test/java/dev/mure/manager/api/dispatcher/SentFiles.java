@@ -9,19 +9,19 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** The secrets and configs that an agent has, for tests of other packages: what its sessions have sent. */
+/** Tracks the secrets and configs that an agent has received over its sessions, for tests in other packages. */
 public final class SentFiles {
 
     private final Map<String, ByteString> held = new HashMap<>();
     private NodeFiles session = new NodeFiles();
 
-    /** Another session begins with all that is needed. */
+    /** Starts a new session, in which all needed files are sent again. */
     public void beginSession() {
         session = new NodeFiles();
         held.clear();
     }
 
-    /** The agent hears of a state with these tasks. */
+    /** Applies the file changes that the agent receives for the given state and tasks. */
     public void hear(ClusterState state, Collection<Task> tasks) {
         session.changes(state, tasks).forEach(file -> {
             if (file.getData().isEmpty()) {
@@ -32,12 +32,12 @@ public final class SentFiles {
         });
     }
 
-    /** The versions that it has. */
+    /** Returns the ids of the file versions that the agent holds. */
     public Set<String> ids() {
         return held.keySet();
     }
 
-    /** What the agent has of a version. */
+    /** Returns the agent's copy of a file version, if it has one. */
     public Optional<ByteString> content(String id) {
         return Optional.ofNullable(held.get(id));
     }

@@ -50,7 +50,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Who gets which certificate, with real tokens and keys and a leader that decides at once. */
+/** Tests the issuing of node certificates, with real tokens and keys and a leader that commits immediately. */
 class EnrolmentServiceTest {
 
     private static final String CLUSTER = "0cluster00000000000000000";
@@ -183,7 +183,7 @@ class EnrolmentServiceTest {
         return request.toBuilder().clearToken().build();
     }
 
-    /** It can show no certificate, since that has expired. */
+    /** The node cannot present its certificate, because it has expired. */
     @Test
     void aNodeComesBackByTheKeyThatTheClusterKnowsItByNow() throws Exception {
         IssueCertificateRequest first = request(N1, "x");
@@ -203,7 +203,7 @@ class EnrolmentServiceTest {
         assertNoReturn(first);
     }
 
-    /** A small machine has just started, and nobody has told it the time yet. */
+    /** Simulates a small host that has just booted and has not synchronized its clock yet. */
     @Test
     void noCertificateIsDatedByAClockThatCanNotBeRight() {
         Decisions decisions = new ImmediateDecisions(state);
@@ -289,7 +289,7 @@ class EnrolmentServiceTest {
                 });
     }
 
-    /** A request with a key that lies in a directory of that name. */
+    /** Builds a request for the key that is stored in the given directory. */
     private IssueCertificateRequest request(String nodeId, String directory) {
         ByteString[] csr = new ByteString[1];
         try {
@@ -300,7 +300,7 @@ class EnrolmentServiceTest {
                         throw new IOException("only for the request");
                     });
         } catch (IOException e) {
-            // As wanted.
+            // Expected: thrown above, once the certificate request is captured.
         } catch (InterruptedException e) {
             throw new IllegalStateException(e);
         }

@@ -41,7 +41,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Nodes that join and renew through a follower, over real TLS. */
+/** Tests nodes that join and renew their certificates through a follower, over real TLS. */
 class JoinRequestTest {
 
     private static final Duration SOON = Duration.ofSeconds(30);
@@ -164,7 +164,7 @@ class JoinRequestTest {
                 .isInstanceOf(UnknownKeyException.class).hasMessageContaining("was removed from this cluster");
     }
 
-    /** The state knows a newer key by then, of a renewal whose answer never arrived. */
+    /** The state already has a newer key, from a renewal whose response was lost. */
     @Test
     void aNodeWhoseLastRenewalWasCutOffComesBackWithTheKeyBefore() throws Exception {
         Credentials expired = expired(NodeRole.WORKER);
@@ -186,7 +186,7 @@ class JoinRequestTest {
         assertThat(new CredentialFile(directory).read()).contains(good);
     }
 
-    /** A node that was let in and came back too late. */
+    /** Sets up an enrolled node whose certificate has expired. */
     private Credentials expired(NodeRole role) throws IOException {
         return known(role, expiredCredentials(role));
     }

@@ -47,7 +47,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** How the cluster's root is replaced, through real gRPC doors; the state alone says how far it is. */
+/** Tests the rotation of the cluster's root CA through a real gRPC server. Progress is derived from the state alone. */
 class RootRotationTest {
 
     private static final RootCertificate OLD = InMemoryManager.TRUST.authority.root();
@@ -112,7 +112,7 @@ class RootRotationTest {
         }
     }
 
-    /** What the leader does again and again; answers whether that was the end. */
+    /** Runs the leader's periodic check once. Returns true if it completed the rotation. */
     private boolean look() {
         Optional<Mutation> end = RootRotationRule.tryComplete(state.current(), state.nowMillis(), Set.of("m1-1"));
         end.ifPresent(state::apply);
@@ -162,7 +162,7 @@ class RootRotationTest {
         assertThat(root().getNodesDone()).isEqualTo(2);
     }
 
-    /** Whoever works would be cut off. */
+    /** Completing the rotation would lock out a live node. */
     @ParameterizedTest
     @CsvSource({"m1, w1", "w1, m1"})
     void aNodeThatIsThereIsWaitedForHoweverLongItTakes(String waiting, String done) {

@@ -6,7 +6,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Far shorter than what each waits for without news. */
+/** The test timeout is far shorter than {@link #LONG_TIMEOUT}, so a missed signal fails the test. */
 @Timeout(20)
 class LeaderChangeSignalTest {
 

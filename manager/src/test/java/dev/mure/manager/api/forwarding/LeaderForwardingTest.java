@@ -65,7 +65,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Two managers with real doors on loopback; the client talks to the one that does not lead. */
+/** Tests two managers with real gRPC servers on loopback; the client calls the follower. */
 class LeaderForwardingTest {
 
     private InMemoryManager leader;
@@ -120,7 +120,7 @@ class LeaderForwardingTest {
         late.join();
     }
 
-    /** The next one may be of an older build, which would store what it does not know without a word. */
+    /** The next leader may run an older version, which would silently store fields that it does not support. */
     @Test
     void asksTheLeaderWhoseBuildItLookedAt() throws Exception {
         Queue<String> leaders = new ArrayDeque<>();
@@ -146,7 +146,7 @@ class LeaderForwardingTest {
         NodeTls tls = new NodeTls(InMemoryManager.TRUST.credentials("m2", NodeRole.MANAGER));
         try (ManagerChannels channels = new ManagerChannels(GrpcTls.client(tls), System::nanoTime)) {
             LeaderClient link = new LeaderClient("m2", changing, follower.state, channels);
-            // Where the leader takes long to say which build it is, nothing was sent, and callers try again.
+            // If the leader's version check is slow, nothing was sent, and callers retry.
             await().until(() -> {
                 leaders.clear();
                 leaders.add("m1");
@@ -222,7 +222,7 @@ class LeaderForwardingTest {
         assertThat(leader.decisions.transactions()).hasSize(1);
     }
 
-    /** As any client of gRPC reads it. */
+    /** Asserts the error detail as any standard gRPC client decodes it. */
     private static void assertDetail(StatusRuntimeException error, Class<? extends Message> detail) {
         com.google.rpc.Status said = Objects.requireNonNull(StatusProto.fromThrowable(error));
         assertThat(said.getCode()).isEqualTo(error.getStatus().getCode().value());
@@ -348,7 +348,7 @@ class LeaderForwardingTest {
                 .build();
         long index = follower.reports.report(report, Duration.ofSeconds(5)).getIndex();
         assertThat(leader.state.current().index()).isEqualTo(index);
-        // Harmless twice.
+        // Reports are idempotent.
         assertThat(follower.reports.report(report, Duration.ofSeconds(5)).getIndex()).isEqualTo(index);
         assertThat(leader.reports.report(report, Duration.ofSeconds(5)).getIndex()).isEqualTo(index);
     }
@@ -367,7 +367,7 @@ class LeaderForwardingTest {
         }
     }
 
-    /** The follower's log catches up. */
+    /** Brings the follower's state up to date with the leader's. */
     private void replicate() {
         follower.state.set(leader.state.current(), StateDelta.RESTORED);
     }
@@ -378,7 +378,7 @@ class LeaderForwardingTest {
                         CreateServiceRequest.newBuilder().setSpec(SpecSamples.redis(name, "redis:3.0.6")).build());
     }
 
-    /** As a stopped process: connections are there, HTTP/2 begins, and nothing is ever answered. */
+    /** Simulates a suspended process: the connection is accepted and HTTP/2 starts, but no request gets a response. */
     private static void answerOnlyHttp2Preface(ServerSocket server) {
         try (var connection = server.accept()) {
             byte[] emptySettings = {0, 0, 0, 4, 0, 0, 0, 0, 0};
@@ -386,7 +386,7 @@ class LeaderForwardingTest {
             connection.getOutputStream().flush();
             connection.getInputStream().transferTo(OutputStream.nullOutputStream());
         } catch (IOException e) {
-            // The test is over.
+            // The test has finished.
         }
     }
 }

@@ -66,7 +66,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Makes every call as every kind of caller over real TLS, and holds what happens against the table in docs/developers/access.md. */
+/**
+ * Calls every method as every kind of caller over real TLS, and compares the results with the table in
+ * docs/developers/access.md.
+ */
 class AccessMatrixTest {
 
     private static final Path DOCUMENT = Path.of("../docs/developers/access.md");
@@ -139,7 +142,7 @@ class AccessMatrixTest {
         }
     }
 
-    /** Its client is to ask another manager, and must not hear that it may not do what it asked. */
+    /** The original client should retry on another manager, and must not get a permission error for its own request. */
     @Test
     void whatADemotedManagerPassesOnIsNotTaken() {
         Metadata headers = new Metadata();
@@ -160,7 +163,7 @@ class AccessMatrixTest {
         return callers.values().stream().map(caller -> answer(caller, method)).collect(Collectors.joining(" | "));
     }
 
-    /** By whom a method is for the cells of the row. */
+    /** Parses the access table: maps each {@code CALLERS_*} value to the cells of its row. */
     private static Map<String, String> document(List<String> callers) throws IOException {
         List<String> lines = Files.readAllLines(DOCUMENT);
         assertThat(lines).contains("| Callers | " + String.join(" | ", callers) + " |");
@@ -175,12 +178,12 @@ class AccessMatrixTest {
 
     private static Status.Code call(Channel caller, MethodDescriptor<?, ?> method) {
         try {
-            // The first answer says enough; some calls would go on.
+            // The first response is enough; some calls would keep streaming.
             boolean _ = ClientCalls.blockingServerStreamingCall(caller, bytes(method),
                     CallOptions.DEFAULT.withDeadlineAfter(10, TimeUnit.SECONDS), new byte[0]).hasNext();
             return Status.Code.OK;
         } catch (StatusRuntimeException e) {
-            // Only a call that got through or was refused says anything.
+            // Only a call that reached its handler or was rejected is conclusive.
             assertThat(e.getStatus().getCode()).as("%s: %s", method.getFullMethodName(), e)
                     .isNotIn(Status.Code.UNAVAILABLE, Status.Code.DEADLINE_EXCEEDED);
             return e.getStatus().getCode();
@@ -201,7 +204,7 @@ class AccessMatrixTest {
         return channel;
     }
 
-    /** The same calls, whose handlers say that they were reached. */
+    /** Builds stubs of the given services, whose handlers only report that they were reached. */
     private static List<ServerServiceDefinition> services(List<ServiceDescriptor> services) {
         List<ServerServiceDefinition> all = new ArrayList<>();
         for (ServiceDescriptor service : services) {

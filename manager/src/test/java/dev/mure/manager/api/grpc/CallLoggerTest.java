@@ -42,7 +42,7 @@ class CallLoggerTest {
     private static final Duration SOON = Duration.ofSeconds(10);
 
     private final Logger logger = Loggers.named(CallLogger.class.getName());
-    /** Takes from each line what belongs to the thread that wrote it. */
+    /** Captures each event's thread-local data, such as the MDC, on the thread that logs it. */
     private final ListAppender<ILoggingEvent> lines = new ListAppender<>() {
         @Override
         protected void append(ILoggingEvent line) {
@@ -124,7 +124,7 @@ class CallLoggerTest {
         assertThat(lines.list).isEmpty();
     }
 
-    /** Neither as another line nor as another field of one. */
+    /** A request id must not be able to forge another log line, or another field of its own line. */
     @Test
     void aRequestIdCantPassForAnythingElse() {
         var _ = control().updateNode(request("a b\nERROR " + "x".repeat(100), "n1"));

@@ -44,7 +44,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What a gRPC door does with those who ask too much of it, over real TLS. Time stands still unless a test moves it. */
+/**
+ * Tests the rate, connection and size limits of the gRPC server, over real TLS. Time advances only when a test advances
+ * it.
+ */
 class GrpcDoorLimitsTest {
 
     private static final String CLUSTER = "0cluster00000000000000000";
@@ -118,7 +121,7 @@ class GrpcDoorLimitsTest {
         assertThat(check(nobody())).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
         ManagedChannel worker = worker();
         assertThat(check(worker)).isEqualTo(Status.Code.OK);
-        // A certificate does not help to guess tokens faster.
+        // A certificate does not allow faster guessing of join tokens.
         assertThat(enrol(worker)).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
         nanos.addAndGet(Duration.ofSeconds(1).toNanos());
         assertThat(check(nobody)).isEqualTo(Status.Code.OK);
@@ -153,7 +156,7 @@ class GrpcDoorLimitsTest {
         assertThat(check(admin)).isEqualTo(Status.Code.OK);
     }
 
-    /** Both on a connection that was opened before. */
+    /** Both calls use the same connection, which was opened while the certificate was valid. */
     @Test
     void hearsAnOperatorOnlyAsLongAsTheCertificateIsGood() {
         TestOperator alice = trust.operator("alice", OperatorRole.ADMIN, Duration.ofHours(2), Instant.now());

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What clients of gRPC take for granted at a server. */
+/** Tests the standard services that gRPC clients expect of a server: health and reflection. */
 class GrpcServerTest {
 
     private InMemoryManager manager;
@@ -51,7 +51,7 @@ class GrpcServerTest {
                 .getStatus()).isEqualTo(ServingStatus.SERVING);
     }
 
-    /** Older clients know no other reflection. */
+    /** Older clients support only the v1alpha reflection API. */
     @Test
     void describesItselfToOlderClients() throws Exception {
         CompletableFuture<ServerReflectionResponse> answer = new CompletableFuture<>();

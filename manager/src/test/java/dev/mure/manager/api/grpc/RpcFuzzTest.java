@@ -48,14 +48,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Every call of every service with random messages, and with bytes that are no message. The answer may be a refusal; it may not be that of
- * a handler that threw, and the manager goes on serving.
+ * Calls every method of every service with random messages and with malformed bytes. A call may be rejected, but no
+ * handler may throw, and the manager must keep serving.
  */
 @Timeout(900)
 @Tag("random")
 class RpcFuzzTest {
 
-    /** What a handler that threw is answered as. */
+    /** The status codes that result when a handler throws. */
     private static final Set<Status.Code> CRASHED = EnumSet.of(Status.Code.UNKNOWN, Status.Code.INTERNAL);
     private static final Set<String> LEAVING = Set.of("mure.v1.Control/LeaveSwarm");
 
@@ -146,7 +146,7 @@ class RpcFuzzTest {
                 ((PrototypeMarshaller<?>) method.getRequestMarshaller()).getMessagePrototype());
     }
 
-    /** Streams are left after their first answer; those that wait for a change may be silent. */
+    /** Abandons a stream after its first response; a stream that waits for a change may send nothing. */
     private void assertAnswered(MethodDescriptor<?, ?> method, byte[] request, String what) {
         Status status = Status.OK;
         try {
@@ -161,7 +161,10 @@ class RpcFuzzTest {
         assertThat(crashed).as("%s answers %s to %s", method.getFullMethodName(), status, what).isFalse();
     }
 
-    /** Whether bytes can be read at all; if not, gRPC itself answers, and in the same words as to a handler that threw. */
+    /**
+     * Returns true if the bytes parse as the method's request. Otherwise gRPC itself responds, with the same status as
+     * for a handler that threw.
+     */
     private static boolean isMessage(MethodDescriptor<?, ?> method, byte[] bytes) {
         try {
             return prototype(method).getParserForType().parseFrom(bytes) != null;

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Calls and streams over HTTP. */
+/** Tests unary and streaming calls over HTTP with the Connect protocol. */
 class ConnectBridgeTest extends HttpServerFixture {
 
     @Test

@@ -33,10 +33,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What clients of Docker's ask, as they write it. */
+/** Tests the Docker API with requests as real Docker clients send them. */
 class DockerApiHandlerTest extends HttpServerFixture {
 
-    /** As {@code docker stack deploy} sends it. */
+    /** A service spec as {@code docker stack deploy} sends it. */
     private static final String WEB =
             """
             {"Name":"web","Labels":{"b":"2","a":"1"},"TaskTemplate":{"ContainerSpec":{"Image":"web:1","Env":["A=b"],
@@ -110,7 +110,10 @@ class DockerApiHandlerTest extends HttpServerFixture {
         assertThat(get("/services").getAsJsonArray()).isEmpty();
     }
 
-    /** With one node, whose engine knows a registry where each tag means what the test says. */
+    /**
+     * Adds a node whose engine resolves {@code host:5000/team/web:1} to the given digest. An empty digest makes the
+     * registry unreachable.
+     */
     private void registrySays(String digest) {
         manager.state.apply(
                 Mutation.newBuilder()
@@ -135,7 +138,7 @@ class DockerApiHandlerTest extends HttpServerFixture {
                         .build();
     }
 
-    /** As the client goes on with what it was told. */
+    /** Updates the image as a Docker client does: reads the spec, modifies it and posts it back. */
     private void updateTo(String image) throws IOException {
         JsonObject service = get("/services/web").getAsJsonObject();
         JsonObject spec = service.getAsJsonObject("Spec");
@@ -186,7 +189,7 @@ class DockerApiHandlerTest extends HttpServerFixture {
         assertThat(get("/services").toString()).as("as if mure had written it").contains(image + '@' + first);
     }
 
-    /** Clients warn of it and go on with the tag. */
+    /** Clients print a warning and continue with the tag. */
     @Test
     void saysWhyATagMeansNothing() throws IOException {
         registrySays("");
@@ -197,7 +200,7 @@ class DockerApiHandlerTest extends HttpServerFixture {
         assertThat(send("POST", "/services/create", WEB).status()).isEqualTo(201);
     }
 
-    /** docker-java does. */
+    /** docker-java sends the mode twice. */
     @Test
     void takesAModeThatIsSaidTwice() throws IOException {
         assertThat(send("POST", "/services/create",
@@ -207,7 +210,7 @@ class DockerApiHandlerTest extends HttpServerFixture {
                 .isEqualTo("{\"Replicated\":{\"Replicas\":2}}");
     }
 
-    /** As {@code docker service create} asks while it waits. */
+    /** Polls as {@code docker service create} does while it waits for convergence. */
     @Test
     void letsAClientWaitThatHasSeenAllThereIs() throws IOException {
         String id = create("web");
@@ -225,7 +228,7 @@ class DockerApiHandlerTest extends HttpServerFixture {
         }
     }
 
-    /** As {@code docker stack rm --detach=false} asks. */
+    /** Polls as {@code docker stack rm --detach=false} does. */
     @Test
     void slowsAClientDownThatWaitsForTheEndOfAStack() throws IOException {
         String labels = "\"Labels\":{\"com.docker.stack.namespace\":\"shop\"},";
@@ -267,7 +270,7 @@ class DockerApiHandlerTest extends HttpServerFixture {
                 .endsWith("\"Warnings\":[\"TaskTemplate.ContainerSpec.OpenStdin has no effect here\"]}\n");
     }
 
-    /** Clients ask before they create a service with {@code --network host}. */
+    /** Clients inspect the network before they create a service with {@code --network host}. */
     @Test
     void knowsTheNetworkOfTheHost() throws IOException {
         assertThat(get("/networks/host?scope=swarm").getAsJsonObject().get("Id").getAsString()).isEqualTo("host");
@@ -384,7 +387,10 @@ class DockerApiHandlerTest extends HttpServerFixture {
                 .containsExactly(line(web, "web"), line("0000000000000000000000002", "next"));
     }
 
-    /** The first lines; if there are fewer the answer has to end. */
+    /**
+     * Reads the first {@code count} event lines. If the path has an {@code until} parameter, the response must end
+     * after them.
+     */
     private List<String> events(String path, int most) throws IOException {
         List<String> lines = new ArrayList<>();
         try (RawHttp client = new RawHttp(unix())) {
@@ -433,7 +439,7 @@ class DockerApiHandlerTest extends HttpServerFixture {
         assertThat(get("/services").getAsJsonArray()).isEmpty();
     }
 
-    /** What has come is a whole spec, but more was announced. */
+    /** The bytes sent are a complete spec, but Content-Length announces more. */
     @Test
     void takesNoHalfOfARequest() throws IOException {
         try (SocketChannel client = SocketChannel.open(unix())) {

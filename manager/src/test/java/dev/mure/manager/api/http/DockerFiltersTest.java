@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** List filters and network options mean what they mean in Docker. */
+/** Tests that list filters and network options have Docker's semantics. */
 class DockerFiltersTest extends HttpServerFixture {
 
     @Test

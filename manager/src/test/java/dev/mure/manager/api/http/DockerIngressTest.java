@@ -13,7 +13,7 @@ import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The address that Docker's API shows for a service that only publishes a port. */
+/** Tests the virtual IP that the Docker API shows for a service that only publishes a port. */
 class DockerIngressTest extends HttpServerFixture {
 
     private static final String WEB = """

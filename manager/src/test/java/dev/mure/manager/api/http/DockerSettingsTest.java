@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Settings of the swarm and of networks that Docker's clients send. */
+/** Tests the swarm and network settings that Docker clients send. */
 class DockerSettingsTest extends HttpServerFixture {
 
     private static final String SETTINGS = """

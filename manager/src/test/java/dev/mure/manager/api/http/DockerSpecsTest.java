@@ -35,14 +35,16 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Specs, PreviousSpec, Version.Index and UpdateStatus of services, as a swarm returns them. */
+/**
+ * Tests that Spec, PreviousSpec, Version.Index and UpdateStatus of a service are returned as Docker Swarm returns them.
+ */
 class DockerSpecsTest extends HttpServerFixture {
 
     private static final String MINIMAL = """
             {"Name":"web","Labels":{},"TaskTemplate":{"ContainerSpec":{"Image":"web:1","Isolation":"default"},
              "ForceUpdate":0,"Runtime":"container"},"Mode":{"Replicated":{"Replicas":1}}}""";
 
-    /** Leaves defaults out, is not sorted, and has fields without effect. */
+    /** A spec that omits defaults, is not sorted, and has fields that Mure ignores. */
     private static final String FULL = """
             {"Name":"web","Labels":{"a":"1"},"TaskTemplate":{"ContainerSpec":{"Image":"web:1","Env":["B=2","UNSET"],
                "Privileges":{"CredentialSpec":null,"SELinuxContext":null,"NoNewPrivileges":true},"OpenStdin":true,
@@ -145,7 +147,7 @@ class DockerSpecsTest extends HttpServerFixture {
         }
     }
 
-    /** dockerode puts the login into the body. */
+    /** dockerode puts the registry login into the request body. */
     @Test
     void storesNothingThatIsNoPartOfASpec() throws IOException {
         String login = "\"authconfig\":{\"username\":\"me\",\"password\":\"hunter2\"},";
@@ -312,7 +314,7 @@ class DockerSpecsTest extends HttpServerFixture {
         assertThat(status()).hasValue("completed");
     }
 
-    /** An older leader copies the record of the last update without knowing it. */
+    /** An older leader copies the record of the last update unchanged, because it does not support that field. */
     @Test
     void reportsARollbackThatBeganAfterTheLastRecordedUpdate() throws IOException {
         post("/services/create", FULL);

@@ -46,7 +46,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Who is let in, and how the door closes. */
+/** Tests authentication, limits and graceful shutdown of the HTTP server. */
 class HttpApiServerTest extends HttpServerFixture {
 
     @Test
@@ -96,14 +96,14 @@ class HttpApiServerTest extends HttpServerFixture {
         }
     }
 
-    /** The write may have been done: its client has to hear that. */
+    /** The write may have been committed, so its client must receive the response. */
     @ParameterizedTest
     @CsvSource({"true", "false"})
     void answersWhatIsUnderWayBeforeItCloses(boolean overUnixSocket) throws Exception {
         try (RawHttp idle = new RawHttp(unix());
                 RawHttp client = overUnixSocket ? new RawHttp(unix()) : as(ADMIN);
                 ExecutorService stopping = Executors.newSingleThreadExecutor()) {
-            // It waits for a leader.
+            // The request blocks, waiting for a leader.
             manager.decisions.leading(false);
             client.send("POST", "/mure.v1.Control/CreateService", "application/proto",
                     CreateServiceRequest.newBuilder().setSpec(SpecSamples.redis("web", "redis:3.0.6")).build()
@@ -134,7 +134,7 @@ class HttpApiServerTest extends HttpServerFixture {
                 door.stop(Duration.ofMinutes(1));
                 return null;
             });
-            // The client reads nothing meanwhile.
+            // The client does not read during this time.
             await().during(Duration.ofMillis(150)).until(() -> !stopped.isDone());
             assertThat(client.body(head).size()).isEqualTo(LONG);
             stopped.get(10, TimeUnit.SECONDS);
@@ -167,7 +167,7 @@ class HttpApiServerTest extends HttpServerFixture {
         }
     }
 
-    /** Whoever has no certificate of the cluster is not heard at all. */
+    /** A client without a certificate from the cluster's CA gets no HTTP response at all. */
     @Test
     void hearsNobodyWithoutACertificateOnTcp() throws Exception {
         SSLContext nothing = SSLContext.getInstance("TLSv1.3");

@@ -39,7 +39,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.io.TempDir;
 
-/** An HTTP door with the Connect bridge: real Jetty on a Unix socket and on TCP, real services behind it. */
+/**
+ * Base class for tests of the HTTP server: real Jetty on a Unix socket and on TCP, with the Connect bridge and the
+ * Docker API in front of real services.
+ */
 abstract class HttpServerFixture {
 
     static final TestOperator ADMIN = InMemoryManager.TRUST.operator("alice", OperatorRole.ADMIN);
@@ -82,7 +85,10 @@ abstract class HttpServerFixture {
         door.start();
     }
 
-    /** Notes what comes and leaves it to others, but for a page that is longer than what sockets hold. */
+    /**
+     * Signals each request's arrival and leaves it to the next handler, except for {@code /long}, whose response is
+     * larger than the socket buffers.
+     */
     private final class Arrivals extends Handler.Abstract {
         @Override
         public boolean handle(Request request, Response response, Callback callback) {

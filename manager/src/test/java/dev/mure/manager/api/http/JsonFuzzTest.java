@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Bodies of HTTP requests. */
+/** Fuzzes the parsers of HTTP request bodies. */
 @Timeout(600)
 @Tag("random")
 class JsonFuzzTest {
@@ -46,7 +46,7 @@ class JsonFuzzTest {
         try {
             return JsonFormat.printer().print(message);
         } catch (IOException | IllegalArgumentException e) {
-            // A timestamp or duration that there is not.
+            // The random message has an out-of-range timestamp or duration.
             return "{}";
         }
     }

@@ -20,24 +20,24 @@ import java.util.Locale;
 import java.util.Map;
 import javax.net.ssl.SSLContext;
 
-/** A client that hides nothing: one connection, requests as text. */
+/** A minimal HTTP/1.1 client that writes requests as raw text on a single connection. */
 public final class RawHttp implements AutoCloseable {
 
     private final Closeable connection;
     private final InputStream in;
     private final OutputStream out;
 
-    /** A response without its body. */
+    /** The status and headers of a response. */
     public record Head(int status, Map<String, String> headers) {}
 
-    /** A whole response. */
+    /** A complete response. */
     public record Whole(int status, Map<String, String> headers, ByteString body) {
         public String text() {
             return body.toStringUtf8();
         }
     }
 
-    /** A frame of a stream. */
+    /** A frame of a streamed response. */
     record Frame(int flags, ByteString message) {
         String text() {
             return message.toStringUtf8();
@@ -54,7 +54,7 @@ public final class RawHttp implements AutoCloseable {
         out = Channels.newOutputStream(channel);
     }
 
-    /** Over TLS. */
+    /** Connects over TLS. */
     RawHttp(InetSocketAddress address, SSLContext tls) throws IOException {
         Socket socket = tls.getSocketFactory().createSocket(address.getAddress(), address.getPort());
         connection = socket;
@@ -74,7 +74,7 @@ public final class RawHttp implements AutoCloseable {
         return new Whole(head.status, head.headers, body(head));
     }
 
-    /** Sends some bytes of whatever it is. */
+    /** Writes raw text, which need not be a complete request. */
     void dribble(String text) throws IOException {
         out.write(text.getBytes(StandardCharsets.ISO_8859_1));
         out.flush();
@@ -116,7 +116,7 @@ public final class RawHttp implements AutoCloseable {
                 in.readNBytes(Integer.parseInt(head.headers.getOrDefault("content-length", "0"))));
     }
 
-    /** The next frame of a streamed, chunked or closed body. */
+    /** Reads the next frame of a streamed body, which is either chunked or delimited by the end of the connection. */
     Frame frame(ChunkedBody body) throws IOException {
         byte[] header = body.read(StreamFrame.HEADER_BYTES);
         int length = ByteBuffer.wrap(header, 1, 4).getInt();
@@ -127,7 +127,7 @@ public final class RawHttp implements AutoCloseable {
         return new ChunkedBody("chunked".equals(head.headers.get("transfer-encoding")));
     }
 
-    /** Bytes of a body whose length is not known ahead. */
+    /** Reads a body whose length is not known in advance. */
     final class ChunkedBody {
         private final boolean chunked;
         private int left;
@@ -137,12 +137,15 @@ public final class RawHttp implements AutoCloseable {
             this.chunked = chunked;
         }
 
-        /** Whether it ends well after what was read. */
+        /** Returns true if the body ends cleanly after the bytes read so far. */
         boolean isAtEnd() throws IOException {
             return chunked ? left == 0 && next() == 0 : in.read() < 0;
         }
 
-        /** The end of a chunk may come with the next one only. */
+        /**
+         * Reads the size of the next chunk. The previous chunk's trailing CRLF is read only now, because it may arrive
+         * with the next chunk.
+         */
         private int next() throws IOException {
             if (begun) {
                 line();
@@ -182,7 +185,7 @@ public final class RawHttp implements AutoCloseable {
         return line.toString(StandardCharsets.ISO_8859_1).stripTrailing();
     }
 
-    /** Whether the other side ended the connection. */
+    /** Returns true if the server closed the connection. */
     boolean atEnd() throws IOException {
         return in.read() < 0;
     }

@@ -18,7 +18,10 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/** Clients that are slow on purpose, at a door that has little patience. They send a byte now and then, so they are never idle. */
+/**
+ * Tests deliberately slow clients against a server with short timeouts. The clients send a byte periodically, so they
+ * are never idle.
+ */
 class SlowClientsTest extends HttpServerFixture {
 
     private static final Duration SOON = Duration.ofSeconds(20);
@@ -41,7 +44,7 @@ class SlowClientsTest extends HttpServerFixture {
         }
     }
 
-    /** Sends a byte now and then until the other end is gone. */
+    /** Sends a byte periodically until the server closes the connection. */
     private static void assertCutWhileDribbling(SocketChannel channel) {
         await().atMost(SOON).pollInterval(PAUSE).until(() -> {
             try {
@@ -129,7 +132,7 @@ class SlowClientsTest extends HttpServerFixture {
         try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), door.tcpPort())) {
             socket.setSoTimeout((int) SOON.toMillis());
             OutputStream out = socket.getOutputStream();
-            // The beginning of a TLS record of 16 KiB.
+            // The header of a 16 KiB TLS record.
             out.write(new byte[]{22, 3, 1, 0x3f, (byte) 0xff});
             await().atMost(SOON).pollInterval(PAUSE).until(() -> {
                 try {

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** What the leader makes of a manager's report. */
+/** Tests how the leader turns a manager's report about its agents into mutations. */
 class AgentReportTest {
 
     private final FakeState state = new FakeState();

@@ -53,7 +53,7 @@ class BlockingCallTest {
         server.shutdownNow();
     }
 
-    /** Else a thread would stay for each client that went away while its task was silent. */
+    /** Otherwise a thread would leak for each client that disconnects while its task produces no output. */
     @Test
     void whoReadsHearsThatAnotherThreadHasEndedTheCall() {
         CompletableFuture<Boolean> heard = new CompletableFuture<>();

@@ -108,7 +108,7 @@ class LogMergerTest {
         assertThat(merge.take().orElseThrow().getSource().getTaskId()).isEqualTo(taskId);
     }
 
-    /** On a thread of the task's own, which waits until the lines were taken. */
+    /** Supplies lines on a separate producer thread, which blocks until they are consumed. */
     private void bring(String taskId, boolean last, int... times) {
         Thread.ofVirtual().start(() -> {
             put(taskId, lines(last, times));

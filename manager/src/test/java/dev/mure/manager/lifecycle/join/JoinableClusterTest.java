@@ -26,14 +26,14 @@ import java.util.concurrent.LinkedBlockingQueue;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A manager that is let into a cluster. */
+/** Tests the admission of a joining manager. */
 @Timeout(60)
 class JoinableClusterTest {
 
     private static final String CLUSTER = "c".repeat(25);
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-    /** As in an upgrade, whose first manager meets a leader of the build before. */
+    /** Simulates an upgrade in which the first new manager joins a leader of the previous version. */
     @Test
     void aLeaderOfABuildWithoutDataKeysLetsItIn() throws Exception {
         TestTrust trust = new TestTrust(CLUSTER);

@@ -44,7 +44,7 @@ class RestoredClusterTest {
         assertThat(cluster.getAgentsAwaitedUntilClockMillis()).isEqualTo(saved.clockMillis() + 10_000);
     }
 
-    /** Agents would not follow an epoch that they have seen before at a higher index. */
+    /** Agents would not accept an epoch that they have already seen at a higher index. */
     @Test
     void theEpochIsAboveWhateverCameAfterTheBackup() {
         assertThat(epoch(saved(4), NOW)).isEqualTo(NOW.getEpochSecond());
@@ -52,7 +52,7 @@ class RestoredClusterTest {
         assertThat(epoch(saved(NOW.getEpochSecond() + 7), NOW)).isEqualTo(NOW.getEpochSecond() + 8);
     }
 
-    /** The former data keys are lost with the former managers. */
+    /** The former data keys were lost with the former managers. */
     @Test
     void itBeginsWithADataKeyOfItsOwnAndTheFormerUnlockKey() {
         ClusterEncryption before = ClusterEncryption.newBuilder().setDataKeyId(4).setSettledDataKeyId(3)

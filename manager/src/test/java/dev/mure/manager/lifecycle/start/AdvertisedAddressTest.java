@@ -11,10 +11,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Which address a manager advertises that was not told one. */
+/** Tests the address that a manager advertises when none is configured. */
 class AdvertisedAddressTest {
 
-    /** A machine is its interfaces, {@code name=kind:address|address}. */
+    /** A host is described by its interfaces, each as {@code name=kind:address|address}. */
     @ParameterizedTest
     @CsvSource({
         "eth0=HARDWARE:10.0.0.1, 10.0.0.1",

@@ -10,7 +10,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a manager remembers of how it was told to be found. */
+/** Tests the name, addresses and ports that a manager stores from its last start. */
 class LastStartTest {
 
     private static final LastStart TOLD = new LastStart(Optional.of("my=node \\u0041"), Optional.of("fd00::1"),

@@ -46,7 +46,10 @@ import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 
-/** What can go wrong is made happen, by the planners where they can; cause, words and step are held against what a user needs. */
+/**
+ * Injects each kind of problem, through the planners where possible, and checks the cause, message and remediation that
+ * the user sees.
+ */
 class PlantedProblemsTest {
 
     private static final long CPU = 1_000_000_000;
@@ -54,10 +57,10 @@ class PlantedProblemsTest {
     private static final String RUN = "mure service update ";
 
     /**
-     * A problem.
+     * An injected problem and its expected explanation.
      *
-     * @param summary how the line begins
-     * @param detail what one of the further lines has; empty if there need be none
+     * @param summary text that the summary line must contain
+     * @param detail text that the detail lines must contain; empty if none is required
      */
     private record Planted(String what, Scenario made, ProblemKind cause, String name, String summary, String detail,
             String command) {}
@@ -65,7 +68,7 @@ class PlantedProblemsTest {
     @TestFactory
     Stream<DynamicTest> causeAndStepAreNamed() {
         return Stream.of(
-                // ---- no node
+                // ---- scheduling
                 new Planted("no room for the CPUs", sized(2).update(reserving(8 * CPU, 0)).scale(1),
                         ProblemKind.NO_CPUS,
                         "web.1",
@@ -181,7 +184,7 @@ class PlantedProblemsTest {
                                 .settleFor(10_000),
                         ProblemKind.DATA_ELSEWHERE, "web.1", "its data (data) is on n1, which is drained", "",
                         "mure node update --availability active n1"),
-                // ---- not prepared or started
+                // ---- preparation and startup
                 new Planted("no such image", failing(TaskState.TASK_STATE_REJECTED, FailureKind.FAILURE_KIND_IMAGE,
                         "No such image: web:9 (pull failed: manifest unknown)"), ProblemKind.IMAGE_MISSING, "web.1",
                         "No such image: web:9", "tried on n1", RUN + "--image IMAGE web"),
@@ -262,7 +265,7 @@ class PlantedProblemsTest {
                         "port 8080 does not answer on n2: python3 (process 4711) has it", "",
                         RUN + "--publish-rm published=8080,target=80,protocol=tcp"
                                 + " --publish-add published=8081,target=80,protocol=tcp web"),
-                // ---- ended
+                // ---- task exits
                 new Planted("a program that exits at once", failing(TaskState.TASK_STATE_FAILED,
                         FailureKind.FAILURE_KIND_APPLICATION, "task: non-zero exit (1)"), ProblemKind.PROGRAM_ENDED,
                         "web.1",
@@ -350,7 +353,7 @@ class PlantedProblemsTest {
                         updated(policy -> policy.setFailureAction(UpdateConfig.FailureAction.ROLLBACK), "crash"),
                         ProblemKind.ROLLED_BACK, "web", "rolled back to revision 1", "failed on n1",
                         RUN + "--image IMAGE web"),
-                // ---- the end
+                // ---- service removal
                 new Planted("a removed service whose task does not end",
                         Scenario.nodes(1).create("v1", 1).settle().remove()
                                 .pass(30_000),
@@ -375,16 +378,16 @@ class PlantedProblemsTest {
         return new Explanations(made.state(), made.now(), managers).all();
     }
 
-    // ---- how problems are made
+    // ---- scenario builders
 
-    /** A task in a network on a node of which its agent says something since. */
+    /** Builds a scenario with a task in a network, on a node whose agent then reports a changed network membership. */
     private static Scenario meshed(UnaryOperator<NetworkMembership.Builder> said) {
         return Scenario.nodes(1).joinsNetworks("n1").network("shop", "10.80.0.0/18").create("v1", 0).attach("shop")
                 .scale(1).settle().membership("n1", said.apply(
                         NetworkMembership.newBuilder().setPublicKey(ByteString.copyFromUtf8("n1"))));
     }
 
-    /** Nodes of 4 CPUs and 8 GiB, and a service without tasks yet. */
+    /** Builds a scenario with nodes of 4 CPUs and 8 GiB each, and a service with no replicas yet. */
     private static Scenario sized(int nodes) {
         Scenario scenario = Scenario.nodes(nodes);
         for (int i = 1; i <= nodes; i++) {
@@ -443,7 +446,7 @@ class PlantedProblemsTest {
         };
     }
 
-    /** A service that ran on n1 with a volume, where another node would have room. */
+    /** Builds a scenario with a service that runs on n1 with a volume, while another node has free capacity. */
     private static Scenario stored() {
         return stored(VolumeDriver.getDefaultInstance()).scale(1).settleFor(6_000);
     }
@@ -462,7 +465,7 @@ class PlantedProblemsTest {
         return fail(web, web.newest(1), TaskState.TASK_STATE_REJECTED, FailureKind.FAILURE_KIND_APPLICATION, error);
     }
 
-    /** A service whose first task ends as an agent tells it. */
+    /** Builds a scenario whose first task is reported with the given state and error. */
     private static Scenario failing(TaskState end, FailureKind kind, String error) {
         Scenario web = sized(1).update(publishing(8000)).update(limited(0, 64 << 20)).update(spec -> {
             spec.getContainerBuilder()
@@ -492,7 +495,7 @@ class PlantedProblemsTest {
                 .setFailure(FailureKind.FAILURE_KIND_APPLICATION).setError("task: non-zero exit (1)");
     }
 
-    /** Its task fails so often, each time when it has just been started again. */
+    /** Fails the service's task the given number of times, each time right after its restart. */
     private static Scenario crashing(Scenario web, int times) {
         return crashing(web, times, exited().addLastOutput("last words"));
     }
@@ -505,7 +508,7 @@ class PlantedProblemsTest {
         return web.pass(1_000);
     }
 
-    /** The task that is not on n1 and has the lowest slot has just failed. */
+    /** Fails the task in the lowest slot that is not on n1. */
     private static Scenario crashingOn(Scenario web) {
         Task task = web.state().tasksOfService("web").stream().filter(one -> !one.getNodeId().equals("n1")).findFirst()
                 .orElseThrow();
@@ -517,7 +520,7 @@ class PlantedProblemsTest {
         return Scenario.nodes(1).create("v1", 4).settleFor(10_000).policy(policy).update(image).settleFor(60_000);
     }
 
-    // ---- the rest
+    // ---- other explanations
 
     @Test
     void unhealthyMembersOfANetworkAreToldOfTheNamesOfSlots() {

@@ -17,7 +17,10 @@ import java.util.List;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 
-/** The picture of a rollout, held against what the planners go on to do. Slots are good after 10 s, and lanes rest for 20 s. */
+/**
+ * Compares the predicted timeline of a rollout with the planners' actual behaviour. Slots become healthy after 10 s,
+ * and each lane has a delay of 20 s.
+ */
 class RolloutTimelinesTest {
 
     private static Scenario updated(int replicas, UnaryOperator<UpdateConfig.Builder> policy) {
@@ -40,7 +43,7 @@ class RolloutTimelinesTest {
         return new RolloutViews(web.state(), web.now()).of(web.service(), web.rollout()).getWaitsList();
     }
 
-    /** Such as {@code 3 AHEAD lane 1, 30-40}, in seconds since the update. */
+    /** Formats each slot like {@code 3 AHEAD lane 1, 30-40}, with times in seconds since the update started. */
     private static List<String> slots(Scenario web) {
         long begun = web.rollout().getStartedClockMillis();
         return course(web).getSlotsList().stream()

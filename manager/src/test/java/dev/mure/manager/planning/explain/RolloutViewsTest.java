@@ -40,7 +40,7 @@ import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 
-/** How a rollout of service {@code web} from revision 1 to 2 is told; it is 100 s on the state clock. */
+/** Tests the view of a rollout of service {@code web} from revision 1 to 2, with the state clock at 100 s. */
 class RolloutViewsTest {
 
     private static final long NOW = 100_000;
@@ -57,7 +57,7 @@ class RolloutViewsTest {
             .setReplicated(ReplicatedMode.newBuilder().setReplicas(3));
     private UnaryOperator<TaskSpec.Builder> spec = task -> task;
 
-    // ---- numbers
+    // ---- counts
 
     @Test
     void countsWhatIsDoneInWorkAndFailed() {
@@ -88,7 +88,7 @@ class RolloutViewsTest {
         assertThat(view.getInWork()).isZero();
     }
 
-    // ---- what a slot waits for
+    // ---- wait reasons of a slot
 
     @Test
     void waitsForANode() {
@@ -186,7 +186,7 @@ class RolloutViewsTest {
         assertThat(waiting()).containsExactly("web.alpha is starting on alpha");
     }
 
-    // ---- what the rollout waits for
+    // ---- wait reasons of the rollout
 
     @Test
     void waitsForTheDelay() {
@@ -273,7 +273,8 @@ class RolloutViewsTest {
                 .setSettledClockMillis(NOW - 15_000)
                 .setGood(true));
         running(2, OLD).running(3, OLD);
-        // Two slots of 3 s and the gate of 2 s, a delay between them, a watch as long as the delay.
+        // Two slots of 3 s plus 2 s of min-healthy each, one delay between them, and a monitor period as long as the
+        // delay.
         assertThat(Durations.toMillis(view().getEstimate())).isEqualTo(2 * 5_000 + 10_000 + 10_000);
         assertThat(Durations.toMillis(view(rollout -> rollout.setCanaryUntilClockMillis(NOW + 30_000)).getEstimate()))
                 .isEqualTo(30_000 + 2 * 5_000 + 10_000 + 10_000);
@@ -307,7 +308,7 @@ class RolloutViewsTest {
         assertThat(view(rollout -> rollout.setState(RolloutState.ROLLOUT_STATE_COMPLETED)).hasEstimate()).isFalse();
     }
 
-    // ----
+    // ---- helpers
 
     private RolloutViewsTest begun(int slot) {
         return slot(slot, known -> known.setStartedClockMillis(1));
@@ -323,7 +324,7 @@ class RolloutViewsTest {
                 task -> task.getDesiredBuilder().setState(TaskState.TASK_STATE_RUNNING));
     }
 
-    /** What is prepared is held back, everything else was told to run. */
+    /** Adds a task. Its desired state is READY until it is observed past READY, and RUNNING after that. */
     private RolloutViewsTest task(int slot, int revision, TaskState seen,
             Consumer<Task.Builder> change) {
         TaskState desired = seen.getNumber() <= TaskState.TASK_STATE_READY_VALUE

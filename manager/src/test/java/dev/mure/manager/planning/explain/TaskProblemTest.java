@@ -14,7 +14,7 @@ import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
 import org.junit.jupiter.api.Test;
 
-/** What users are told of slots that do not run. */
+/** Tests the messages that users see for slots that do not run. */
 class TaskProblemTest {
 
     private static final TaskState FAILED = TaskState.TASK_STATE_FAILED;
@@ -48,7 +48,7 @@ class TaskProblemTest {
                 + " restart-max-attempts 1 is used up within 30s");
     }
 
-    /** The first slot has the lane; the policy of all revisions is that of the newest. */
+    /** The first slot occupies the lane; the newest revision's restart policy applies to all revisions. */
     @Test
     void whatAnEarlierRestartPolicyGaveUpSaysSo() {
         Scenario web = Scenario.nodes(1)
@@ -87,7 +87,7 @@ class TaskProblemTest {
         assertThat(view(web).getTrouble()).isEqualTo("no node meets the constraint node.labels.disk==sdd");
     }
 
-    /** The agents of this cluster don't pass connections on. */
+    /** The agents of this cluster do not proxy connections. */
     @Test
     void aTaskThatNoNodeReachesSaysSo() {
         Scenario web = Scenario.nodes(2).create("web", 1).settle().publish(8080).scale(2);
@@ -97,7 +97,7 @@ class TaskProblemTest {
                 .isEqualTo("no suitable node (2 nodes run an older agent)");
     }
 
-    /** Agents of level 4 know only connections. */
+    /** Agents of feature level 4 proxy only TCP connections. */
     @Test
     void datagramsReachOnlyTasksOfNewerAgents() {
         Scenario dns = Scenario.nodes(2).agentOfLevel("n1", 4).agentOfLevel("n2", 4).create("dns", 1).settle()

@@ -17,7 +17,7 @@ import dev.mure.v1.Urgency;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** What explanations say beside their words: how urgent, since when, because of what, and what does the next step. */
+/** Tests the metadata of explanations: urgency, start time, root cause and suggested action. */
 class UrgencyTest {
 
     private static List<Explanation> all(Scenario cluster) {

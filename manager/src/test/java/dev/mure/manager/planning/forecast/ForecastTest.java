@@ -19,7 +19,9 @@ import org.assertj.core.api.Assertions;
 import org.assertj.core.groups.Tuple;
 import org.junit.jupiter.api.Test;
 
-/** What an update would do. Waves read {@code 1+2, 3}: slots 1 and 2 together, then slot 3. */
+/**
+ * Tests the forecast of an update. Waves are formatted like {@code 1+2, 3}: slots 1 and 2 concurrently, then slot 3.
+ */
 class ForecastTest {
 
     @Test
@@ -85,7 +87,7 @@ class ForecastTest {
     @Test
     void takesTheDelaysAndTheWatch() {
         Forecast forecast = update(running(3).policy(policy -> policy.setDelay(Durations.fromSeconds(10))));
-        // Two delays between three slots; then as long as the delay and a second more.
+        // Two delays between three slots, then a monitor period of the delay plus one second.
         assertThat(forecast.durationMillis()).hasValue(2 * 10_000 + 11_000);
     }
 

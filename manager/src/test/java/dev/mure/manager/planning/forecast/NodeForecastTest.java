@@ -10,7 +10,7 @@ import dev.mure.v1.PutNode;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** What a drain of n1 would do. */
+/** Tests the forecast of draining node n1. */
 class NodeForecastTest {
 
     private static NodeForecast drain(Scenario cluster, boolean mayGoOn) {

@@ -15,7 +15,7 @@ import dev.mure.v1.TaskState;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Numbers of nodes, addresses of tasks and of services, as the planners give them. */
+/** Tests how the planners allocate mesh numbers to nodes, addresses to tasks and virtual IPs to services. */
 class AddressesTest {
 
     private static Scenario shop(int nodes) {

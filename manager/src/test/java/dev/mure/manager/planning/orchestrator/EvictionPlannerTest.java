@@ -10,12 +10,12 @@ import dev.mure.v1.TaskState;
 import dev.mure.v1.UpdateConfig.Order;
 import org.junit.jupiter.api.Test;
 
-/** How tasks leave a drained node. */
+/** Tests the eviction of tasks from a drained node. */
 class EvictionPlannerTest {
 
     private static final TaskState READY = TaskState.TASK_STATE_READY;
 
-    /** All tasks on n1, beside a node n2 that is free. */
+    /** Builds a scenario with all tasks on n1, and an empty node n2. */
     private static Scenario onOneNode(int replicas) {
         return Scenario.nodes(1)
                 .create("v1", replicas)

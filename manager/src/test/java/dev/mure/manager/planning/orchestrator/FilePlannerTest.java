@@ -10,7 +10,7 @@ import dev.mure.v1.Revision;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** How long older versions of secrets and configs stay. */
+/** Tests the retention of old versions of secrets and configs. */
 class FilePlannerTest {
 
     private static List<String> versions(Scenario web) {

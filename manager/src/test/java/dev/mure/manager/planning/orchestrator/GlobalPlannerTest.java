@@ -7,7 +7,7 @@ import dev.mure.v1.Node;
 import dev.mure.v1.TaskState;
 import org.junit.jupiter.api.Test;
 
-/** One task per node. */
+/** Tests global services, which run one task per node. */
 class GlobalPlannerTest {
 
     private static Scenario running(int nodes) {

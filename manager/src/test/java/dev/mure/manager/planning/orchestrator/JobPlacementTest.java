@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Drains, labels and changes of the placement neither stop nor repeat a job. */
+/** Tests that drains, label changes and placement changes neither stop nor rerun a job. */
 class JobPlacementTest {
 
     private static final TaskState COMPLETE = TaskState.TASK_STATE_COMPLETE;
@@ -26,7 +26,7 @@ class JobPlacementTest {
         return job.update(spec -> spec.setPlacement(Placement.newBuilder().addAllConstraints(List.of(constraints))));
     }
 
-    /** Slot 1 runs on n1, which is in zone a; n2 joins that zone only for a replicated job. */
+    /** Builds a scenario in which slot 1 runs on n1, in zone a. Node n2 is in that zone only for a replicated job. */
     private static Scenario running(boolean global) {
         Scenario job = Scenario.nodes(2).zone("n1", "a").zone("n2", global ? "b" : "a")
                 .availability("n1", Node.Availability.PAUSE).availability("n2", Node.Availability.PAUSE);

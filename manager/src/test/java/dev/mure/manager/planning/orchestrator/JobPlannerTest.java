@@ -54,7 +54,7 @@ class JobPlannerTest {
         assertThat(job.slot(2)).isEqualTo("v1 running/assigned");
     }
 
-    /** It may have done its work: the policy says whether that matters. */
+    /** The run may have completed; the restart policy decides whether running it again is acceptable. */
     @Test
     void aRunWhoseNodeFellSilentIsRepeatedOnlyWhereTheRestartPolicyAllowsIt() {
         for (RestartPolicy.Condition condition : new RestartPolicy.Condition[]{RestartPolicy.Condition.NONE,

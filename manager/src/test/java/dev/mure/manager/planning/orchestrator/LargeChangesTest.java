@@ -31,7 +31,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** One step of thousands would keep the leader from everything else: whatever is wanted is done a share at a time, here of three. */
+/**
+ * Tests that large changes are planned in batches, here of three, because a single step of thousands would block the
+ * leader.
+ */
 class LargeChangesTest {
 
     private static final int SHARE = 3;
@@ -60,7 +63,7 @@ class LargeChangesTest {
                 .create("v1", replicas);
     }
 
-    /** What there is, what changes, and how many tasks are wanted and have a node after each round. */
+    /** Returns the cases: the initial state, the change, and the number of desired/scheduled tasks after each round. */
     static Stream<Arguments> changes() {
         return Stream.of(
                 arguments("more replicas", running(2), replicas(10), "5/5 8/8 10/10"),

@@ -12,7 +12,7 @@ import dev.mure.v1.PutNode;
 import dev.mure.v1.SetManagerRole;
 import org.junit.jupiter.api.Test;
 
-/** When a node counts as down. */
+/** Tests when a node is declared down. */
 class LivenessPlannerTest {
 
     private static NodeState stateOf(Scenario scenario) {
@@ -29,7 +29,10 @@ class LivenessPlannerTest {
                 .isEqualTo("agent not heard from since 2023-11-14T22:13:21Z, longer than the grace period of 5s");
     }
 
-    /** Three missed heartbeats and four seconds leave its tasks one more to run elsewhere within eight. */
+    /**
+     * Three missed heartbeats plus four seconds leave one second to get the node's tasks running elsewhere within
+     * eight.
+     */
     @Test
     void theLastMissedHeartbeatCountsAgainstTheGraceOfASilentNode() {
         Scenario cluster = Scenario.nodes(1).pass(10_000);
@@ -38,7 +41,7 @@ class LivenessPlannerTest {
         assertThat(stateOf(cluster.pass(1))).isEqualTo(NodeState.NODE_STATE_DOWN);
     }
 
-    /** On a busy machine it takes longer than the grace of a silent one to start an agent. */
+    /** On a busy host, starting an agent takes longer than the grace period of an unresponsive node. */
     @Test
     void anAgentThatStartsAgainHasThreeTimesTheGrace() {
         Scenario cluster = Scenario.nodes(1).agentGone("n1").pass(14_999);
@@ -70,7 +73,7 @@ class LivenessPlannerTest {
         assertThat(web.running("v1")).isEqualTo(3);
     }
 
-    /** While nobody led, the agent could not come back. */
+    /** The agent could not reconnect while there was no leader. */
     @Test
     void aNewLeaderGivesTheWholeGrace() {
         Scenario cluster = Scenario.nodes(1).sessionLost("n1").passWithoutLeader(60_000).leaderChange().pass(4_999);
@@ -86,7 +89,7 @@ class LivenessPlannerTest {
         assertThat(stateOf(cluster)).isEqualTo(NodeState.NODE_STATE_DOWN);
     }
 
-    /** The manager of the session is none any more: the agent has to find another one. */
+    /** The session's manager is no longer a manager, so the agent has to find another one. */
     @Test
     void afterARestoreTheAgentsOfFormerManagersAreAwaited() {
         Scenario web = Scenario.nodes(1).create("v1", 1).settle();

@@ -8,7 +8,7 @@ import dev.mure.v1.Revision;
 import dev.mure.v1.TaskState;
 import org.junit.jupiter.api.Test;
 
-/** What is forgotten when, and how a removed service goes. */
+/** Tests the pruning of task history and revisions, and the deletion of removed services. */
 class ReaperPlannerTest {
 
     private static final TaskState FAILED = TaskState.TASK_STATE_FAILED;

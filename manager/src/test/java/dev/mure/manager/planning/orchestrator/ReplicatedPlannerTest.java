@@ -8,7 +8,7 @@ import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
 import org.junit.jupiter.api.Test;
 
-/** How many slots a service has. */
+/** Tests the creation and scaling of a replicated service's slots. */
 class ReplicatedPlannerTest {
 
     @Test
@@ -27,7 +27,7 @@ class ReplicatedPlannerTest {
 
     @Test
     void scalingDownKeepsTheRestSpread() {
-        // n1 has 1 and 4, n2 has 2 and 5, n3 has 3 and 6: one copy of each node stays.
+        // n1 has slots 1 and 4, n2 has 2 and 5, n3 has 3 and 6: one replica stays on each node.
         Scenario web = Scenario.nodes(3).create("v1", 6).settle().scale(3);
         assertThat(web.placement()).isEqualTo("1@n1 2@n2 3@n3");
         assertThat(web.slot(4)).isEqualTo("v1 remove/running");

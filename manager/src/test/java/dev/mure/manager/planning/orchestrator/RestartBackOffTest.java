@@ -7,7 +7,7 @@ import dev.mure.manager.planning.Scenario;
 import dev.mure.v1.TaskState;
 import org.junit.jupiter.api.Test;
 
-/** The back-off where the restart policy has no delay. */
+/** Tests the restart backoff if the restart policy has no delay, and task preparation during a delay. */
 class RestartBackOffTest {
 
     private static final TaskState FAILED = TaskState.TASK_STATE_FAILED;

@@ -20,7 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What happens when a task ends or its node is lost. */
+/** Tests the replacement of tasks that terminate or whose node is lost. */
 class RestartPlannerTest {
 
     private static final TaskState RUNNING = TaskState.TASK_STATE_RUNNING;
@@ -31,7 +31,7 @@ class RestartPlannerTest {
         return Scenario.nodes(2).create("v1", 1, policy).settle();
     }
 
-    /** Runs, fails, waits out the delay; so many times. */
+    /** Fails the task and waits out the restart delay, the given number of times. */
     private static Scenario failing(Scenario web, int times) {
         for (int i = 0; i < times; i++) {
             web.observe(1, FAILED).pass(5_000).settle();
@@ -201,7 +201,7 @@ class RestartPlannerTest {
         assertThat(web.newest(1).getNodeId()).isEqualTo(node);
     }
 
-    /** A directory of one node, and a constraint that keeps the service there. */
+    /** Builds a service with a bind mount, pinned to its node by a constraint. */
     private static Scenario boundWithADirectory() {
         return Scenario.nodes(2).create("db:1", 0).update(spec -> {
             spec.getPlacementBuilder().addConstraints("node.id==n2");
@@ -277,7 +277,7 @@ class RestartPlannerTest {
         assertThat(web.slot(1)).isEqualTo("v1 shutdown/complete");
     }
 
-    // ---- back-off
+    // ---- backoff
 
     private static long delayOfNextRestart(Scenario web) {
         return web.newest(1).getRestart().getNotBeforeClockMillis() - web.now();

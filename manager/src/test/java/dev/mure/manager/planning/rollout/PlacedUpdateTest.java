@@ -13,7 +13,7 @@ import dev.mure.v1.UpdateConfig.Order;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 
-/** Updates and drains where constraints and ports of the host have a say in it. */
+/** Tests updates and drains that are affected by placement constraints or host ports. */
 class PlacedUpdateTest {
 
     private static final TaskState READY = TaskState.TASK_STATE_READY;
@@ -31,14 +31,14 @@ class PlacedUpdateTest {
                 .setPublishedPort(80));
     }
 
-    /** Nodes n1 and n2 of zone a, and one task on n1. */
+    /** Builds a scenario with nodes n1 and n2 in zone a, and one task on n1. */
     private static Scenario onN1() {
         Scenario web = Scenario.nodes(2).zone("n1", "a").zone("n2", "a").create("v1", 1).settleFor(5_000);
         assertThat(web.placement()).isEqualTo("1@n1");
         return web;
     }
 
-    // ---- what an update of nothing but the placement left in place
+    // ---- tasks left in place by a placement-only update
 
     @Test
     void itIsMovedByTheNewSpecWhenItsNodeIsDrained() {
@@ -93,7 +93,7 @@ class PlacedUpdateTest {
         assertThat(web.newest(1).getRevision()).isEqualTo(1);
     }
 
-    // ---- slots that a rollout was done with
+    // ---- slots that a rollout had finished
 
     @Test
     void aSlotThatIsDirtyAgainKeepsItsTaskUntilTheNextIsReady() {

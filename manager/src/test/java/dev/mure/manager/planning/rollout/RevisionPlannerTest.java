@@ -10,7 +10,7 @@ import dev.mure.v1.UpdateConfig.FailureAction;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Which revisions are remembered as good. */
+/** Tests which revisions are marked as stable. */
 class RevisionPlannerTest {
 
     private static List<Long> stable(Scenario web) {

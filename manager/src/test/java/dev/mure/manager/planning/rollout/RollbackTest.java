@@ -9,7 +9,7 @@ import dev.mure.v1.TaskState;
 import dev.mure.v1.UpdateConfig.FailureAction;
 import org.junit.jupiter.api.Test;
 
-/** The way back. */
+/** Tests automatic and manual rollbacks, and aborted updates. */
 class RollbackTest {
 
     private static Scenario stable(int replicas) {
@@ -20,7 +20,7 @@ class RollbackTest {
         return stable(replicas).policy(update -> update.setFailureAction(FailureAction.ROLLBACK));
     }
 
-    // ---- by itself
+    // ---- automatic
 
     @Test
     void tooManyFailuresTurnTheUpdateBack() {
@@ -138,7 +138,7 @@ class RollbackTest {
         assertThat(web.rollout().getState()).isEqualTo(RolloutState.ROLLOUT_STATE_UPDATING);
     }
 
-    // ---- by hand
+    // ---- manual
 
     @Test
     void aManualRollbackIsCalledSo() {

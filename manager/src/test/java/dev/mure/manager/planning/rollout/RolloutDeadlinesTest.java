@@ -15,7 +15,7 @@ import dev.mure.v1.UpdateConfig.FailureAction;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 
-/** No wait without an end, and who is to blame. */
+/** Tests the deadlines that bound every wait of a rollout, and the attribution of failures. */
 class RolloutDeadlinesTest {
 
     private static final long MINUTE = 60_000;
@@ -24,7 +24,7 @@ class RolloutDeadlinesTest {
         return Scenario.nodes(3).create("v1", replicas).settleFor(5_000).policy(policy).update(image);
     }
 
-    // ---- gates
+    // ---- min-healthy
 
     @Test
     void aTaskIsGoodWhenItHasRunForTheMinimum() {
@@ -45,7 +45,7 @@ class RolloutDeadlinesTest {
         assertThat(web.rollout().getSlots(0).getGood()).isFalse();
     }
 
-    // ---- the deadline of a slot
+    // ---- start deadline
 
     @Test
     void aTaskThatNeverGetsHealthyCountsAfterItsDeadline() {
@@ -96,7 +96,7 @@ class RolloutDeadlinesTest {
         assertThat(web.rollout().getSlotsList()).extracting(SlotProgress::getSlot).containsExactly(1, 2);
     }
 
-    // ---- the deadline of the rollout
+    // ---- progress deadline
 
     @Test
     void anImageThatDoesNotExistIsNotTriedForEver() {
@@ -159,7 +159,7 @@ class RolloutDeadlinesTest {
         assertThat(web.update()).startsWith("paused: ");
     }
 
-    // ---- whose fault it is
+    // ---- failure attribution
 
     @Test
     void whatIsTheNodesFaultIsTriedAgainAndNotCounted() {
@@ -231,7 +231,7 @@ class RolloutDeadlinesTest {
         assertThat(web.running("v1")).isEqualTo(3);
     }
 
-    // ---- the reason
+    // ---- failure reason
 
     @Test
     void theReasonNamesTaskNodeAndError() {
@@ -245,7 +245,7 @@ class RolloutDeadlinesTest {
         assertThat(failure.getKind()).isEqualTo(FailureKind.FAILURE_KIND_APPLICATION);
     }
 
-    // ---- the budget
+    // ---- disruption budget
 
     @Test
     void aNodeThatDiesSlowsTheRolloutAndDoesNotBreakIt() {

@@ -13,7 +13,7 @@ import dev.mure.v1.TaskState;
 import dev.mure.v1.UpdateConfig;
 import org.junit.jupiter.api.Test;
 
-/** What counts as a failure of an update, and how it pauses, goes on in spite of it or is resumed. */
+/** Tests which task failures count against an update, and how the update then pauses, continues or is resumed. */
 class RolloutFailuresTest {
 
     private static final TaskState READY = TaskState.TASK_STATE_READY;
@@ -25,7 +25,7 @@ class RolloutFailuresTest {
         return Scenario.nodes(3).create("v1", replicas).settle();
     }
 
-    // ---- what counts as failed
+    // ---- counting failures
 
     @Test
     void aNewTaskThatCannotBePreparedCostsNoService() {
@@ -131,7 +131,7 @@ class RolloutFailuresTest {
         assertThat(web.slot(1)).isEqualTo("v1 shutdown/shutdown, v2 shutdown/complete");
     }
 
-    // ---- failures that are not acted on
+    // ---- tolerated failures
 
     @Test
     void continueGoesOnThroughFailures() {
@@ -163,7 +163,7 @@ class RolloutFailuresTest {
         assertThat(web.rollout().getSlots(0).getFailedTaskId()).isNotEmpty();
     }
 
-    // ---- a pause
+    // ---- pause
 
     @Test
     void aPauseHandsOutNoMoreSlotsAndFinishesThoseBetweenTwoTasks() {

@@ -10,7 +10,7 @@ import dev.mure.v1.UpdateConfig;
 import dev.mure.v1.UpdateConfig.Order;
 import org.junit.jupiter.api.Test;
 
-/** Start-first. */
+/** Tests the update orders start-first and auto. */
 class RolloutOrderTest {
 
     private static final TaskState READY = TaskState.TASK_STATE_READY;

@@ -13,7 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** When there is a rolling update, and how it moves slot after slot. */
+/** Tests when a rolling update starts, and how it replaces one slot after another. */
 class RolloutPlannerTest {
 
     private static final TaskState PREPARING = TaskState.TASK_STATE_PREPARING;
@@ -28,7 +28,7 @@ class RolloutPlannerTest {
         return Scenario.nodes(3).create("v1", replicas).settle();
     }
 
-    // ---- when there is an update
+    // ---- starting a rollout
 
     @Test
     void aNewServiceHasNoUpdate() {
@@ -70,7 +70,7 @@ class RolloutPlannerTest {
         assertThat(web.rollout().getStartedAt().getSeconds()).isEqualTo(1_700_000_000L + web.now() / 1_000);
     }
 
-    // ---- how a slot is moved
+    // ---- replacing a slot
 
     @Test
     void theNewTaskIsPreparedWhileTheOldOneServes() {
@@ -213,7 +213,7 @@ class RolloutPlannerTest {
         assertThat(web.slot(1)).isEqualTo("v1 shutdown/complete, bad shutdown/rejected");
     }
 
-    // ---- how it ends
+    // ---- completion
 
     @Test
     void itCompletesWhenAllSlotsAreSettledAndTheMonitorIsOver() {
@@ -237,7 +237,7 @@ class RolloutPlannerTest {
         assertThat(web.update()).isEqualTo("completed: update completed");
     }
 
-    // ---- a newer update
+    // ---- superseding updates
 
     @Test
     void aNewerUpdateReplacesTheOneInProgress() {
@@ -291,7 +291,7 @@ class RolloutPlannerTest {
         assertThat(web.rollout().getSlotsList()).extracting(SlotProgress::getSlot).containsExactly(1, 2);
     }
 
-    // ---- other things meanwhile
+    // ---- concurrent events
 
     @Test
     void slotsThatAreAddedDuringAnUpdateRunTheNewRevisionAtOnce() {
@@ -315,19 +315,12 @@ class RolloutPlannerTest {
         assertThat(web.rollout().getSlotsList()).extracting(SlotProgress::getSlot).containsExactly(1);
     }
 
-    // ---- when there is an update
 
-    // ---- how a slot is moved
 
-    // ---- what counts as failed
 
-    // ---- failures that are not acted on
 
-    // ---- how it ends
 
-    // ---- a newer update, resume
 
-    // ---- other things meanwhile
 
     @Test
     void aServiceCanBeRemovedDuringAnUpdate() {

@@ -12,7 +12,7 @@ import dev.mure.v1.UpdateConfig.FailureAction;
 import dev.mure.v1.UpdateConfig.Order;
 import org.junit.jupiter.api.Test;
 
-/** Orders of events in which rollouts and evictions once went wrong; the simulator found them. */
+/** Regression tests for event orders in which the simulator found bugs in rollouts and evictions. */
 class RolloutRegressionTest {
 
     private static final TaskState READY = TaskState.TASK_STATE_READY;
@@ -180,7 +180,10 @@ class RolloutRegressionTest {
         assertThat(web.slot(1)).isEqualTo("v1 shutdown/shutdown, v2 shutdown/shutdown, v2 running/running");
     }
 
-    /** The room goes with a node that has nothing to do with the service, so nobody looks at the service then. */
+    /**
+     * The spare capacity disappears with a node that is unrelated to the service, so the service is not reconciled at
+     * that point.
+     */
     @Test
     void aDrainWaitsForWhatStopsInTheSlotWhateverRoomThereIs() {
         Scenario web = Scenario.nodes(2).create("v1", 1).policy(update -> update.setOrder(Order.AUTO)).settleFor(5_000);

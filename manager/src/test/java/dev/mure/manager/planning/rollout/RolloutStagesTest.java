@@ -13,7 +13,7 @@ import dev.mure.v1.UpdateConfig.FailureAction;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 
-/** Canary, stages, steps, and what a user may do to a rollout under way. */
+/** Tests canaries, stages, steps, and the user's operations on a rollout in progress. */
 class RolloutStagesTest {
 
     private static Share count(int slots) {

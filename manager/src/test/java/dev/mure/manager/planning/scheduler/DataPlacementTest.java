@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tasks go where their data is. */
+/** Tests that tasks are scheduled on the nodes that hold their volume data. */
 class DataPlacementTest {
 
     private static PlacementScenario db(String holders) {
@@ -18,18 +18,21 @@ class DataPlacementTest {
         return holders.isEmpty() ? scenario : scenario.data("data", holders);
     }
 
-    /** @param holders who ran where with the volume before; `old` is gone, `job` another service */
+    /**
+     * @param holders the nodes and slots that used the volume earlier; `old` is a removed service, `job` another
+     *     existing one
+     */
     @ParameterizedTest
     @CsvSource({
-        "'', 3, n1 n2 n3", // Nobody had it: any node will do.
-        "n3:db.1, 1, n3", // A slot returns.
-        "n3:db.1, 3, n3 n1 n2", // Its new neighbours begin empty, on other nodes.
+        "'', 3, n1 n2 n3", // No data yet: any node qualifies.
+        "n3:db.1, 1, n3", // A slot returns to its data.
+        "n3:db.1, 3, n3 n1 n2", // Added slots start empty, on other nodes.
         "n2:db.2 n3:db.1, 2, n3 n2",
-        "n2:old.1, 1, n2", // What a service before it left is taken over,
-        "n1:old.2 n3:old.1, 3, n1 n3 n2", // by one slot each.
-        "n2:job.1, 1, n2", // So is what another service uses.
-        "n3:, 1, n1", // What was given up binds nobody.
-        "-n1:, 1, n2" // A node that is about to delete it would take the new data with the old.
+        "n2:old.1, 1, n2", // Data of a removed service is taken over,
+        "n1:old.2 n3:old.1, 3, n1 n3 n2", // by one slot per node.
+        "n2:job.1, 1, n2", // Data in use by another service attracts the slot too.
+        "n3:, 1, n1", // Released data does not pin a slot.
+        "-n1:, 1, n2" // The pending deletion on n1 would destroy the new data too.
     })
     void aSlotGoesToItsData(String holders, int tasks, String placement) {
         assertThat(db(holders).tasks("db", tasks).placement("db")).isEqualTo(placement);

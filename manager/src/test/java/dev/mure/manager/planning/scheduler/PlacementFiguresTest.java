@@ -30,7 +30,10 @@ import java.util.function.IntFunction;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Prints how much CPU time placing costs in a cluster of 5,000 tasks on 100 nodes. For comparison, not for a verdict. */
+/**
+ * Prints the CPU time of scheduling in a cluster of 5,000 tasks on 100 nodes. The results are for comparison only; no
+ * threshold is asserted.
+ */
 @Tag("benchmark")
 class PlacementFiguresTest {
 
@@ -163,7 +166,7 @@ class PlacementFiguresTest {
                 .state();
     }
 
-    /** Other work on the machine must not show. */
+    /** Returns this thread's CPU time, so that other load on the host does not affect the results. */
     private static long cpuNanos() {
         return ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime();
     }

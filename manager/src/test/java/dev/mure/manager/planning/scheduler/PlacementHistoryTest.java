@@ -26,8 +26,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Random histories: no node is ever promised twice (I14), and no task waits that a node could take. All is counted anew from the
- * tasks, without the loads that the state keeps.
+ * Checks on random histories that no node is overcommitted (I14) and that no task stays pending although a node could
+ * run it. All usage is recomputed from the tasks, independently of the node loads cached in the state.
  */
 class PlacementHistoryTest {
 
@@ -83,7 +83,10 @@ class PlacementHistoryTest {
         }
     }
 
-    /** As planners and agents would have it: in a slot where tasks follow one another none runs before the others have ended. */
+    /**
+     * Advances a task as planners and agents would: in a stop-first slot, no task runs before the others have
+     * terminated.
+     */
     private static void goOn(PlacementScenario world, Task task, Random random) {
         boolean others = world.state()
                 .tasksOfSlot(task.getServiceId(), task.getSlot())
@@ -138,7 +141,10 @@ class PlacementHistoryTest {
         return sameSlot(task, other) && !besides(task) && (heldBack(task) || heldBack(other));
     }
 
-    /** What the tasks there and some more need at once: of a slot's tasks that follow one another the largest. */
+    /**
+     * Returns the peak CPU reservation of the node's tasks plus {@code extra}. Of the tasks of a slot that run
+     * sequentially, only the largest counts.
+     */
     private static long usedCpus(ClusterState state, String node, List<Task> more, Predicate<Task> waits) {
         return Stream.concat(occupants(state, node), more.stream())
                 .collect(Collectors.groupingBy(task -> task.getServiceId() + "." + task.getSlot()))
@@ -155,7 +161,7 @@ class PlacementHistoryTest {
                 .sum();
     }
 
-    /** Each port with the slot that holds it, or with the task where tasks of a slot run side by side. */
+    /** Returns each host port once per slot that holds it, or once per task if the slot is start-first. */
     private static List<String> claims(ClusterState state, String node) {
         return occupants(state, node)
                 .flatMap(task -> ports(state, task)
@@ -191,12 +197,15 @@ class PlacementHistoryTest {
         return task.getServiceId().equals("beside");
     }
 
-    /** Nothing of it runs before the others have ended. */
+    /** True if the task does not start until the others of its slot have terminated. */
     private static boolean heldBack(Task task) {
         return task.getDesired().getState() == TaskState.TASK_STATE_READY;
     }
 
-    /** Of what is told to stop before it was seen to start a manager can't know whether it ran; here none did. */
+    /**
+     * A manager cannot determine whether a task that was stopped before it was observed starting ever ran. In this
+     * test, none did.
+     */
     private static boolean neverRan(Task task) {
         return heldBack(task) || (!TaskStates.isDesired(task)
                 && TaskStates.isBefore(task.getStatus().getState(), TaskState.TASK_STATE_STARTING));

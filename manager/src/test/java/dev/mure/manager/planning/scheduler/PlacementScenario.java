@@ -51,8 +51,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Nodes and tasks with nobody but the scheduler between them, told in short sentences. Nodes have 4 CPUs and 8 GiB. The first task of
- * slot 1 of service web is {@code web.1}, the next one {@code web.1.2}, and so on.
+ * Fluent fixture for nodes and tasks that runs only the scheduler. Nodes have 4 CPUs and 8 GiB. The first task of slot
+ * 1 of service web is {@code web.1}, the next one {@code web.1.2}, and so on.
  */
 final class PlacementScenario {
 
@@ -71,7 +71,7 @@ final class PlacementScenario {
         return scenario;
     }
 
-    // ---- what a spec asks for
+    // ---- spec options
 
     static UnaryOperator<TaskSpec.Builder> cpus(double cpus) {
         return spec -> spec.setResources(reserved(spec, (long) (cpus * CPU),
@@ -116,9 +116,12 @@ final class PlacementScenario {
         };
     }
 
-    // ---- what is known of volumes
+    // ---- volumes
 
-    /** Who ran with it where, for example {@code n1:web.1,web.2 n2:}; a node that deletes it has a minus. */
+    /**
+     * Records which slots used the volume on which nodes, for example {@code n1:web.1,web.2 n2:}. A leading minus marks
+     * a node that is deleting the volume.
+     */
     PlacementScenario data(String volume, String holders) {
         VolumeData.Builder data = VolumeData.newBuilder();
         for (String holder : holders.split(" ")) {
@@ -146,7 +149,7 @@ final class PlacementScenario {
                                         .setMessage(OutageMessage.format(Instant.EPOCH, 5_000))));
     }
 
-    // ---- what happens to nodes
+    // ---- nodes
 
     PlacementScenario node(String id, UnaryOperator<NodeDescription.Builder> description) {
         return availability(id, Node.Availability.ACTIVE).describe(id, description);
@@ -180,9 +183,9 @@ final class PlacementScenario {
                         .addLabels(Label.newBuilder().setKey(key).setValue(value))));
     }
 
-    // ---- what happens to services
+    // ---- services and tasks
 
-    /** A service whose first revision asks for that; or the next revision of one that exists. */
+    /** Creates a service with the given spec options, or adds a revision if the service exists. */
     @SafeVarargs
     final PlacementScenario service(String id, UnaryOperator<TaskSpec.Builder>... asks) {
         TaskSpec.Builder spec = TaskSpec.newBuilder();
@@ -216,7 +219,7 @@ final class PlacementScenario {
         return commit(Mutation.newBuilder().setCreateTask(started(service, slot).setOnlyNodeId(onlyNode)));
     }
 
-    /** A task of the current revision that is held back beside the newest of its slot. */
+    /** Creates a held-back task of the current revision as the successor of the slot's newest task. */
     PlacementScenario successor(String service, int slot) {
         return successors(service, slot);
     }
@@ -243,7 +246,7 @@ final class PlacementScenario {
         return state.service(service).orElseThrow().getRevision();
     }
 
-    /** What the service's rollout says: its policy's order, and the order it decided on for slot 1. */
+    /** Sets the service's rollout: the order in its policy, and the order chosen for slot 1. */
     PlacementScenario rollout(String service, Order policy, Order decided) {
         Rollout.Builder rollout = Rollout.newBuilder().setServiceId(service);
         rollout.getPolicyBuilder().setOrder(policy);
@@ -304,19 +307,19 @@ final class PlacementScenario {
         return changes;
     }
 
-    // ---- what is to be seen
+    // ---- queries
 
     ClusterState state() {
         return state;
     }
 
-    /** Where a task is; "-" if it waits. */
+    /** Returns the task's node, or "-" if the task is unassigned. */
     String placeOf(String task) {
         String node = state.task(task).orElseThrow().getNodeId();
         return node.isEmpty() ? "-" : node;
     }
 
-    /** Where the tasks of a service are, by slot. */
+    /** Returns the nodes of the service's tasks, in slot order. */
     String placement(String service) {
         return state.tasksOfService(service).stream().map(task -> placeOf(task.getId()))
                 .collect(Collectors.joining(" "));
@@ -326,7 +329,7 @@ final class PlacementScenario {
         return state.task(task).orElseThrow().getStatus().getError();
     }
 
-    /** How many mutations the scheduler has made. */
+    /** Returns the number of mutations that the scheduler has produced. */
     int decisions() {
         return decisions;
     }

@@ -20,7 +20,10 @@ import dev.mure.v1.UpdateConfig.Order;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 
-/** What keeps tasks from nodes, what a replacement takes over, and when those that wait are tried again. */
+/**
+ * Tests the scheduler's node filters and ranking, the takeover of resources by a replacement task, and the retry of
+ * pending tasks.
+ */
 class PlacementTest {
 
     @Nested

@@ -18,7 +18,7 @@ import dev.mure.v1.Transaction;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Which node a task gets. */
+/** Tests the scheduler's choice of a node for a task. */
 class SchedulerTest {
 
     private static String whyPending(Scenario web, int slot) {
@@ -148,7 +148,7 @@ class SchedulerTest {
         assertThat(own.mutations()).hasSize(1);
     }
 
-    /** Lets tasks run on n1 and fail on n2, as long as a slot is there. */
+    /** Runs a scenario in which tasks keep running on n1 and every task on n2 fails. */
     private static Scenario failingOnTheSecond(int replicas) {
         Scenario web = Scenario.nodes(2).create("v1", replicas).settle();
         for (int second = 0; second < 300; second++) {

@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 
-/** What the tasks of a service share: groups of nodes, places on a node, and what nodes have a number of. */
+/** Tests spread preferences, the limit of replicas per node, and generic resources. */
 class SharedPlacesTest {
 
     private static Scenario placed(int nodes, UnaryOperator<TaskSpec.Builder> spec, int replicas) {
@@ -54,7 +54,7 @@ class SharedPlacesTest {
                 .build();
     }
 
-    /** Without the preference n3 had one of four. */
+    /** Without the preference, n3 would get one of the four tasks. */
     @Test
     void groupsOfNodesGetEquallyManyWhateverTheirSize() {
         Scenario web = Scenario.nodes(3).zone("n1", "a").zone("n2", "a").zone("n3", "b").create("v1", 0)

@@ -29,7 +29,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Service {@code old} is removed and takes its time to stop; {@code web} wants its data. */
+/**
+ * Tests the fence on a removed service's data: {@code old} has been removed but is still stopping, and {@code web}
+ * mounts the same data.
+ */
 class RemovalFenceTest {
 
     private static final TaskState READY = TaskState.TASK_STATE_READY;
@@ -37,7 +40,10 @@ class RemovalFenceTest {
     private static final TaskState SHUTDOWN = TaskState.TASK_STATE_SHUTDOWN;
     private static final String WAITS = "waits for its data: old.1 of a removed service is still stopping on volume pg";
 
-    /** {@code name}, {@code /path}, {@code /path:ro}, or {@code name=/device} for a volume that is a directory. */
+    /**
+     * Parses {@code name}, {@code /path}, {@code /path:ro}, or {@code name=/device} for a volume that is backed by a
+     * directory.
+     */
     private static Mount mount(String text) {
         String[] parts = text.replace(":ro", "").split("=", -1);
         Mount.Builder mount = Mount.newBuilder().setSource(parts[0]).setTarget("/data")

@@ -26,7 +26,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A database over its life, with all planners. */
+/** Tests volume placement over the lifecycle of a database service, with all planners running. */
 class VolumePlannerTest {
 
     private static Scenario database(int nodes, int replicas) {
@@ -41,7 +41,7 @@ class VolumePlannerTest {
                 .settleFor(6_000);
     }
 
-    /** For example {@code n1:1 n2:2,3}. */
+    /** Returns the nodes and slots that hold the volume, for example {@code n1:1 n2:2,3}. */
     private static String data(Scenario web) {
         return web.state()
                 .objectNamed(NamedObject.KindCase.VOLUME, "data")
@@ -123,7 +123,7 @@ class VolumePlannerTest {
         return TaskSpec.newBuilder().setContainer(ContainerSpec.newBuilder().addMounts(mount)).build();
     }
 
-    /** Engines pass over the options of a volume that is there. */
+    /** Container engines ignore the options of a volume that already exists. */
     @ParameterizedTest
     @ValueSource(strings = {"none", "nfs"})
     void aVolumeKeepsItsOptions(String type) {
@@ -186,7 +186,7 @@ class VolumePlannerTest {
         assertThat(web.placement()).isEqualTo("1@n1");
     }
 
-    /** What an agent says of the container of a task that failed before anybody saw it at work. */
+    /** {@code started} is the agent's report on the container of a task that failed before it was observed running. */
     @ParameterizedTest
     @CsvSource({"true, 1@", "false, 1@n2"})
     void onlyOneThatCouldNotStartStartsElsewhere(boolean started, String placement) {
@@ -318,7 +318,10 @@ class VolumePlannerTest {
         }).settleFor(10_000);
     }
 
-    /** As the manual says it: data that was released is still there, and the service is bound to its node. */
+    /**
+     * Follows the procedure in the manual: released data still exists, and the service is constrained to the node that
+     * holds it.
+     */
     @Test
     void aServiceThatWasLetGoCanGoBackToItsData() {
         Scenario web = release(database(3, 1).nodeDown("n1").settleFor(10_000)).settleFor(10_000).nodeBack("n1");

@@ -31,7 +31,7 @@ class ContainerRoutesTest {
     @ParameterizedTest
     @CsvSource({
         "open,         10.81.0.130,    true",
-        // Another node's part, a virtual IP, and no single address.
+        // An address in another node's range, a virtual IP, and values that are not a single address.
         "open,         10.81.1.2,      false",
         "open,         10.81.0.2,      false",
         "open,         10.81.0.128/26, false",

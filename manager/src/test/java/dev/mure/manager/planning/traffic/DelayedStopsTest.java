@@ -32,7 +32,9 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** The shutdown delay with the real planners. Services have a Traefik label, so their delay is 20 s. */
+/**
+ * Tests the shutdown delay with the real planners. The services have a Traefik label, so their default delay is 20 s.
+ */
 class DelayedStopsTest {
 
     private static Scenario web(int replicas) {
@@ -55,7 +57,7 @@ class DelayedStopsTest {
         return web.state().leavingTasks();
     }
 
-    /** Whole seconds from the moment at which the first task leaves the routes to its end. */
+    /** Returns the whole seconds from the first task leaving the routes until that task terminates. */
     private static long secondsServed(Scenario web) {
         for (int i = 0; i < 1_000; i++) {
             if (!leaving(web).isEmpty()) {
@@ -107,7 +109,9 @@ class DelayedStopsTest {
         assertThat(secondsServed(delay(Scenario.nodes(2).create("v1", 2).settle(), 7).scale(1))).isEqualTo(7);
     }
 
-    /** A proxy that polls every 15 s, at each phase, only ever knows tasks that run. */
+    /**
+     * Simulates proxies that poll every 15 s, one for each phase offset. Their targets must always be running tasks.
+     */
     @ParameterizedTest
     @CsvSource({"START_FIRST,1,1", "START_FIRST,3,1", "START_FIRST,3,0", "STOP_FIRST,2,1", "STOP_FIRST,3,2"})
     void aPollingProxyNeverHasAStoppedTask(Order order, int replicas, int parallelism) {

@@ -29,7 +29,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** When a task that left the routes may be stopped. Nodes n1 and n2 pass connections on, n3 does not. */
+/** Tests when a task that left the routes may be stopped. Nodes n1 and n2 proxy connections; n3 does not. */
 class RouteConvergenceTest {
 
     private final FakeState state = new FakeState();
@@ -68,7 +68,7 @@ class RouteConvergenceTest {
                 .setSetDesiredState(SetDesiredState.newBuilder().setTaskId(task).setState(wanted)).build()).index();
     }
 
-    /** Looks, has that committed, and says what the task's agent goes by. */
+    /** Runs one convergence check, commits its result, and returns the desired state that the task's agent receives. */
     private TaskState told(String task) {
         Optional<SettledRoutes> settled = settlement.check(state.current(),
                 node -> taken.getOrDefault(node.getId(), 0L), state.nowMillis());

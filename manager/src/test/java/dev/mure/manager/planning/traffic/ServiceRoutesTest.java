@@ -24,7 +24,7 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A service with a task on each of two nodes. */
+/** Tests the routes of a service that has one task on each of two nodes. */
 class ServiceRoutesTest {
 
     private final FakeState state = new FakeState();
@@ -55,7 +55,7 @@ class ServiceRoutesTest {
         return ServiceRoutes.of(state.current(), "web").orElseThrow();
     }
 
-    /** As those that are bound to it: others would be taken back. */
+    /** Models tasks that are pinned to their node; the planners would shut down any others. */
     @Test
     void tasksOfANodeWhoseAgentIsAwayAreTheLastResort() {
         Route one = lose("n1");

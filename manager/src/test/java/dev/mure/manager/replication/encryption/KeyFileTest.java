@@ -74,7 +74,7 @@ class KeyFileTest {
         assertThat(file.open(CLUSTER, Optional.empty()).ring()).isEqualTo(ring);
     }
 
-    /** A manager that was just started has an old state first. */
+    /** A manager that has just started applies an old state first. */
     @Test
     void anOlderStateDoesNotChangeTheLock() throws Exception {
         file.create(ring).lockWith(new KeyLock(Optional.of(lock), 5));
@@ -96,7 +96,7 @@ class KeyFileTest {
         assertThatThrownBy(() -> file.open(CLUSTER, Optional.empty())).isInstanceOf(LockedException.class);
     }
 
-    /** Not even for a moment. */
+    /** The key must not be stored unlocked even briefly. */
     @Test
     void aKeyThatComesWithALockIsNeverKeptWithoutIt() throws Exception {
         DataKeys keys = file.open(CLUSTER, Optional.empty());
@@ -147,7 +147,7 @@ class KeyFileTest {
         DataKeys keys = file.create(ring);
         byte[] beside = Files.readAllBytes(dir.resolve("data-keys.kek"));
         keys.lockWith(new KeyLock(Optional.of(lock), 5));
-        // As if it had ended before it deleted the key beside it.
+        // Simulates a crash before the KEK file was deleted.
         Files.write(dir.resolve("data-keys.kek"), beside);
         assertThatThrownBy(() -> file.open(CLUSTER, Optional.empty())).isInstanceOf(LockedException.class);
         DataKeys again = file.open(CLUSTER, Optional.of(lock));

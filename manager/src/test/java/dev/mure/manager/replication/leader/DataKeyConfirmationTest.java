@@ -38,7 +38,7 @@ class DataKeyConfirmationTest {
 
     @ParameterizedTest
     @CsvSource({
-        // newest, settled, asked about, age of the newest, settled then
+        // newest key, settled key, key to confirm, age of the newest key, expected settled key
         "2, 1, 2, 120000, 2",
         "2, 1, 2, 119999, 1",
         "2, 2, 2, 120000, 2",

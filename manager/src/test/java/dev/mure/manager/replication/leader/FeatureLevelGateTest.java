@@ -25,7 +25,7 @@ class FeatureLevelGateTest {
 
     private static final Duration SOON = Duration.ofSeconds(1);
 
-    /** Applies each decision at once. */
+    /** Applies each decision synchronously. */
     private static final class AtOnce implements Decisions {
         private ClusterState state = Applier.applyAhead(ClusterState.empty(), Transaction.newBuilder()
                 .addMutations(Mutation.newBuilder().setPutCluster(Cluster.newBuilder().setId("c").setFeatureLevel(1)))

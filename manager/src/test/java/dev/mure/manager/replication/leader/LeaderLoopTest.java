@@ -50,10 +50,10 @@ class LeaderLoopTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
     private static final Duration SHORT = Duration.ofMillis(50);
 
-    /** A proposed batch and the outcome that a test gives it. */
+    /** A proposed batch and its outcome, which the test completes. */
     private record Proposed(Batch batch, CompletableFuture<CommitOutcome> outcome) {}
 
-    /** A decision that keeps the leader's thread until it may go on. */
+    /** A decision that blocks the leader thread until it is released. */
     private record Held(Decision<String> decision, CountDownLatch begun, CountDownLatch goOn)
             implements
                 Decision<String> {
@@ -134,7 +134,7 @@ class LeaderLoopTest {
         assertThat(second.get()).isEqualTo("n2 at 2");
     }
 
-    /** An entry costs the cluster much the same whatever is in it. */
+    /** The cost of a log entry is almost independent of its content. */
     @Test
     void whatComesWhileTwoEntriesAreOnTheirWaySharesTheNext() throws Exception {
         lead();
@@ -144,7 +144,7 @@ class LeaderLoopTest {
             first.add(proposed.take());
         }
         List<Future<String>> later = Stream.of("n3", "n4", "n5").map(node -> client(put(node))).toList();
-        // One of the three is taken up already and waits for room.
+        // One of the three has already been dequeued and waits for an in-flight entry to complete.
         Awaitility.await().until(() -> leadership.queueSize() == 2);
         assertThat(proposed).isEmpty();
 
@@ -318,7 +318,7 @@ class LeaderLoopTest {
         assertThat(last.get()).isEqualTo("n3 at 2");
     }
 
-    /** Whoever waits for a decision that keeps the leader's thread must not wait for it. */
+    /** A waiting caller must be failed even while a decision blocks the leader thread. */
     @Test
     void whoWaitsIsToldAtOnceThatTheTermIsOver() throws Exception {
         lead();

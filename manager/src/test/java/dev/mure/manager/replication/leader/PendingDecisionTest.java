@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Timeout;
 class PendingDecisionTest {
 
     private static final Duration TIMEOUT = Duration.ofMillis(50);
-    /** Monotonic time may begin anywhere, and so run over. */
+    /** Monotonic time has an arbitrary origin, so it may overflow. */
     private static final long BEGUN = Long.MAX_VALUE - 1;
     private static final long OVER = BEGUN + TIMEOUT.toNanos();
 

@@ -33,8 +33,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Prints for how long one step keeps the leader's thread while 20,000 tasks get nodes, and how long a client waits meanwhile. The first
- * try is that of a manager that has just started, if the test runs alone. For comparison, not for a verdict.
+ * Prints how long a single step occupies the leader thread while 20,000 tasks are scheduled, and how long a client
+ * waits meanwhile. If the test runs alone, the first run represents a freshly started manager. The results are for
+ * comparison only; no threshold is asserted.
  */
 @Tag("benchmark")
 class StepFiguresTest {
@@ -75,7 +76,7 @@ class StepFiguresTest {
                     _ -> CompletableFuture.supplyAsync(() -> new CommitOutcome.Applied(List.of(), 0), log),
                     start, steps::begin, Timestamp::getDefaultInstance,
                     new PlanningRound(Planners.inOrder(() -> "new" + ids.incrementAndGet())), () -> {}));
-            // The planners look at everything first.
+            // Lets the planners finish their initial full reconcile.
             for (int i = 0; i < 500; i++) {
                 long _ = placed(leadership);
             }
@@ -100,12 +101,15 @@ class StepFiguresTest {
                 pending.nodes().stream().mapToLong(node -> pending.taskCountOnNode(node.getId())).sum()), TIMEOUT);
     }
 
-    /** The loop asks for the time when it begins to decide or to plan: what its thread did in between is one step. */
+    /**
+     * Measures steps through the clock: the loop reads it whenever it starts to decide or plan, so the CPU time between
+     * two reads is one step.
+     */
     private static final class Steps {
         private volatile long longestNanos;
         private long begunNanos;
 
-        /** It is always the same time. */
+        /** Starts the next step and returns a constant state time. */
         long begin() {
             long now = ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime();
             longestNanos = Math.max(longestNanos, now - begunNanos);

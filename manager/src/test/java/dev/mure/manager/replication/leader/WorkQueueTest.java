@@ -14,7 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** How much the planners look at in one round. */
+/** Tests how much work the planners receive in one round. */
 class WorkQueueTest {
 
     private final WorkQueue agenda = new WorkQueue();
@@ -47,7 +47,7 @@ class WorkQueueTest {
         assertThat(agenda.hasWork()).isFalse();
     }
 
-    /** A state of services that have so many tasks each. */
+    /** Returns a state with one service per count, each with that number of tasks. */
     private static ClusterState withTasks(int... counts) {
         Transaction.Builder transaction = Transaction.newBuilder();
         for (int service = 0; service < counts.length; service++) {

@@ -11,7 +11,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Ratis compares members by id and takes a new address under an old id for no change, while it says that all is done. */
+/**
+ * Guards against a Ratis pitfall: it compares members by id, so it treats a new address under an existing id as no
+ * change and reports success.
+ */
 @Timeout(120)
 class AddressChangeTest {
 

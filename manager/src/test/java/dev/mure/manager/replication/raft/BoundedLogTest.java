@@ -16,7 +16,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** By default Ratis writes no snapshots, keeps all it was given, and one dead member keeps the whole log alive on the others. */
+/**
+ * Tests that the log stays bounded. By default Ratis takes no snapshots and retains the whole log, and a single dead
+ * member prevents the others from purging.
+ */
 @Timeout(120)
 class BoundedLogTest {
 
@@ -44,11 +47,11 @@ class BoundedLogTest {
 
             RaftMember again = cluster.restart(lagging);
             try (Subscription subscription = again.feed().subscribe("test", _ -> true)) {
-                // The state before was at 0: to be here it took the leader's snapshot.
+                // The member's previous state index was 0, so catching up required the leader's snapshot.
                 cluster.awaitEqual();
                 TestCluster.awaitTrue("it was told that everything changed", () -> restored(subscription));
             }
-            // The state machine's life goes on: more entries, a snapshot of its own, leadership.
+            // The state machine keeps working afterwards: more entries, its own snapshot, leadership.
             cluster.commitSurely("after", "the snapshot");
             cluster.awaitEqual();
             cluster.stop(cluster.leader());
@@ -58,7 +61,7 @@ class BoundedLogTest {
         }
     }
 
-    /** Small segments, so that there is something to purge. */
+    /** Creates a cluster with small log segments, so that there is something to purge. */
     static TestCluster cluster(Path dir) {
         return new TestCluster(dir, settings -> settings.withSnapshots(SMALL),
                 BoundedLogTest::smallSegments);

@@ -12,9 +12,10 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * By default Ratis notes which entries a follower is about to append, and keeps the note when a connection breaks in the middle. A
- * heartbeat then finds them there, the leader believes that it sent everything, and the follower stays behind until something else is
- * written. Each break has a small chance of that, so there are many.
+ * Guards against a Ratis bug: by default it records the entries that a follower is about to append, and retains that
+ * record if the connection breaks midway. A heartbeat then finds the entries there, the leader assumes that it has sent
+ * everything, and the follower lags until the next write. Each break triggers this with a small probability, so the
+ * test causes many.
  */
 @Timeout(120)
 @Tag("long-1")

@@ -12,8 +12,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Ratis has a follower wait while it is busy with a snapshot, and forgets to count off the parts that it refuses: of one that was given up, or
- * that comes late. Such a follower never stands for election, and if all are such nobody leads any more.
+ * Guards against a Ratis bug: a follower defers elections while it handles a snapshot, but Ratis does not decrement its
+ * counter for rejected chunks, which belong to an abandoned snapshot or arrive late. Such a follower never becomes a
+ * candidate, and if all followers are affected, no leader is elected again.
  */
 @Timeout(120)
 class CandidateAfterRefusalTest {

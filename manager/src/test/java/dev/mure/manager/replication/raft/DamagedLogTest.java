@@ -19,9 +19,10 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * After a power loss in the middle of an append the preallocated file holds half a record. Ratis' strict policy does not start with it,
- * and its tolerant one drops everything behind a damaged record, acknowledged entries too. So we look first: what was cut short is
- * removed, and with what was there once and is damaged the member does not start, and says what to do.
+ * Tests the log check at startup. After a power loss during an append, the preallocated file holds a partial record.
+ * Ratis' strict policy then fails to start, and its tolerant policy drops everything after a corrupt record, including
+ * acknowledged entries. Mure therefore checks the log first: it truncates a torn write, but if previously written data
+ * is corrupt, the member fails to start and reports a remedy.
  */
 @Timeout(120)
 class DamagedLogTest {

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Term, vote and members, which Ratis keeps without a checksum. */
+/** Tests corruption of the term, the vote and the membership, which Ratis stores without a checksum. */
 @Timeout(120)
 class DamagedMetadataTest {
 

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a damaged disk, or a member that somebody has taken over, may hand to this one. */
+/** Fuzzes the input that a member may receive from a corrupt disk or a compromised peer. */
 @Timeout(600)
 @Tag("random")
 class DataFilesFuzzTest {
@@ -46,7 +46,7 @@ class DataFilesFuzzTest {
                 bytes -> codec.decode(ByteString.copyFrom(bytes)));
     }
 
-    /** With a checksum that is right, for else nothing behind it would be looked at. */
+    /** Appends a valid checksum, because otherwise parsing would stop at the checksum. */
     @Test
     void snapshots() throws IOException {
         Path file = directory.resolve("snapshot");

@@ -30,7 +30,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A newer data key reaches every member, whether it is there or comes back later, and nothing is readable on disk. */
+/**
+ * Tests that a new data key reaches every member, whether it is online or returns later, and that no plaintext reaches
+ * the disk.
+ */
 @Order(1)
 @Timeout(120)
 @Tag("long-2")
@@ -141,7 +144,7 @@ class DataKeyRotationTest {
                 .hasMessageContaining("is encrypted with data key 2, and this manager has none");
     }
 
-    /** Gives the state a cluster object, as that of a manager has. */
+    /** Adds a cluster object to the state, as a real manager's state has one. */
     private static void begin(TestCluster cluster, int key) throws Exception {
         commit(cluster, Mutation.newBuilder().setPutCluster(encrypted(key, key)).build());
     }
@@ -170,7 +173,7 @@ class DataKeyRotationTest {
                 .build()))).isInstanceOf(CommitOutcome.Applied.class);
     }
 
-    /** Whoever comes back gets a snapshot. */
+    /** Writes until the log is purged, so that a returning member receives a snapshot. */
     private static void purge(TestCluster cluster, RaftMember away) {
         for (int i = 0; i < 150; i++) {
             cluster.commitSurely("n" + i % 20, "value " + i);
@@ -186,7 +189,7 @@ class DataKeyRotationTest {
         try {
             return DurableFiles.list(member.identity().groupDir(cluster.settingsOf(member)).resolve("sm")).stream()
                     .filter(path -> SnapshotDirectory.position(path).isPresent())
-                    // Without its digest it would be dropped at the next start.
+                    // A snapshot without its digest would be dropped at the next start.
                     .filter(path -> Files.exists(Path.of(path + ".md5")))
                     .count();
         } catch (IOException e) {

@@ -12,8 +12,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Ratis lets a new member take part as soon as the leader has written that it is one. A member that heard so by a heartbeat, and then
- * nothing for an election timeout, found that it was none and closed itself. With two members that was the end of both.
+ * Guards against a Ratis bug: it activates a new member as soon as the leader has written the configuration entry. A
+ * member that was activated by a heartbeat and then received nothing for an election timeout did not find itself in the
+ * configuration and shut down. In a cluster of two, that stopped both members.
  */
 @Timeout(120)
 class EarlyCandidateTest {
@@ -42,7 +43,7 @@ class EarlyCandidateTest {
         }
     }
 
-    /** Whether entries say that it is a member. */
+    /** True if the request carries a configuration entry that lists the member. */
     private static boolean names(AppendEntriesRequestProto append, RaftMember member) {
         return append.getEntriesList()
                 .stream()

@@ -10,7 +10,10 @@ import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
-/** After a write to the log failed, Ratis takes nothing more and says that all is well. */
+/**
+ * Guards against a Ratis pitfall: after a failed log write it accepts no more entries but still reports that it is
+ * healthy.
+ */
 @Timeout(120)
 @DisabledOnOs(OS.WINDOWS)
 class FailedLogWriteTest {
@@ -20,7 +23,7 @@ class FailedLogWriteTest {
 
     @Test
     void theProcessEndsWhenTheLogCanNotBeWritten() throws Exception {
-        // The system refuses to let a file grow beyond that: the same error for the writer as a full disk. No root needed.
+        // A file size limit fails the write like a full disk, and needs no root privileges.
         try (MemberProcess member = MemberProcess.start("ulimit -f 6144;", dir, Duration.ZERO)) {
             for (int written = 0; member.commit(200_000); written++) {
                 assertThat(written).as("the limit should have been met").isLessThan(100);

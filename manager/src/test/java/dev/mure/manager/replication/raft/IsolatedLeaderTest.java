@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A leader that is cut off and kept busy by its own writes leads for ever, as far as Ratis is concerned. */
+/** Guards against a Ratis pitfall: a partitioned leader that is kept busy by its own writes never steps down. */
 @Timeout(120)
 class IsolatedLeaderTest {
 
@@ -41,7 +41,9 @@ class IsolatedLeaderTest {
         }
     }
 
-    /** Often enough that Ratis' own check, which comes when nothing happened for an election timeout, never runs. */
+    /**
+     * Writes often enough that Ratis' own leadership check, which runs only after an idle election timeout, never runs.
+     */
     private static List<CompletableFuture<CommitOutcome>> writeWhileOpen(LeaderTerm term) throws InterruptedException {
         List<CompletableFuture<CommitOutcome>> outcomes = new ArrayList<>();
         while (term.isOpen() && outcomes.size() < LeaderTerm.MAX_IN_FLIGHT) {

@@ -9,7 +9,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A leader that is given an entry above Ratis' limit steps down; who tries again drives the leadership round the cluster. */
+/**
+ * Guards against a Ratis pitfall: a leader that receives an entry above the size limit steps down, so a retrying client
+ * would depose one leader after another.
+ */
 @Timeout(120)
 class LargeEntryTest {
 

@@ -11,8 +11,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * While Ratis sends a snapshot it sends no heartbeats, and what it counts as a sign of life, on both sides, is a whole part of it. Parts that
- * take longer than an election cost the leader its majority, again and again, when it has only that follower.
+ * Guards against a Ratis pitfall: it sends no heartbeats during a snapshot transfer, and both sides count only a
+ * complete chunk as a sign of liveness. If a chunk takes longer than the election timeout, a leader that depends on
+ * that follower repeatedly loses its quorum.
  */
 @Timeout(120)
 @Tag("long-2")
@@ -21,7 +22,7 @@ class LargeSnapshotTest {
     private static final SnapshotPolicy SMALL = new SnapshotPolicy(10, 1 << 20, Duration.ofHours(1), 1, 2);
     private static final int RECORDS = 10;
     private static final int RECORD_BYTES = 500_000;
-    /** The whole snapshot takes five seconds on it. */
+    /** Transferring the whole snapshot takes five seconds at this rate. */
     private static final long BYTES_PER_SECOND = 1_000_000;
     private static final Duration ATTEMPTS = Duration.ofSeconds(3);
 
@@ -55,7 +56,7 @@ class LargeSnapshotTest {
         }
     }
 
-    /** The leader begins to send it while nobody is there, and must not wait for answers for long. */
+    /** The leader starts sending the snapshot while the member is down, and must not wait long for responses. */
     @Test
     void aMemberThatWasAwayGetsItsSnapshotAsSoonAsItIsBack() throws Exception {
         try (TestCluster cluster =

@@ -9,16 +9,16 @@ import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannelBuilder;
 import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
 
-/** What reaches a member on a connection of its own, as from a buffer in which it waited. */
+/** Delivers a message to a member on a separate connection, as if it had been delayed in a buffer. */
 final class LateMessage {
 
     private LateMessage() {}
 
     /**
-     * Delivers it.
+     * Sends the message.
      *
-     * @param stream of messages of its kind
-     * @return the answer; fails if it is refused
+     * @param stream opens the RPC stream for this message type
+     * @return the first response; fails if the message is rejected
      */
     static <Q, A> CompletableFuture<A> deliver(String address, Q message,
             BiFunction<RaftServerProtocolServiceStub, StreamObserver<A>, StreamObserver<Q>> stream) {
@@ -42,7 +42,7 @@ final class LateMessage {
 
         @Override
         public void onCompleted() {
-            // One answer is all that is wanted.
+            // Only the first response is needed.
         }
     }
 }

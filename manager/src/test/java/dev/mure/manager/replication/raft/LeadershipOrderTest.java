@@ -14,7 +14,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Ratis' callbacks about leadership can come out of order, and it may say that a member leads when it does not. */
+/**
+ * Guards against a Ratis pitfall: its leadership callbacks can arrive out of order, and it may report a member as
+ * leader that is not.
+ */
 @Timeout(120)
 class LeadershipOrderTest {
 

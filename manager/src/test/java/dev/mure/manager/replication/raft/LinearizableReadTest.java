@@ -10,7 +10,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Ratis' own linearizable read is answered by a leader that was cut off, with what it knew then. Ours must not be. */
+/**
+ * Guards against a Ratis pitfall: a partitioned leader serves Ratis' own linearizable read from stale state. Mure's
+ * read barrier must not.
+ */
 @Timeout(120)
 class LinearizableReadTest {
 
@@ -42,7 +45,7 @@ class LinearizableReadTest {
             barrier.readIndex(TestCluster.TIMEOUT);
 
             cluster.network().isolate(old.peerId());
-            // Its term may still be open now.
+            // The old leader's term may still be open at this point.
             assertThatThrownBy(() -> barrier.readIndex(TestCluster.TIMEOUT)).isInstanceOf(NotLeaderException.class);
             TestCluster.awaitTrue("the others have a leader",
                     () -> cluster.followersOf(old).stream().anyMatch(member -> member.openTerm().isPresent()));
@@ -60,7 +63,7 @@ class LinearizableReadTest {
         }
     }
 
-    /** As over gRPC: what is cut off does not answer. */
+    /** Returns a probe that behaves like the gRPC one: a partitioned peer does not respond. */
     private static TermProbe probe(TestCluster cluster, RaftMember from) {
         return (peerId, timeout) -> {
             if (!cluster.network().connected(from.peerId(), peerId)) {

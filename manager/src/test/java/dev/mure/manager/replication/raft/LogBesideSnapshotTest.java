@@ -21,8 +21,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * A member that stood still finds the log of that time and a snapshot of the same in its buffers. Ratis then took the log to end where the
- * snapshot does, and closed the member with the next entry.
+ * Guards against a Ratis bug: a member that was paused finds both log entries and a snapshot of the same range in its
+ * buffers. Ratis then assumed that the log ends where the snapshot does, and shut the member down at the next entry.
  */
 @Timeout(120)
 class LogBesideSnapshotTest {
@@ -33,9 +33,9 @@ class LogBesideSnapshotTest {
     Path dir;
 
     /**
-     * A member comes back, is sent a snapshot, and gets the log just before the snapshot's end.
+     * A member restarts, is sent a snapshot, and receives the log entries just before the last chunk.
      *
-     * @param lost whether that log is from a leader that lost its office before it could commit it
+     * @param fromDeposedLeader true if the entries come from a leader that was deposed before it could commit them
      */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
@@ -86,7 +86,7 @@ class LogBesideSnapshotTest {
                         .setRequestorId(RaftPeerId.valueOf(leader.peerId()).toByteString()));
     }
 
-    /** In one message, which says nothing of what is committed. */
+    /** Delivers the entries in a single request that does not advance the commit index. */
     private static AppendResult deliver(AppendEntriesRequestProto.Builder message, LogEntryProto previous,
             List<LogEntryProto> entries, String to) {
         AppendEntriesRequestProto request = message

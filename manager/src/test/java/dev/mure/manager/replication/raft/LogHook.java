@@ -6,7 +6,10 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
 import dev.mure.manager.Loggers;
 
-/** Does something in the moment in which a class logs a certain message, on the thread that logs it: a test's way between two steps. */
+/**
+ * Runs an action on the logging thread when a class logs a given message, so that a test can intervene between two
+ * steps.
+ */
 final class LogHook implements AutoCloseable {
 
     private final Logger logger;
@@ -18,10 +21,10 @@ final class LogHook implements AutoCloseable {
     }
 
     /**
-     * From now on, until closed.
+     * Installs a hook that stays active until it is closed.
      *
      * @param logger name of the class that logs
-     * @param message part of the message, as it is before its values are filled in
+     * @param message part of the message pattern, before its arguments are substituted
      */
     static LogHook when(String logger, String message, Runnable action) {
         AppenderBase<ILoggingEvent> appender = new AppenderBase<>() {
@@ -46,7 +49,7 @@ final class LogHook implements AutoCloseable {
     public void close() {
         synchronized (logger) {
             logger.detachAppender(appender);
-            // Tests of another class may wait for the same one.
+            // Another test class may have a hook on the same logger.
             if (!logger.iteratorForAppenders().hasNext()) {
                 logger.setLevel(null);
                 logger.setAdditive(true);

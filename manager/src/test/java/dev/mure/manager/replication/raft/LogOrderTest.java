@@ -20,7 +20,8 @@ class LogOrderTest {
     @Test
     void underLoadTheOrderOfSubmissionIsTheOrderOfTheLogOnEveryMember() throws Exception {
         int count = 2_000;
-        // The order holds within a term, and on a busy machine so many proposals at once keep followers from answering for a second.
+        // The order is guaranteed only within a term, and on a busy host this many concurrent proposals can keep
+        // followers from responding for a second.
         try (TestCluster cluster = new TestCluster(dir,
                 settings -> settings.withCommitTimeout(TestCluster.TIMEOUT)
                         .withElectionTimeout(Duration.ofSeconds(3), Duration.ofSeconds(6)),

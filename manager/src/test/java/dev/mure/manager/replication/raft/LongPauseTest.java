@@ -16,7 +16,10 @@ import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
-/** After a pause of more than a minute Ratis closes its server for good, in a process that lives on. */
+/**
+ * Guards against a Ratis default: after a pause of more than a minute it closes its server permanently while the
+ * process keeps running.
+ */
 @Timeout(120)
 @DisabledOnOs(OS.WINDOWS)
 class LongPauseTest {
@@ -51,7 +54,7 @@ class LongPauseTest {
         }
     }
 
-    /** Time that passes is what this is about: there is no condition to wait for. */
+    /** Sleeps because the elapsed time is the subject of the test: there is no condition to wait for. */
     private static void pause(MemberProcess member, Duration duration) throws Exception {
         member.signal("STOP");
         Thread.sleep(duration);

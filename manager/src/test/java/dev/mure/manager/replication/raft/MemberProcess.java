@@ -17,7 +17,7 @@ import java.util.concurrent.TimeUnit;
 import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.util.TimeDuration;
 
-/** A cluster of one in a process of its own, for what must not happen to the process of the tests. */
+/** A single-member cluster in a child process, for faults that must not affect the test JVM. */
 final class MemberProcess implements AutoCloseable {
 
     private static final String LEADING = "@leading";
@@ -32,10 +32,10 @@ final class MemberProcess implements AutoCloseable {
     }
 
     /**
-     * Starts it and waits until it leads.
+     * Starts the process and waits until the member is leader.
      *
-     * @param limits what the shell does before, for example {@code ulimit -f 4096;}
-     * @param closeThreshold how long Ratis tolerates a pause; zero for the setting that is always used
+     * @param limits shell commands to run first, for example {@code ulimit -f 4096;}
+     * @param closeThreshold the longest pause that Ratis tolerates; zero for the production setting
      */
     static MemberProcess start(String limits, Path dataDir, Duration closeThreshold) throws IOException {
         List<String> command = new ArrayList<>(List.of("sh", "-c", limits + " exec \"$@\"", "sh",
@@ -51,7 +51,9 @@ final class MemberProcess implements AutoCloseable {
         return member;
     }
 
-    /** Has it commit a transaction of so many bytes, and waits until that is answered or the process ended. */
+    /**
+     * Commits a transaction of the given size. Returns true once it is committed, or false if the process exits first.
+     */
     boolean commit(int bytes) throws IOException {
         try {
             process.getOutputStream().write((bytes + "\n").getBytes(StandardCharsets.UTF_8));
@@ -94,7 +96,10 @@ final class MemberProcess implements AutoCloseable {
         process.destroyForcibly();
     }
 
-    /** What runs in the process: commits what it is told to, and ends as a manager would. */
+    /**
+     * Entry point of the child process: commits one transaction per input line, and exits on a fatal error as a manager
+     * would.
+     */
     public static void main(String[] args) throws Exception {
         int port = Integer.parseInt(args[1]);
         long closeThreshold = Long.parseLong(args[2]);

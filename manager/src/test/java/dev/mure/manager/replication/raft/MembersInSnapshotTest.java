@@ -14,8 +14,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * With a snapshot comes who the members are, and before Ratis notes that it forgets what it knew. A member whose election began in that
- * moment found that it was none, and closed itself.
+ * Guards against a Ratis bug: a snapshot carries the membership, and Ratis clears the old configuration before it
+ * stores the new one. A member whose election started in that window did not find itself in the configuration and shut
+ * down.
  */
 @Timeout(120)
 class MembersInSnapshotTest {
@@ -34,7 +35,7 @@ class MembersInSnapshotTest {
             cluster.writeUntilPurged(away, ENTRIES / 2);
             cluster.stop(away);
             cluster.writeUntilPurged(cluster.leader(), 2 * ENTRIES);
-            // Ratis says so just in that moment.
+            // Ratis logs this message inside that window.
             try (LogHook _ = LogHook.when("org.apache.ratis.server.impl.SnapshotInstallationHandler",
                     "set new configuration", () -> known.add(receiver.join().voters()))) {
                 receiver.complete(cluster.restart(away));

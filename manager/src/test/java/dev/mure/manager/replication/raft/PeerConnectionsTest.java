@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("long-2")
 class PeerConnectionsTest {
 
-    /** More than gRPC makes by itself in the same time: it waits longer after each, in the end two minutes. */
+    /** More attempts than gRPC would make in the same time with its own backoff, which grows to two minutes. */
     private static final int TRIES = 30;
 
     @TempDir

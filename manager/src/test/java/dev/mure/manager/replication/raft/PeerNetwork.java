@@ -29,8 +29,8 @@ import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Cuts members off from each other. Every message says who sends it to whom, so the receiving side can refuse what may not pass,
- * which is exact and needs no sockets, ports or timing.
+ * Injects network faults between members. Every message names its sender and receiver, so the receiving side can reject
+ * the blocked ones. This is exact and does not depend on sockets, ports or timing.
  */
 public final class PeerNetwork implements GrpcServices.Customizer {
 
@@ -43,7 +43,7 @@ public final class PeerNetwork implements GrpcServices.Customizer {
     private volatile Runnable beforeSnapshotEnds = () -> {};
     private volatile Consumer<AppendEntriesRequestProto> beforeAppend = append -> {};
 
-    /** From now on nothing passes to or from that member. */
+    /** Blocks all messages to and from the member. */
     public void isolate(String peerId) {
         isolated.add(peerId);
     }
@@ -52,7 +52,7 @@ public final class PeerNetwork implements GrpcServices.Customizer {
         isolated.clear();
     }
 
-    /** From now on the stream of entries to that member breaks with every so many messages. */
+    /** Breaks the member's append stream on every n-th message that carries entries. */
     public void breakEvery(int messages, String peerId) {
         breaking.put(peerId, messages);
     }
@@ -61,32 +61,32 @@ public final class PeerNetwork implements GrpcServices.Customizer {
         breaking.clear();
     }
 
-    /** From now on entries for that member stay on their way. */
+    /** Holds back entries for the member until {@link #release} is called. */
     public void hold(String peerId) {
         held.put(peerId, new CountDownLatch(1));
     }
 
-    /** What was held arrives. */
+    /** Delivers the entries that were held back. */
     public void release(String peerId) {
         Optional.ofNullable(held.remove(peerId)).ifPresent(CountDownLatch::countDown);
     }
 
-    /** From now on a message that holds part of a snapshot takes as long as on a link of that rate. */
+    /** Delays each snapshot chunk as a link of the given rate would. */
     public void slowDown(long bytesPerSecond) {
         this.bytesPerSecond = bytesPerSecond;
     }
 
-    /** From now on that happens before the last part of a snapshot is delivered. */
+    /** Sets an action to run before the last chunk of a snapshot is delivered. */
     public void beforeSnapshotEnds(Runnable action) {
         beforeSnapshotEnds = action;
     }
 
-    /** From now on that happens before a heartbeat or entries are delivered. */
+    /** Sets an action to run before a heartbeat or entries are delivered. */
     public void beforeAppend(Consumer<AppendEntriesRequestProto> action) {
         beforeAppend = action;
     }
 
-    /** What a leader said first to a follower; it must have said something. */
+    /** Returns the first append request from the leader to the follower, which must exist. */
     public AppendEntriesRequestProto firstWord(String leader, String follower) {
         return Objects.requireNonNull(first.get(new Way(leader, follower)));
     }

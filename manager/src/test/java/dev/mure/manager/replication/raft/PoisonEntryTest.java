@@ -31,7 +31,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What throws while an entry is applied closes the server on every member, and again at each restart. */
+/**
+ * Tests entries that cannot be applied. An exception during apply would close the server on every member, and again at
+ * each restart.
+ */
 @Timeout(120)
 class PoisonEntryTest {
 
@@ -132,7 +135,7 @@ class PoisonEntryTest {
         }
     }
 
-    /** When the disk is full as a file of the log ends, the next task is the first that tells the state machine. */
+    /** If the disk fills up as a log segment is closed, the state machine is first notified by the next log task. */
     @Test
     void aLogThatFailedBeforeSaysWhy() {
         IOException full = new IOException("No space left on device");
@@ -180,7 +183,7 @@ class PoisonEntryTest {
                 .build();
     }
 
-    /** Nobody is told. */
+    /** No-op observer. */
     static final class Ignoring implements ReplicatedState.Observer {
         @Override
         public void onLeadershipChanged() {}

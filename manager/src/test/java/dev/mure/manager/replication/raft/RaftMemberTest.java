@@ -41,7 +41,7 @@ class RaftMemberTest {
         }
     }
 
-    /** By that state it knows the others, and who lost a majority can at least look. */
+    /** The member needs that state to identify its peers, and an operator can still read it without a quorum. */
     @Test
     void aMemberThatFindsNobodyAfterARestartHasTheStateThatItHad() throws Exception {
         try (TestCluster cluster = TestCluster.of(dir, 3)) {

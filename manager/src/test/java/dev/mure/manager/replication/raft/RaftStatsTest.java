@@ -10,7 +10,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Prints figures of three members in one process with the default timeouts. For comparison, not for a verdict. */
+/**
+ * Prints commit and failover latencies of three members in one process with the default timeouts. The results are for
+ * comparison only; no threshold is asserted.
+ */
 @Timeout(120)
 @Tag("benchmark")
 class RaftStatsTest {

@@ -140,7 +140,7 @@ class ReadBarrierTest {
                 assertThat(index.get(20, TimeUnit.SECONDS)).as("began after the index moved").isEqualTo(50);
             }
         }
-        // The second voter of a round may be asked after the first one has decided it.
+        // The second voter of a round may be probed after the first response has completed the round.
         TestCluster.awaitTrue("two rounds of two voters", () -> probes.get() == 4);
     }
 

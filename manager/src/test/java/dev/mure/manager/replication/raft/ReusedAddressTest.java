@@ -8,7 +8,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Ratis does not look whom a message is for, so a member at the address of a former one would answer for both and count twice. */
+/**
+ * Guards against a Ratis pitfall: it does not check the recipient of a message, so a member at the address of a former
+ * one would respond for both and count twice.
+ */
 @Timeout(120)
 class ReusedAddressTest {
 
@@ -28,7 +31,7 @@ class ReusedAddressTest {
                     .contains(wiped.peerId()));
             assertThat(leader.reachableVoters(Duration.ofSeconds(1))).contains(again.peerId());
 
-            // Two of four: nothing may be acknowledged.
+            // Only two of four voters remain, so no write may be acknowledged.
             RaftMember third = cluster.members().stream().filter(member -> member != leader && member != again)
                     .findFirst().orElseThrow();
             LeaderTerm term = leader.openTerm().orElseThrow();

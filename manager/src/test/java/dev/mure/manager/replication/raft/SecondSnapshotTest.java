@@ -13,14 +13,14 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Ratis forgets a snapshot that arrives while the member is still loading the one before: its log then begins after the second, its state
- * ends with the first, and nothing is ever applied again.
+ * Guards against a Ratis bug: it ignores a snapshot that arrives while the member is still loading the previous one.
+ * The log then starts after the second snapshot, the state ends at the first, and nothing is ever applied again.
  */
 @Timeout(120)
 class SecondSnapshotTest {
 
     private static final int ENTRIES = 60;
-    /** Between the arrival of the second snapshot and what Ratis makes of it. */
+    /** Maximum time to stall the loading of the first snapshot, so that Ratis can handle the second meanwhile. */
     private static final Duration TO_BE_NOTED = Duration.ofSeconds(1);
 
     @TempDir

@@ -114,7 +114,7 @@ class SnapshotFilesTest {
         assertThat(SnapshotFile.read(same, position, keys).index()).isEqualTo(20);
     }
 
-    /** Header and records of a snapshot. */
+    /** Writes a snapshot and returns its serialized header and records. */
     private List<byte[]> parts(TermIndex position) throws Exception {
         Path file = dir.resolve("parts");
         SnapshotFile.write(file, state(20), position, keys);
@@ -135,7 +135,7 @@ class SnapshotFilesTest {
         return changed;
     }
 
-    /** With a checksum that fits. */
+    /** Writes the parts with a valid checksum. */
     private static void write(Path file, List<byte[]> parts) throws IOException {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         CodedOutputStream out = CodedOutputStream.newInstance(bytes);
@@ -227,7 +227,7 @@ class SnapshotFilesTest {
         assertThat(dir.resolve("sm.tmp20260101")).doesNotExist();
     }
 
-    /** A directory that is open in a directory. */
+    /** Initializes the snapshot directory under {@code dir} and returns it. */
     static SnapshotDirectory opened(SnapshotDirectory directory, Path dir) throws Exception {
         directory.init(new Storage(dir.toFile()));
         return directory;
@@ -241,7 +241,7 @@ class SnapshotFilesTest {
         return state;
     }
 
-    /** Only the directories. */
+    /** Storage stub that provides only the directories. */
     private record Storage(File root) implements RaftStorage {
         @Override
         public void initialize() {}

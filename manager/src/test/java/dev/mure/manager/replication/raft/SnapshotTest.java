@@ -47,7 +47,7 @@ class SnapshotTest {
                 writer.onApplied(state, TermIndex.valueOf(1, 1), 10);
                 return begun.getCount() == 0;
             });
-            // The writer is busy: each of these returns at once.
+            // The writer is busy, so each of these calls returns immediately.
             for (int i = 2; i < 10_000; i++) {
                 writer.onApplied(state, TermIndex.valueOf(1, i), 10);
             }

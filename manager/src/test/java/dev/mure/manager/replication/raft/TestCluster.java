@@ -41,7 +41,7 @@ import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.apache.ratis.conf.RaftProperties;
 
-/** Members in this process with real Ratis and gRPC on loopback, and a network between them that can be cut. */
+/** An in-process cluster with real Ratis and gRPC on loopback, and a network that can be partitioned. */
 public final class TestCluster implements AutoCloseable {
 
     public static final Duration TIMEOUT = Duration.ofSeconds(20);
@@ -68,12 +68,12 @@ public final class TestCluster implements AutoCloseable {
         this(dir, settings -> settings, properties -> {});
     }
 
-    /** Makes a cluster of so many members; the first one leads. */
+    /** Creates a cluster of the given size. The first member is the leader. */
     public static TestCluster of(Path dir, int size) throws Exception {
         return new TestCluster(dir).grow(size);
     }
 
-    /** Its members make snapshots all the time, and drop the log before them. */
+    /** Returns an empty cluster whose members take snapshots and purge their logs very frequently. */
     public static TestCluster withSmallSnapshots(Path dir) {
         SnapshotPolicy small = new SnapshotPolicy(10, 64 << 10, Duration.ofHours(1), 1, 2);
         return new TestCluster(dir, settings -> settings.withSnapshots(small), properties -> {});
@@ -90,7 +90,7 @@ public final class TestCluster implements AutoCloseable {
         return this;
     }
 
-    /** The first member of a cluster that begins with a state. */
+    /** Starts the first member of a cluster that is restored from the given state. */
     public RaftMember restored(ClusterState state) throws Exception {
         RaftSettings fresh = freshSettings();
         RaftIdentity _ = RestoredMember.write(fresh, keysOf(fresh), CLUSTER_ID, "n0", state);
@@ -99,7 +99,7 @@ public final class TestCluster implements AutoCloseable {
         return member;
     }
 
-    /** A member that waits to be admitted. */
+    /** Starts a member that waits to be admitted. */
     public RaftMember joiner(String nodeId) throws Exception {
         RaftSettings fresh = freshSettings();
         RaftMember member =
@@ -109,7 +109,7 @@ public final class TestCluster implements AutoCloseable {
         return member;
     }
 
-    /** By the next leader if the first one loses its office meanwhile, as on a busy machine. */
+    /** Admits the member. Retries on the next leader if leadership changes meanwhile, which happens on a busy host. */
     public void admit(RaftMember member) throws Exception {
         await("admission").atMost(TIMEOUT.multipliedBy(2)).pollDelay(Duration.ZERO)
                 .ignoreExceptionsInstanceOf(NotLeaderException.class).until(() -> {
@@ -131,7 +131,7 @@ public final class TestCluster implements AutoCloseable {
         return network;
     }
 
-    /** The member whose term is open. Waits for one. */
+    /** Waits for a member with an open term and returns it. */
     public RaftMember leader() {
         return await("a leader").atMost(TIMEOUT)
                 .pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(5))
@@ -148,7 +148,7 @@ public final class TestCluster implements AutoCloseable {
         return members.stream().filter(member -> member != leader).toList();
     }
 
-    /** Starts again what was stopped. */
+    /** Restarts all stopped members. */
     public void restartStopped() throws Exception {
         for (RaftMember member : List.copyOf(stopped)) {
             restart(member);
@@ -161,11 +161,11 @@ public final class TestCluster implements AutoCloseable {
         network.left(member.peerId());
     }
 
-    /** A member loses its disk and comes back at the same address as a new one, which waits to be admitted. */
+    /** Simulates the loss of a member's disk: starts a new member at the same address, which waits to be admitted. */
     public RaftMember wipe(RaftMember member, String nodeId) throws Exception {
         RaftSettings same = settingsOf(member);
         stop(member);
-        // Only the members themselves are to keep the two apart.
+        // Unblocks the old id, so that only the members themselves distinguish the old member from the new one.
         network.joined(member.peerId());
         forget(member);
         DurableFiles.deleteTree(same.dataDir());
@@ -175,14 +175,14 @@ public final class TestCluster implements AutoCloseable {
         return again;
     }
 
-    /** A stopped member is gone for good. */
+    /** Removes a stopped member from this fixture permanently. */
     public void forget(RaftMember member) {
         stopped.remove(member);
         used.remove(members.indexOf(member));
         members.remove(member);
     }
 
-    /** Starts a stopped member again with what is in its directory. */
+    /** Restarts a stopped member from its data directory. */
     public RaftMember restart(RaftMember member) throws Exception {
         int at = members.indexOf(member);
         RaftMember again = RaftBootstrap.restart(used.get(at), environment(used.get(at)));
@@ -205,7 +205,7 @@ public final class TestCluster implements AutoCloseable {
         used.add(fresh);
     }
 
-    /** A member that talks in clear, like all of a test cluster. */
+    /** Returns an environment without TLS, which no member of a test cluster uses. */
     public static RaftEnvironment inClear() {
         return new RaftEnvironment(System::nanoTime, new PeerOnlyFilter(certificate -> false), properties -> {},
                 TestKeys.fresh(), Optional.empty());
@@ -223,7 +223,7 @@ public final class TestCluster implements AutoCloseable {
         return new RaftEnvironment(System::nanoTime, network, tuning, own, Optional.empty());
     }
 
-    /** The data keys of a member, which outlive it; a new one gets those of the first. */
+    /** Returns a member's data keys, which survive restarts. A new member gets the keys of the first member. */
     public DataKeys keysOf(RaftSettings settings) {
         DataKeys known = keys.get(settings.dataDir());
         if (known != null) {
@@ -234,7 +234,7 @@ public final class TestCluster implements AutoCloseable {
         return fresh;
     }
 
-    /** The cluster encrypts nothing. */
+    /** Disables encryption for this cluster. */
     public TestCluster withoutKeys() {
         firstKeys = KeyRing.empty(CLUSTER_ID);
         return this;
@@ -244,7 +244,10 @@ public final class TestCluster implements AutoCloseable {
         return settings.apply(settings(dir.resolve("m" + made++), freePort()));
     }
 
-    /** With patience for a machine whose cores are all busy: no election but the ones that a test is about. */
+    /**
+     * Returns settings with election timeouts long enough for a fully loaded host, so that only elections intended by a
+     * test occur.
+     */
     public static RaftSettings settings(Path dataDir, int port) {
         return RaftSettings.of(dataDir, "127.0.0.1", port, "127.0.0.1:" + port)
                 .withElectionTimeout(Duration.ofMillis(400), Duration.ofMillis(800));
@@ -256,7 +259,7 @@ public final class TestCluster implements AutoCloseable {
         }
     }
 
-    /** A batch of one transaction that puts a node of that id. */
+    /** Returns a batch of one transaction that puts a node with the given id. */
     public static Batch put(LeaderTerm term, String nodeId, String name) {
         return put(term.number(), nodeId, name);
     }
@@ -274,13 +277,13 @@ public final class TestCluster implements AutoCloseable {
                 .build();
     }
 
-    /** Proposes on the leader and waits for the outcome. */
+    /** Submits a write on the leader and waits for the outcome. */
     public CommitOutcome commit(String nodeId, String name) throws Exception {
         LeaderTerm term = leader().openTerm().orElseThrow();
         return outcome(term.submit(put(term, nodeId, name)));
     }
 
-    /** Commits, whoever leads: tries again until it is applied. */
+    /** Submits a write on the current leader, and retries until it is applied. */
     public CommitOutcome.Applied commitSurely(String nodeId, String name) {
         return (CommitOutcome.Applied) await("a commit").atMost(TIMEOUT)
                 .pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(5))
@@ -292,7 +295,7 @@ public final class TestCluster implements AutoCloseable {
         return future.get(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
     }
 
-    /** Commits until the log of a member begins after that index. */
+    /** Commits until the member's log starts after the given index. */
     public void writeUntilPurged(RaftMember member, long upTo) {
         Path group = member.identity().groupDir(settingsOf(member));
         for (int i = 0; BoundedLogTest.firstIndex(group) <= upTo; i++) {

@@ -9,7 +9,7 @@ import dev.mure.manager.replication.raft.disk.EntryCodec;
 import java.security.SecureRandom;
 import java.util.List;
 
-/** Data keys that live in memory; the same first one for all. */
+/** In-memory data keys that all start with the same first key. */
 public final class TestKeys {
 
     public static final KeyRing RING = KeyRing.empty(TestCluster.CLUSTER_ID).with(List.of(DataKey.of(1, new byte[32])));

@@ -12,7 +12,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A proposal that got no answer may be committed later. One that was rejected must not hang when it is tried again. */
+/**
+ * Tests that a proposal without a response has an unknown outcome, because it may still be committed, and that retrying
+ * a rejected proposal does not hang.
+ */
 @Timeout(120)
 class UnknownOutcomeTest {
 

@@ -49,7 +49,7 @@ class VoterChangesTest {
 
             assertThatThrownBy(() -> one.admit("x", "127.0.0.1:1", Duration.ofSeconds(1)))
                     .isInstanceOf(NotLeaderException.class);
-            // Ratis takes it for no change at all and says that it is done.
+            // Ratis would treat this as no change and report success.
             assertThatThrownBy(() -> leader.admit(one.peerId(), "127.0.0.1:1", Duration.ofSeconds(1)))
                     .isInstanceOf(MembershipException.class)
                     .hasMessageContaining("can't move");

@@ -13,7 +13,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A member that lost its disk and comes back under its old id may never catch up, and may vote twice. */
+/**
+ * Tests members with missing data. A member that lost its disk and rejoined under its old id might never catch up, and
+ * might vote twice.
+ */
 @Timeout(120)
 class WipedMemberTest {
 

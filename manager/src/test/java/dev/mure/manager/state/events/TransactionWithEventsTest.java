@@ -37,7 +37,7 @@ import java.util.List;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** What users are told of what is decided, line by line as {@code docker events} prints it. */
+/** Tests the events derived from transactions, formatted as {@code docker events} prints them. */
 class TransactionWithEventsTest {
 
     private ClusterState state = ClusterState.empty();
@@ -161,7 +161,7 @@ class TransactionWithEventsTest {
                 .containsExactly("config create c (name=key)", "network create d (name=net)");
     }
 
-    /** It would pass over them, and hand on a state without. */
+    /** An older manager would ignore the events and replicate a state without them. */
     @Test
     void nobodyKeepsAnyWhileAManagerIsOlder() {
         Mutation node = Mutation.newBuilder().setPutNode(PutNode.newBuilder().setId("n1").setName("host")).build();

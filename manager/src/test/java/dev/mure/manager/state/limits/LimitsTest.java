@@ -19,7 +19,9 @@ class LimitsTest {
 
     private static final Path DOCUMENT = Path.of("../docs/developers/limits.md");
 
-    /** By name the value, as the table in docs/developers/limits.md writes both. */
+    /**
+     * Compares the names and values in the code with the table in docs/developers/limits.md, in that table's notation.
+     */
     @Test
     void theDocumentNamesEachLimitWithItsValue() throws Exception {
         Map<String, String> here = new TreeMap<>();

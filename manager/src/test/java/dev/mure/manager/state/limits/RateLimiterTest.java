@@ -47,7 +47,7 @@ class RateLimiterTest {
         assertThat(allowed("a", 10)).isEqualTo(3);
         assertThat(allowed("b", 1)).isEqualTo(1);
         assertThat(allowed("a", 1)).isZero();
-        // Of b nothing was heard for the longest time.
+        // Evicts b, the least recently used caller.
         assertThat(allowed("c", 1)).isEqualTo(1);
         assertThat(rate.size()).isEqualTo(2);
         assertThat(allowed("a", 1)).isZero();

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What a spec leaves to each of its tasks. */
+/** Tests the per-task expansion of templates in a spec. */
 class ExpandedSpecTest {
 
     private static ServiceSpec.Builder web(String variable, String hostname) {
@@ -62,7 +62,7 @@ class ExpandedSpecTest {
         assertThat(mount.getVolumeOptions().getDriverConfig().getOptions(0).getValue()).isEqualTo(":/2");
     }
 
-    /** Volumes are called by it, so what runs keeps what it got. */
+    /** Volume names may be derived from this value, so it must not change for existing tasks. */
     @Test
     void aTaskOfAGlobalServiceIsNamedByItsNode() {
         Scenario web = Scenario.nodes(1).createGlobal("web:1").settle();

@@ -17,7 +17,10 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** An exported stack leaves out what managers fill in, so both must have the same defaults. */
+/**
+ * Tests that the stack exporter and the managers agree on the defaults, because an export omits the values that
+ * managers fill in.
+ */
 class ExportedDefaultsTest {
 
     @Test

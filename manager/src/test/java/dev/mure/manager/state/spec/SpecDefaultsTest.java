@@ -24,7 +24,7 @@ import dev.mure.v1.TaskSpec;
 import dev.mure.v1.UpdateConfig;
 import org.junit.jupiter.api.Test;
 
-/** What is stored where a client said nothing. */
+/** Tests the defaults that are stored for fields that a client leaves unset. */
 class SpecDefaultsTest {
 
     private static final UpdateConfig POLICY = UpdateConfig.newBuilder()
@@ -48,7 +48,7 @@ class SpecDefaultsTest {
         assertThat(full.hasMaxUnavailable()).isFalse();
     }
 
-    /** For clients that can't say it of the port itself. */
+    /** The label exists for clients that cannot set the field on the port itself. */
     @Test
     void aLabelSaysWhereAPortIsOpen() {
         ServiceSpec spec = SpecSamples.redis("db", "redis:3").toBuilder()

@@ -19,7 +19,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** How the difference of two specs reads. */
+/** Tests the formatting of the difference between two specs. */
 class SpecDifferenceTest {
 
     static Stream<Arguments> changes() {

@@ -38,7 +38,7 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What can be wrong in a spec, and the line that says so. */
+/** Tests invalid specs and their one-line error messages. */
 class SpecValidationTest {
 
     static Stream<Arguments> badPolicies() {
@@ -230,7 +230,9 @@ class SpecValidationTest {
         return Arguments.argumentSet(lines[0], spec.build(), lines);
     }
 
-    /** @param fault as the text format of protobuf has it */
+    /**
+     * @param change the invalid fields, in protobuf text format
+     */
     private static Arguments spec(String fault, String... lines) {
         return task(task -> {
             try {

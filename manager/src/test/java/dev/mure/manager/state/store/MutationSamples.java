@@ -25,7 +25,7 @@ import dev.mure.v1.TaskStatus;
 import dev.mure.v1.Transaction;
 import dev.mure.v1.VolumeData;
 
-/** Mutations in short form, so that a test reads like what happens. */
+/** Factory methods for mutations, to keep tests concise. */
 final class MutationSamples {
 
     private MutationSamples() {}

@@ -20,7 +20,9 @@ import java.util.stream.Stream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Random histories: whatever is applied, replicas agree, snapshots lose nothing and the indexes tell the truth. */
+/**
+ * Checks on random histories that replicas agree, that snapshots lose nothing, and that the indexes match the objects.
+ */
 class RandomHistoryTest {
 
     private static final TaskState[] STATES = {TaskState.TASK_STATE_READY, TaskState.TASK_STATE_RUNNING,
@@ -94,7 +96,7 @@ class RandomHistoryTest {
                         .toList());
     }
 
-    /** Counts again what the loads of the nodes were kept up to. */
+    /** Recomputes the node's load from its tasks and compares it with the incrementally maintained one. */
     private static void assertLoadsTellTheTruth(ClusterState state, String node) {
         NodeLoad load = state.loadOn(node);
         List<Task> there = state.tasksOnNode(node)

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** On an engine that only answers. */
+/** Tests API version negotiation against a stub engine. */
 @Timeout(60)
 class EngineConnectionTest {
 

@@ -7,7 +7,7 @@ import dev.mure.node.registry.ImageName;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Whose fault it is, by what engines and registries really say. */
+/** Tests the classification of failures, using real error messages of engines and registries. */
 class EngineErrorsTest {
 
     @ParameterizedTest(name = "{0}: {1}")

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Reads a directory that is laid out like binfmt_misc. */
+/** Tests {@link Emulators} against a directory that is laid out like binfmt_misc. */
 class EmulatorsTest {
 
     private static final String ARM64 = "7f454c460201010000000000000000000200b700";

@@ -12,7 +12,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class PullProgressTest {
 
-    /** With its containerd store an engine repeats the same offset ten times a second. */
+    /** With the containerd image store, an engine repeats the same offset ten times a second. */
     @Test
     void onlyAnOffsetThatMovedIsProgress() {
         PullProgress progress = new PullProgress();

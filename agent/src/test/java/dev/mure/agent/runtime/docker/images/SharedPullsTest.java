@@ -24,7 +24,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Tasks of one node that want the same image, and a registry that has its moods. */
+/** Tests tasks of one node that pull the same image from an unreliable registry. */
 @Timeout(60)
 class SharedPullsTest {
 
@@ -34,7 +34,7 @@ class SharedPullsTest {
 
     private final ExecutorService tasks = Executors.newVirtualThreadPerTaskExecutor();
     private final AtomicInteger asked = new AtomicInteger();
-    /** Each lets one request get its answer. */
+    /** Each permit lets one pull attempt finish. */
     private final Semaphore answers = new Semaphore(0);
     private final AtomicReference<Optional<ContainerRuntimeException>> answer = new AtomicReference<>(Optional.empty());
     private final List<String> told = new CopyOnWriteArrayList<>();

@@ -29,7 +29,10 @@ import java.util.Set;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** Three machines {@code h1} to {@code h3}, whose ids are {@code s1} … in the swarm and {@code m1} … in Mure, with the service {@code db} on the second. */
+/**
+ * Builds both sides of an import. Starts with three hosts {@code h1} to {@code h3}, whose ids are {@code s1} … in the
+ * swarm and {@code m1} … in Mure, and with the service {@code db} on the second host.
+ */
 final class ImportFixture {
 
     final Map<String, SwarmNetwork> networks = new HashMap<>();
@@ -42,7 +45,7 @@ final class ImportFixture {
     private final Map<String, JsonObject> services = new HashMap<>();
     private final Map<String, List<SwarmTask>> tasks = new HashMap<>();
     private final Map<String, ImportView> imports = new HashMap<>();
-    /** What the next sentences are about. */
+    /** The service to which the following builder calls apply. */
     private String name = "";
 
     ImportFixture() {
@@ -64,7 +67,11 @@ final class ImportFixture {
                 .tasks("running", nodeIds);
     }
 
-    /** @param json may do without quotes */
+    /**
+     * Sets a field of the current service's JSON.
+     *
+     * @param json the value; quotes may be omitted
+     */
     ImportFixture set(String path, String json) {
         List<String> keys = List.of(path.split("\\."));
         JsonObject part = json();
@@ -92,14 +99,22 @@ final class ImportFixture {
                 Stream.of(names).map(network -> "{Target: id-" + network + "}").toList().toString());
     }
 
-    /** @param kind {@code Secret} or {@code Config} */
+    /**
+     * Gives the current service a secret or config.
+     *
+     * @param kind {@code Secret} or {@code Config}
+     */
     ImportFixture file(String kind) {
         files.put("key", CreateFileRequest.newBuilder().setName("key")
                 .addLabels(Label.newBuilder().setKey("of").setValue("the shop")).build());
         return container(kind + "s", "[{" + kind + "ID: x, " + kind + "Name: key}]");
     }
 
-    /** @param nodeIds of slot 1, 2 …; empty where there is no such slot */
+    /**
+     * Replaces the tasks of the current service.
+     *
+     * @param nodeIds the nodes of slots 1, 2 …; an empty string for a slot that does not exist
+     */
     ImportFixture tasks(String state, String... nodeIds) {
         tasks.put(name, IntStream.range(0, nodeIds.length).filter(i -> !nodeIds[i].isEmpty())
                 .mapToObj(i -> new SwarmTask(name, i + 1L, nodeIds[i], state, "running", "")).toList());

@@ -26,7 +26,7 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** What is to move to Mure, and what speaks against it. */
+/** Tests which services an import plan moves to Mure, and the blockers and risks that it reports. */
 class ImportPlanTest {
 
     private final ImportFixture sides = new ImportFixture();

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The way back to the swarm. */
+/** Tests the plan that moves services back to the swarm. */
 class ReverseImportPlanTest {
 
     private final ImportFixture sides = new ImportFixture();
@@ -80,7 +80,7 @@ class ReverseImportPlanTest {
         assertThat(sides.json()).isEqualTo(before);
     }
 
-    /** The label stays in a swarm while Mure is upgraded. */
+    /** The format must stay readable, because the label remains in the swarm while Mure is upgraded. */
     @Test
     void readsTheLabelAsItWasFirstWritten() {
         SwarmService parked = sides.service("db").set("Spec.Labels", """

@@ -31,10 +31,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Following events through a real gRPC door. */
+/** Tests event watches through a real gRPC server. */
 class EventWatchesTest {
 
-    /** Of the first transactions of a {@link FakeState}. */
+    /** Wall time of the first transactions of a {@link FakeState}. */
     private static final long BEGIN = 1_700_000_000L;
 
     private InMemoryManager manager;

@@ -36,7 +36,7 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-/** A service takes over from one of a Docker Swarm. */
+/** Tests the import of a service from a Docker Swarm. */
 class ArrivalTest {
 
     private static final String ID = "imported";
@@ -73,7 +73,7 @@ class ArrivalTest {
         return new ImportViews(cluster.state()).of(cluster.state().service(ID).orElseThrow());
     }
 
-    /** The nodes of the slots whose tasks are in that state. */
+    /** Returns the node of each slot whose task is in the given state. */
     private List<String> nodes(TaskState state) {
         return Slot.existingOf(cluster.state(), ID).stream().flatMap(slot -> slot.desiredTasks().stream())
                 .filter(task -> task.getStatus().getState() == state).map(Task::getNodeId).toList();

@@ -30,7 +30,10 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** What the planners make of a cluster, at a glance. A service reads {@code GROUP running/desired cells}. */
+/**
+ * Tests the cluster overview on states produced by the planners. A service is formatted as
+ * {@code GROUP running/desired cells}.
+ */
 class OverviewTest {
 
     private static Overview at(Overview known, Scenario cluster) {

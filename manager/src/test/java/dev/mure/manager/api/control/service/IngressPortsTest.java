@@ -29,7 +29,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Which service gets which port of every node. */
+/** Tests the allocation of ingress ports to services, and port conflicts. */
 class IngressPortsTest {
 
     private final FakeState state = new FakeState();
@@ -45,7 +45,11 @@ class IngressPortsTest {
         return decided.response();
     }
 
-    /** @param ports {@code PUBLISHED:TARGET}, with a u behind it over UDP, with an h behind that on the task's node */
+    /**
+     * Builds a service spec that publishes the given ports.
+     *
+     * @param ports each {@code PUBLISHED:TARGET}, with the suffix {@code u} for UDP and then {@code h} for host mode
+     */
     private static ServiceSpec spec(String name, String... ports) {
         ServiceSpec.Builder spec = SpecSamples.redis(name, "redis:3.0.6").toBuilder();
         for (String port : ports) {
@@ -131,7 +135,9 @@ class IngressPortsTest {
         assertThat(ports("web")).containsExactly(30_001);
     }
 
-    /** A plain process is told its ports when it starts, and a rootless engine opens them then. */
+    /**
+     * A plain process receives its ports at startup, and a rootless engine opens ports only when the container starts.
+     */
     @Test
     void whereATaskCantBeReachedAtANewPortItIsReplaced() throws Exception {
         create("web", "8080:80");

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Watching a service through a real gRPC door. */
+/** Tests watching a service through a real gRPC server. */
 class ServiceWatchTest {
 
     private InMemoryManager manager;

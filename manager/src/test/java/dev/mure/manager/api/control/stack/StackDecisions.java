@@ -11,7 +11,7 @@ import dev.mure.v1.NamedObject.KindCase;
 import java.util.List;
 import java.util.Map;
 
-/** What requests about stacks lead to, and what their leader does by itself. */
+/** Exposes the decisions for stack requests, and the leader's stack reconciliation, to tests in other packages. */
 public final class StackDecisions {
 
     private StackDecisions() {}
@@ -28,13 +28,13 @@ public final class StackDecisions {
         return new RemoveStack(stack, ids);
     }
 
-    /** Whether one of them is not as it is to be. */
+    /** Returns true if any stack is being deployed, rolled back or removed. */
     public static boolean isAnyUnderWay(ClusterState state) {
         return state.objects(KindCase.STACK).stream().map(NamedObject::getStack)
                 .anyMatch(stack -> stack.getRemoved() || StackStates.isInProgress(stack.getRollout()));
     }
 
-    /** What is next for the first one that has something to do. */
+    /** Returns the next mutations of the first stack that can make progress; empty if none can. */
     public static List<Mutation> progress(ClusterState state, IdSource ids, long nowMillis) {
         return state.objects(KindCase.STACK)
                 .stream()

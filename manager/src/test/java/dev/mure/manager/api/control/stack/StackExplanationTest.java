@@ -21,7 +21,7 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** {@code mure explain STACK}. */
+/** Tests {@code mure explain STACK}. */
 class StackExplanationTest {
 
     private final StackScenario shop = new StackScenario();

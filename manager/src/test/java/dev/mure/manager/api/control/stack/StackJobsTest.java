@@ -33,7 +33,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A migration that fails, or that is running when a rollback or another deployment comes. */
+/** Tests a migration job that fails, or that is still running when a rollback or another deployment starts. */
 class StackJobsTest {
 
     private static final String STOP = "'mure service rm shop_migrate' stops it";

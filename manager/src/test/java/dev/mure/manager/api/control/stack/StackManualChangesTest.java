@@ -29,7 +29,7 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Deployments over services that were scaled or changed by hand. */
+/** Tests deployments over services that were scaled or changed manually. */
 class StackManualChangesTest {
 
     private static final String OVERWRITES = "service shop_web: the deployment overwrites what was changed by hand: ";
@@ -53,7 +53,8 @@ class StackManualChangesTest {
 
     @ParameterizedTest
     @CsvSource({
-        // previous file, by hand, this file, result, warned
+        // replicas in the previous file, scaled manually to, replicas in this file, resulting replicas, warning
+        // expected
         " , 5,  , 5, false",
         " , 0,  , 0, false",
         " , 5, 3, 3, true",

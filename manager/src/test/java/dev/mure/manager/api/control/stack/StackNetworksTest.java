@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The capacity and the removal of the networks of a stack. */
+/** Tests the capacity and the removal of a stack's networks. */
 class StackNetworksTest {
 
     private static final String NETWORK = "shop_default";
@@ -55,7 +55,7 @@ class StackNetworksTest {
     @Test
     void threeHundredServicesEachGetAVirtualIp() throws RejectedException {
         StackSpec.Builder stack = stack(300, Network.newBuilder()).toBuilder();
-        // Two nodes have addresses for fewer tasks.
+        // Two nodes do not have enough addresses for 300 tasks.
         stack.getServicesBuilderList().subList(10, 300)
                 .forEach(service -> service.getSpecBuilder().getReplicatedBuilder().setReplicas(0));
 
@@ -101,7 +101,10 @@ class StackNetworksTest {
         assertThat(NetworkLayouts.forOlderAgents(MeshView.of(shop.state())).getNetworksList()).isEmpty();
     }
 
-    /** As Docker's client does it, while the tasks have not stopped yet. */
+    /**
+     * Removes the service and then the network while the tasks are still stopping, as the Docker CLI does. Returns the
+     * network's id.
+     */
     private String removeOneByOne() throws RejectedException {
         String id = network().getId();
         shop.decide(new RemoveService("shop_s1"));

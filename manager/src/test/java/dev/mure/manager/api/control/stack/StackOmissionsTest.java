@@ -17,12 +17,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Services that a deployment does not name: renamed ones, and those of inactive profiles. */
+/** Tests existing services that a deployment does not list: renamed services, and services of inactive profiles. */
 class StackOmissionsTest {
 
     private final StackScenario shop = new StackScenario();
 
-    /** As {@code data} or {@code data:ro}. */
+    /** Mounts a volume, given as {@code data} or {@code data:ro}. */
     private static UnaryOperator<ServiceSpec.Builder> volume(String mount) {
         return spec -> {
             spec.getTaskBuilder().getContainerBuilder().addMountsBuilder().setSource(mount.replace(":ro", ""))

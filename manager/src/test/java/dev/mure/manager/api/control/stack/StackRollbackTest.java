@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** How an application goes back as one. */
+/** Tests rolling back a stack as a unit. */
 class StackRollbackTest {
 
     private final StackScenario shop = new StackScenario();
@@ -38,7 +38,10 @@ class StackRollbackTest {
         assertThat(steps).isGreaterThan(20);
     }
 
-    /** False if all was over by then. */
+    /**
+     * Runs a failing deployment with a leader failover after the given number of steps. Returns false if the rollback
+     * had finished by then.
+     */
     private static boolean losesItsLeaderAfter(int steps) throws RejectedException {
         StackScenario shop = new StackScenario().service("db", "db:1").service("web", "web:1", replicas(2), "db")
                 .service("worker", "worker:1").config("site", "one", "web").deployed();

@@ -34,7 +34,7 @@ import dev.mure.v1.UpdateServiceRequest;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 
-/** How an application is rolled out as one. */
+/** Tests rolling out a stack as a unit. */
 class StackRolloutTest {
 
     private final StackScenario shop = new StackScenario();

@@ -45,7 +45,10 @@ import java.util.TreeMap;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
-/** A cluster of two nodes with the stack {@code shop}, whose leader looks after it as time passes. Images mean what they do in {@link Scenario}. */
+/**
+ * Simulates a two-node cluster with the stack {@code shop}, which the leader reconciles as time advances. Image names
+ * determine task behaviour as in {@link Scenario}.
+ */
 final class StackScenario {
 
     final Scenario cluster =
@@ -56,7 +59,11 @@ final class StackScenario {
     private final List<String> inactive = new ArrayList<>();
     private int lastId;
 
-    /** @param dependsOn names without that of the stack */
+    /**
+     * Adds a service to the stack file, or replaces it there.
+     *
+     * @param dependsOn service names without the stack prefix
+     */
     StackScenario service(String name, String image, String... dependsOn) {
         return service(name, image, spec -> spec, dependsOn);
     }
@@ -73,13 +80,13 @@ final class StackScenario {
         return this;
     }
 
-    /** The service stays in the file, in a profile that is not active. */
+    /** Moves the service to an inactive profile; it stays in the stack file. */
     StackScenario inactive(String service) {
         inactive.add("shop_" + service);
         return without(service);
     }
 
-    /** Changes a service as {@code service update} does. */
+    /** Updates a service directly, as {@code service update} does. */
     StackScenario byHand(String service, UnaryOperator<ServiceSpec.Builder> change) throws RejectedException {
         ServiceSpec spec = change.apply(spec(service).toBuilder()).build();
         decide(new UpdateService(StepApplier.request(stored(service), spec).build(), ResolvedImage.NONE));
@@ -97,7 +104,7 @@ final class StackScenario {
         return new ServiceViews(state()).spec(stored(service));
     }
 
-    /** A config that the service gets. */
+    /** Defines a config and makes it the only config of the service. */
     StackScenario config(String name, String content, String service) {
         configs.put(name, content);
         Objects.requireNonNull(services.get(service)).getSpecBuilder().getTaskBuilder().getContainerBuilder()
@@ -147,14 +154,14 @@ final class StackScenario {
                 images, this::nextId, "admin alice"));
     }
 
-    /** Deploys, and lets it come to a good end. */
+    /** Deploys the stack and asserts that the rollout completes. */
     StackScenario deployed() throws RejectedException {
         deploy();
         assertThat(end()).as(view().getMessage()).isEqualTo(RolloutState.ROLLOUT_STATE_COMPLETED);
         return this;
     }
 
-    /** What the registry says that the tag of a service means. */
+    /** Sets the digest to which the registry resolves the service's image tag. */
     StackScenario pushed(String service, String digest) {
         images.put("shop_" + service, new ResolvedImage(Optional.of(digest), List.of()));
         return this;
@@ -175,7 +182,7 @@ final class StackScenario {
                 .toStringUtf8();
     }
 
-    /** The runs of a job end well. */
+    /** Completes the running tasks of a job successfully. */
     StackScenario finish(String job) {
         state().tasksOfService(stored(job).getId()).stream().filter(TaskStates::isRunning).toList()
                 .forEach(task -> cluster.observe(task, TaskState.TASK_STATE_COMPLETE));
@@ -206,7 +213,7 @@ final class StackScenario {
         }
     }
 
-    /** Time passes; agents act at once, and the leader looks twice a second. */
+    /** Advances time. Agents act immediately, and the leader reconciles twice per second. */
     StackScenario pass(int seconds) {
         for (int i = 0; i < seconds * 2; i++) {
             cluster.pass(500).settle();
@@ -221,7 +228,9 @@ final class StackScenario {
         }
     }
 
-    /** Time passes until nothing goes on by itself any more, half an hour at most. */
+    /**
+     * Advances time until the rollout has finished or paused, for at most half an hour. Returns the rollout's state.
+     */
     RolloutState end() {
         for (int i = 0; i < 1800 && isUnderWay(); i++) {
             pass(1);
@@ -242,7 +251,7 @@ final class StackScenario {
         return new StackViews(state(), cluster.now()).view("shop");
     }
 
-    /** The services with the images that run, as {@code db=db:1 web=web:1,web:1}. */
+    /** Returns the services with the images of their running tasks, as {@code db=db:1 web=web:1,web:1}. */
     String running() {
         return state().services()
                 .stream()

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A stack's config that services outside its files use too. */
+/** Tests a stack config that is also used by services outside the stack's files. */
 class StackSharedFilesTest {
 
     private final StackScenario shop = new StackScenario();
@@ -36,7 +36,7 @@ class StackSharedFilesTest {
         shop.service("web", "web:1").config("site", "one", "web").deployed();
     }
 
-    /** The content that each running task of a service has. */
+    /** Returns the config content of each running task of a service. */
     private List<String> contents(String service) {
         String id = shop.stored(service).getId();
         return shop.state().tasksOfService(id).stream().filter(TaskStates::isRunning)

@@ -28,7 +28,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Who gets a certificate, what is noted of it, and when it is useless. */
+/** Tests the issuing, recording, renewal and revocation of client certificates. */
 class ClientCertificatesTest {
 
     private static final String CLUSTER = "0cluster00000000000000000";
@@ -154,7 +154,7 @@ class ClientCertificatesTest {
         assertThat(noted()).extracting(ClientCertificate::getRevoked).containsExactly(false, true);
         long index = state.current().index();
         assertThat(decide(new RevokeClientCertificate("6163"), 0).getIndex()).isEqualTo(index);
-        // It stays useless: the same key gets no other.
+        // The revocation is permanent: no new certificate is issued for the same key.
         assertThatThrownBy(() -> issue(bob().setName("carol"), "ac", 0)).isInstanceOf(RejectedException.class);
     }
 
@@ -206,7 +206,7 @@ class ClientCertificatesTest {
         assertThatThrownBy(() -> renew("good", "bob", 0)).hasMessageContaining("root that is being rotated");
     }
 
-    /** A certificate that the state does not name is let in: this manager may lag behind. */
+    /** A certificate that is missing from the state is accepted, because this manager's state may be stale. */
     @Test
     void knowsARevokedOneByItsKey() throws Exception {
         TestOperator dave = trust.operator("dave", dev.mure.trust.OperatorRole.ADMIN);

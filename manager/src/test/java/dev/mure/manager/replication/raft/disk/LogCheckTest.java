@@ -30,7 +30,7 @@ class LogCheckTest {
     @TempDir
     Path current;
     private final Random random = new Random(4711);
-    /** Of some of the entries. */
+    /** Payload size of every third entry, in bytes. */
     private int large = 100;
 
     @BeforeEach
@@ -83,7 +83,7 @@ class LogCheckTest {
         large = 700;
         byte[] whole = segment(0, 10);
         byte[] more = segment(0, 14);
-        // What a crash leaves: the file ends anywhere, or the disk has written some of the sectors.
+        // After a crash the file may end at any offset, or only some of its sectors may have been written.
         for (int length = whole.length + 1; length < more.length; length++) {
             assertCutTo(whole, Arrays.copyOf(more, length));
         }
@@ -95,7 +95,7 @@ class LogCheckTest {
         }
     }
 
-    /** Of the records behind the whole ones those may stay that are whole too. */
+    /** Asserts that the torn tail is truncated. Complete records after the intact prefix may remain. */
     private void assertCutTo(byte[] whole, byte[] torn) throws IOException {
         Path file = current.resolve("log_inprogress_0");
         Files.write(file, torn);
@@ -196,7 +196,7 @@ class LogCheckTest {
         return Arrays.copyOf(bytes, bytes.length + PADDING);
     }
 
-    /** As Ratis writes it. */
+    /** Serializes a log segment in Ratis' format. */
     private byte[] segment(long first, int entries) throws IOException {
         random.setSeed(first);
         ByteArrayOutputStream out = new ByteArrayOutputStream();

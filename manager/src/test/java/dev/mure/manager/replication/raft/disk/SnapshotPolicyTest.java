@@ -6,7 +6,7 @@ import java.time.Duration;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** When a snapshot is due. */
+/** Tests when a snapshot is due. */
 class SnapshotPolicyTest {
 
     private static final SnapshotPolicy POLICY = new SnapshotPolicy(100, 1000, Duration.ofMinutes(1), 50, 3);

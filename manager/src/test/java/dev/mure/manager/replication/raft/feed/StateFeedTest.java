@@ -180,7 +180,7 @@ class StateFeedTest {
         assertThat(subscription.take(Duration.ZERO)).isEmpty();
     }
 
-    /** Each subscriber builds its own picture from nothing but the changes; all pictures end as the state. */
+    /** Each subscriber builds its own view from the changes alone, and every view must end up equal to the state. */
     @RepeatedTest(20)
     void subscribersMissNothing(RepetitionInfo repetition) throws Exception {
         long seed = Long.getLong("mure.seed", 1) + repetition.getCurrentRepetition();

@@ -13,7 +13,10 @@ class RemovalRuleTest {
 
     private static final String LOSS = "can't remove member from the raft: this would result in a loss of quorum";
 
-    /** Voters and those that answer, each a letter; {@code a} leads, and the last column says what is refused. */
+    /**
+     * Columns: the voters and the responsive voters, one letter each; the voter to remove; the expected rejection.
+     * {@code a} is the leader.
+     */
     @ParameterizedTest
     @CsvSource(nullValues = "-", value = {
         "a,     a,     a, attempting to demote the last manager of the swarm",

@@ -58,7 +58,7 @@ class DeserializationFilterTest {
         for (int i = 0; i < DeserializationFilter.MAX_DEPTH + 1; i++) {
             deep = new ArrayList<>(List.of(deep));
         }
-        // The door of many a published attack.
+        // The entry point of many published deserialization gadget chains.
         BadAttributeValueExpException carrier = new BadAttributeValueExpException("x");
         IOException inside = new IOException("x");
         inside.addSuppressed(carrier);
@@ -78,7 +78,7 @@ class DeserializationFilterTest {
                 .hasMessageContaining("REJECTED");
     }
 
-    /** In a process of its own: what is set once for a process can't be taken back. */
+    /** Runs in a child process, because the JVM-wide filter cannot be unset. */
     @Test
     @Timeout(60)
     void appliesToTheWholeProcess() throws Exception {
@@ -89,7 +89,7 @@ class DeserializationFilterTest {
         assertThat(said).contains("rejected").doesNotContain("made");
     }
 
-    /** Reads an object as Ratis does. */
+    /** Deserializes objects as Ratis does. */
     static final class Victim {
         private Victim() {}
 

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Followers hear of a commit when it happens. */
+/** Tests that followers are notified of a commit immediately. */
 @Timeout(120)
 @Tag("long-3")
 class PeerLogAppenderTest {
@@ -60,7 +60,7 @@ class PeerLogAppenderTest {
         }
     }
 
-    /** The next write may come before the outcome of the first or right after it. */
+    /** Submits the second write alternately before the first one completes and right after it. */
     @Test
     void writesThatFollowOneAnotherHideNoCommit() throws Exception {
         try (TestCluster cluster = withRareHeartbeats()) {
@@ -77,7 +77,7 @@ class PeerLogAppenderTest {
         }
     }
 
-    /** Heartbeats have a connection of their own, which has yet to be made when a term begins. */
+    /** Heartbeats use a separate connection, which is not yet established when a term starts. */
     @Test
     void aTermBeginsWithAnEntryNotWithAHeartbeat() throws Exception {
         try (TestCluster cluster = withRareHeartbeats()) {
@@ -90,7 +90,7 @@ class PeerLogAppenderTest {
         }
     }
 
-    /** Answers of the followers still come in while its log is closed already. */
+    /** Follower responses still arrive after the leader's log has been closed. */
     @Test
     void aLeaderThatStopsWhileItWritesComplainsOfNothing() throws Exception {
         ListAppender<ILoggingEvent> complaints = new ListAppender<>();

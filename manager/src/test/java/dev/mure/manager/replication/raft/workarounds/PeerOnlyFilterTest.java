@@ -35,7 +35,7 @@ class PeerOnlyFilterTest {
     @TempDir
     Path dir;
 
-    /** Every call that Ratis offers to clients and administrators, with an empty message. */
+    /** Calls every client and admin RPC of Ratis with an empty message. */
     @Test
     void nobodyWritesToOrAdministersAMemberFromOutside() throws Exception {
         try (TestCluster cluster = TestCluster.of(dir, 1)) {
@@ -51,7 +51,7 @@ class PeerOnlyFilterTest {
                 }
                 assertThat(answers).hasSizeGreaterThan(5)
                         .allSatisfy((_, code) -> assertThat(code).isEqualTo(Status.Code.PERMISSION_DENIED));
-                // That of the members is there: the gate is not a wall.
+                // The peer protocol must remain reachable.
                 assertThat(call(channel, RaftServerProtocolServiceGrpc.getRequestVoteMethod()))
                         .isNotEqualTo(Status.Code.PERMISSION_DENIED);
             } finally {

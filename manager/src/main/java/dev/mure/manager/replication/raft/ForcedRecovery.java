@@ -5,12 +5,11 @@ import dev.mure.manager.replication.raft.disk.DurableFiles;
 import dev.mure.manager.replication.raft.disk.RaftIdentity;
 import dev.mure.manager.replication.raft.disk.RaftSettings;
 import dev.mure.manager.replication.raft.disk.RaftStartException;
+import dev.mure.manager.replication.raft.disk.RecoveryMarker;
 import dev.mure.manager.replication.raft.voters.Voter;
 import dev.mure.manager.replication.raft.workarounds.PeerTls;
 import dev.mure.node.Deadline;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Comparator;
@@ -32,9 +31,6 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
  */
 public final class ForcedRecovery {
 
-    private static final String MARKER_FILE = "raft-recovered";
-    /** Content of the marker file if the member's address differs from the one that the agents use. */
-    private static final String MOVED = "moved";
     private static final Duration LEADER_DISCOVERY_TIMEOUT = Duration.ofSeconds(3);
     private static final Duration LEADERSHIP_TIMEOUT = Duration.ofSeconds(30);
     private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
@@ -123,8 +119,7 @@ public final class ForcedRecovery {
         boolean moved = !newSettings.advertisedAddress().equals(settings.advertisedAddress());
         Survivor survivor = inspect(settings, environment, moved);
         try {
-            DurableFiles.write(settings.dataDir().resolve(MARKER_FILE),
-                    (moved ? MOVED : "").getBytes(StandardCharsets.UTF_8));
+            RecoveryMarker.write(settings, moved);
             Path configuration = survivor.identity().groupDir(settings).resolve("current").resolve("raft-meta.conf");
             // The newest configuration wins, so this one must come after every entry in the log.
             TermIndex afterLastEntry = TermIndex.valueOf(survivor.lastTerm(), survivor.lastIndex() + 1);
@@ -161,18 +156,5 @@ public final class ForcedRecovery {
                                 .setId(ByteString.copyFromUtf8(peerId))
                                 .setAddress(address)))
                 .build();
-    }
-
-    static boolean hasMarker(RaftSettings settings) {
-        return Files.exists(settings.dataDir().resolve(MARKER_FILE));
-    }
-
-    static boolean hasMoved(RaftSettings settings) throws IOException {
-        return hasMarker(settings) && Files.readString(settings.dataDir().resolve(MARKER_FILE)).equals(MOVED);
-    }
-
-    static void deleteMarker(RaftSettings settings) throws IOException {
-        Files.deleteIfExists(settings.dataDir().resolve(MARKER_FILE));
-        DurableFiles.force(settings.dataDir());
     }
 }

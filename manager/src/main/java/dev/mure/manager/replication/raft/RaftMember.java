@@ -8,6 +8,7 @@ import dev.mure.manager.replication.raft.disk.RaftIdentity;
 import dev.mure.manager.replication.raft.disk.RaftSettings;
 import dev.mure.manager.replication.raft.disk.RaftStartException;
 import dev.mure.manager.replication.raft.disk.RatisProperties;
+import dev.mure.manager.replication.raft.disk.RecoveryMarker;
 import dev.mure.manager.replication.raft.disk.SnapshotDirectory;
 import dev.mure.manager.replication.raft.disk.VotersFile;
 import dev.mure.manager.replication.raft.feed.StateFeed;
@@ -174,12 +175,12 @@ public final class RaftMember implements AutoCloseable {
 
     /** True if the cluster was recovered by force from this member, and the state does not record that yet. */
     public boolean isRecoveryPending() {
-        return ForcedRecovery.hasMarker(settings);
+        return RecoveryMarker.exists(settings);
     }
 
     /** True if that recovery gave the member a new address, which the agents do not have yet. */
     public boolean hasMoved() throws IOException {
-        return ForcedRecovery.hasMoved(settings);
+        return RecoveryMarker.hasMoved(settings);
     }
 
     /**
@@ -188,7 +189,7 @@ public final class RaftMember implements AutoCloseable {
      * @throws IOException if the marker cannot be deleted; the recovery is then reported again after the next start
      */
     public void clearRecoveryMarker() throws IOException {
-        ForcedRecovery.deleteMarker(settings);
+        RecoveryMarker.delete(settings);
     }
 
     /**

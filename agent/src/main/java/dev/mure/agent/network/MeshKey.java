@@ -1,6 +1,6 @@
 package dev.mure.agent.network;
 
-import dev.mure.node.DurableFile;
+import dev.mure.node.DurableFiles;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.nio.file.Files;
@@ -35,7 +35,7 @@ final class MeshKey {
     static MeshKey open(Path file) throws IOException {
         try {
             if (!Files.exists(file)) {
-                boolean _ = DurableFile.createIfAbsent(file, Base64.getEncoder().encodeToString(generate()) + "\n");
+                boolean _ = DurableFiles.createIfAbsent(file, Base64.getEncoder().encodeToString(generate()) + "\n");
             }
             String privateKey = Files.readString(file).strip();
             byte[] bytes = Base64.getDecoder().decode(privateKey);

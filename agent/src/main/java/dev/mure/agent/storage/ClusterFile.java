@@ -1,6 +1,6 @@
 package dev.mure.agent.storage;
 
-import dev.mure.node.DurableFile;
+import dev.mure.node.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -62,7 +62,7 @@ public final class ClusterFile implements AutoCloseable {
         try {
             ClusterRecord latest = record.get();
             if (!latest.equals(written)) {
-                DurableFile.replace(file, format(latest));
+                DurableFiles.replace(file, format(latest));
                 written = latest;
             }
         } finally {

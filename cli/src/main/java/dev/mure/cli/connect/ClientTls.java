@@ -1,9 +1,9 @@
 package dev.mure.cli.connect;
 
 import dev.mure.cli.context.ClientCredentials;
-import dev.mure.cli.context.Pem;
 import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
+import dev.mure.node.Pem;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
@@ -88,13 +88,13 @@ public final class ClientTls {
 
     private static PrivateKey key(String pem) throws GeneralSecurityException {
         return KeyFactory.getInstance("EC")
-                .generatePrivate(new PKCS8EncodedKeySpec(Pem.blocks(Pem.PRIVATE_KEY, pem).getFirst()));
+                .generatePrivate(new PKCS8EncodedKeySpec(Pem.decodeAll(Pem.PRIVATE_KEY, pem).getFirst()));
     }
 
     private static List<X509Certificate> certificates(String pem) throws GeneralSecurityException {
         CertificateFactory factory = CertificateFactory.getInstance("X.509");
         List<X509Certificate> certificates = new ArrayList<>();
-        for (byte[] der : Pem.blocks(Pem.CERTIFICATE, pem)) {
+        for (byte[] der : Pem.decodeAll(Pem.CERTIFICATE, pem)) {
             certificates.add((X509Certificate) factory.generateCertificate(new ByteArrayInputStream(der)));
         }
         return certificates;

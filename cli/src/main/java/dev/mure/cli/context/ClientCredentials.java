@@ -1,5 +1,6 @@
 package dev.mure.cli.context;
 
+import dev.mure.node.Pem;
 import dev.mure.node.TextFile;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -32,11 +33,11 @@ public record ClientCredentials(String ca, String certificate, String key) {
         }
         StringBuilder ca = new StringBuilder();
         for (byte[] der : singleFile ? caCertificates.subList(1, caCertificates.size()) : caCertificates) {
-            ca.append(Pem.block(Pem.CERTIFICATE, der));
+            ca.append(Pem.encode(Pem.CERTIFICATE, der));
         }
         return new ClientCredentials(ca.toString(),
-                Pem.block(Pem.CERTIFICATE, certificates(certificatePem, "client").getFirst()),
-                Pem.block(Pem.PRIVATE_KEY, keys.getFirst()));
+                Pem.encode(Pem.CERTIFICATE, certificates(certificatePem, "client").getFirst()),
+                Pem.encode(Pem.PRIVATE_KEY, keys.getFirst()));
     }
 
     /** Reads one file that contains all three parts. */
@@ -46,7 +47,7 @@ public record ClientCredentials(String ca, String certificate, String key) {
     }
 
     private static List<byte[]> certificates(String text, String kind) {
-        List<byte[]> blocks = Pem.blocks(Pem.CERTIFICATE, text);
+        List<byte[]> blocks = Pem.decodeAll(Pem.CERTIFICATE, text);
         if (blocks.isEmpty()) {
             throw new IllegalArgumentException("there is no " + kind + " certificate in it");
         }

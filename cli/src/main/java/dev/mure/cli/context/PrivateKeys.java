@@ -1,5 +1,6 @@
 package dev.mure.cli.context;
 
+import dev.mure.node.Pem;
 import java.io.ByteArrayOutputStream;
 import java.util.ArrayList;
 import java.util.HexFormat;
@@ -37,8 +38,8 @@ public final class PrivateKeys {
         if (pem.contains("-----BEGIN RSA PRIVATE KEY-----")) {
             throw new IllegalArgumentException("the private key is an RSA key: " + EXPECTED_KEY_TYPE);
         }
-        List<byte[]> keys = new ArrayList<>(Pem.blocks(Pem.PRIVATE_KEY, pem));
-        Pem.blocks(EC_PRIVATE_KEY, pem).forEach(key -> keys.add(toPkcs8(key)));
+        List<byte[]> keys = new ArrayList<>(Pem.decodeAll(Pem.PRIVATE_KEY, pem));
+        Pem.decodeAll(EC_PRIVATE_KEY, pem).forEach(key -> keys.add(toPkcs8(key)));
         return keys;
     }
 

@@ -3,6 +3,7 @@ package dev.mure.cli.context;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.mure.node.Pem;
 import java.math.BigInteger;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
@@ -50,7 +51,7 @@ class PrivateKeysTest {
         "RSA PRIVATE KEY | the private key is an RSA key: it must be an ECDSA P-256 key",
         "EC PRIVATE KEY | the private key uses a different curve: it must be an ECDSA P-256 key"})
     void saysWhatToDoWithAKeyThatCantBeUsed(String label, String line) {
-        String pem = Pem.block(label, new byte[]{1, 2, 3});
+        String pem = Pem.encode(label, new byte[]{1, 2, 3});
         assertThatThrownBy(() -> PrivateKeys.parse(pem)).isInstanceOf(IllegalArgumentException.class)
                 .hasMessageStartingWith(line);
     }

@@ -106,7 +106,7 @@ public final class DataDirectory {
     public String nodeId(RandomGenerator random) throws IOException {
         Path file = path.resolve("node");
         if (!Files.exists(file)) {
-            DurableFile.createIfAbsent(file, ID_PREFIX + RandomId.next(random) + "\n");
+            DurableFiles.createIfAbsent(file, ID_PREFIX + RandomId.next(random) + "\n");
         }
         String content = Files.readString(file).strip();
         String id = content.startsWith(ID_PREFIX) ? content.substring(ID_PREFIX.length()) : "";

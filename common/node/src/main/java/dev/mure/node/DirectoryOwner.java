@@ -26,7 +26,7 @@ final class DirectoryOwner {
         PosixFileAttributes fileAttributes =
                 Files.readAttributes(created, PosixFileAttributes.class, LinkOption.NOFOLLOW_LINKS);
         PosixFileAttributes directory =
-                Files.readAttributes(DurableFile.directoryOf(created), PosixFileAttributes.class);
+                Files.readAttributes(DurableFiles.directoryOf(created), PosixFileAttributes.class);
         if (fileAttributes.owner().getName().equals(ROOT) && !directory.owner().equals(fileAttributes.owner())) {
             PosixFileAttributeView view =
                     Files.getFileAttributeView(created, PosixFileAttributeView.class, LinkOption.NOFOLLOW_LINKS);

@@ -91,8 +91,8 @@ class DataDirectoryTest {
     @Test
     void replacingAFileLeavesNothingBeside() throws IOException {
         Path file = temp.resolve("managers");
-        DurableFile.replace(file, "a");
-        DurableFile.replace(file, "b");
+        DurableFiles.replace(file, "a");
+        DurableFiles.replace(file, "b");
 
         assertThat(file).hasContent("b");
         try (var files = Files.list(temp)) {
@@ -110,7 +110,7 @@ class DataDirectoryTest {
 
         String id = directory.nodeId(new SecureRandom());
         Path certificates = directory.privateDirectory("certificates");
-        DurableFile.replace(certificates.resolve("node.pem"), id);
+        DurableFiles.replace(certificates.resolve("node.pem"), id);
         try (FileLock _ = directory.lock("manager").orElseThrow()) {
             for (String name : List.of("node", "certificates", "certificates/node.pem", "manager.lock")) {
                 assertThat(Files.getOwner(directory.resolve(name))).as(name).isEqualTo(other);

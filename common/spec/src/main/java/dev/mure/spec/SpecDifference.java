@@ -4,6 +4,8 @@ import com.google.protobuf.Descriptors.EnumValueDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Duration;
 import com.google.protobuf.Message;
+import com.google.protobuf.util.Durations;
+import dev.mure.node.template.GoDuration;
 import dev.mure.v1.ConfigReference;
 import dev.mure.v1.Difference;
 import dev.mure.v1.IngressPort;
@@ -153,7 +155,7 @@ public final class SpecDifference {
 
     private static String formatValue(Object value) {
         return switch (value) {
-            case Duration duration -> TimeText.of(duration);
+            case Duration duration -> GoDuration.formatMillis(Durations.toMillis(duration));
             case Share share -> share.hasPercent()
                     ? share.getPercent() + "%"
                     : Integer.toUnsignedString(share.getCount());

@@ -1,7 +1,8 @@
 package dev.mure.trust;
 
 import dev.mure.node.DataDirectory;
-import dev.mure.node.DurableFile;
+import dev.mure.node.DurableFiles;
+import dev.mure.node.Pem;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -43,8 +44,8 @@ public final class AuthorityFile {
         }
         try {
             String text = cipher.decrypt(Files.readString(file));
-            return Optional.of(CertificateAuthority.parse(Pem.decodeAll(Pem.CERTIFICATE, text, 1).getFirst(),
-                    Pem.decodeAll(Pem.PRIVATE_KEY, text, 1).getFirst()));
+            return Optional.of(CertificateAuthority.parse(Pem.decodeAtLeast(Pem.CERTIFICATE, text, 1).getFirst(),
+                    Pem.decodeAtLeast(Pem.PRIVATE_KEY, text, 1).getFirst()));
         } catch (IOException | GeneralSecurityException | IllegalArgumentException e) {
             throw new IOException(
                     file + " is damaged (" + e.getMessage() + "): empty the data directory and start over",
@@ -54,7 +55,7 @@ public final class AuthorityFile {
 
     /** Stores the CA durably. */
     public void write(CertificateAuthority authority) throws IOException {
-        DurableFile.replace(file, cipher.encrypt(Pem.encode(Pem.CERTIFICATE, authority.root().encoded())
+        DurableFiles.replace(file, cipher.encrypt(Pem.encode(Pem.CERTIFICATE, authority.root().encoded())
                 + Pem.encode(Pem.PRIVATE_KEY, authority.encodedKey())));
     }
 

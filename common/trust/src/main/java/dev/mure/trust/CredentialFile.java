@@ -1,7 +1,8 @@
 package dev.mure.trust;
 
 import dev.mure.node.DataDirectory;
-import dev.mure.node.DurableFile;
+import dev.mure.node.DurableFiles;
+import dev.mure.node.Pem;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -53,11 +54,11 @@ public final class CredentialFile {
         }
         String pem = Files.readString(path());
         try {
-            List<byte[]> certificates = Pem.decodeAll(Pem.CERTIFICATE, pem, 2);
+            List<byte[]> certificates = Pem.decodeAtLeast(Pem.CERTIFICATE, pem, 2);
             Optional<OutgoingRoot> outgoing = certificates.size() < 4
                     ? Optional.empty()
                     : Optional.of(OutgoingRoot.parse(certificates.get(2), certificates.get(3)));
-            return Optional.of(Credentials.of(NodeKey.parse(Pem.decodeAll(Pem.PRIVATE_KEY, pem, 1).getFirst()),
+            return Optional.of(Credentials.of(NodeKey.parse(Pem.decodeAtLeast(Pem.PRIVATE_KEY, pem, 1).getFirst()),
                     Certificates.parse(certificates.get(0)), RootCertificate.parse(certificates.get(1)), outgoing));
         } catch (IOException | GeneralSecurityException | IllegalArgumentException e) {
             throw new IOException(path() + " is damaged (" + e.getMessage()
@@ -79,7 +80,7 @@ public final class CredentialFile {
         credentials.outgoing()
                 .ifPresent(outgoing -> pem.append(Pem.encode(Pem.CERTIFICATE, outgoing.root().encoded()))
                         .append(Pem.encode(Pem.CERTIFICATE, Certificates.encoded(outgoing.crossCertificate()))));
-        DurableFile.replace(path(), pem.toString());
+        DurableFiles.replace(path(), pem.toString());
         Files.deleteIfExists(requestFile());
     }
 
@@ -105,7 +106,7 @@ public final class CredentialFile {
     public void writeHosts(ServerNames hosts) throws IOException {
         if (!hosts.equals(hosts())) {
             Path _ = dataDirectory.privateDirectory(DIRECTORY);
-            DurableFile.replace(hostsFile(),
+            DurableFiles.replace(hostsFile(),
                     hosts.all().stream().sorted().map(host -> host + '\n').collect(Collectors.joining()));
         }
     }
@@ -131,8 +132,8 @@ public final class CredentialFile {
             String pem = Files.readString(requestFile());
             return Optional.of(new KeyPair(
                     KeyFactory.getInstance("EC")
-                            .generatePublic(new X509EncodedKeySpec(Pem.decodeAll(Pem.PUBLIC_KEY, pem, 1).getFirst())),
-                    NodeKey.parse(Pem.decodeAll(Pem.PRIVATE_KEY, pem, 1).getFirst())));
+                            .generatePublic(new X509EncodedKeySpec(Pem.decodeAtLeast(Pem.PUBLIC_KEY, pem, 1).getFirst())),
+                    NodeKey.parse(Pem.decodeAtLeast(Pem.PRIVATE_KEY, pem, 1).getFirst())));
         } catch (GeneralSecurityException | IllegalArgumentException e) {
             throw new IOException(requestFile() + " is damaged (" + e.getMessage() + "): delete it", e);
         }
@@ -148,7 +149,7 @@ public final class CredentialFile {
             return pending.get();
         }
         KeyPair keys = NodeKey.generate();
-        DurableFile.replace(requestFile(), Pem.encode(Pem.PRIVATE_KEY, keys.getPrivate().getEncoded())
+        DurableFiles.replace(requestFile(), Pem.encode(Pem.PRIVATE_KEY, keys.getPrivate().getEncoded())
                 + Pem.encode(Pem.PUBLIC_KEY, keys.getPublic().getEncoded()));
         return keys;
     }
@@ -181,7 +182,7 @@ public final class CredentialFile {
             roots.stream().map(JoinToken::digestOf).filter(digest -> !digests.contains(digest)).forEach(digests::add);
             if (!roots.isEmpty()) {
                 List<String> newest = digests.subList(Math.max(0, digests.size() - MAX_RETAINED), digests.size());
-                DurableFile.replace(file, String.join("\n", newest) + "\n");
+                DurableFiles.replace(file, String.join("\n", newest) + "\n");
             }
         }
 

@@ -3,11 +3,11 @@ package dev.mure.cli.command.swarm;
 import com.google.protobuf.ByteString;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.context.ClientCredentials;
-import dev.mure.cli.context.Pem;
 import dev.mure.cli.context.PrivateFile;
 import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.node.DurableFile;
+import dev.mure.node.DurableFiles;
+import dev.mure.node.Pem;
 import dev.mure.v1.RenewClientCertificateRequest;
 import dev.mure.v1.RenewClientCertificateResponse;
 import java.io.ByteArrayInputStream;
@@ -42,10 +42,10 @@ final class CertificateRenewal {
                 Optional.of(path).filter(Files::isDirectory).map(DockerCertDirectory::new);
         try {
             ClientCredentials credentials = docker.isPresent() ? docker.get().read() : ClientCredentials.read(path);
-            X509Certificate old = parse(Pem.blocks(Pem.CERTIFICATE, credentials.certificate()).getFirst());
+            X509Certificate old = parse(Pem.decodeAll(Pem.CERTIFICATE, credentials.certificate()).getFirst());
             Path file = docker.map(DockerCertDirectory::certificate).orElse(path).toRealPath();
-            if (!Files.isWritable(DurableFile.directoryOf(file))) {
-                throw new IOException("this user has no permission to write to " + DurableFile.directoryOf(file));
+            if (!Files.isWritable(DurableFiles.directoryOf(file))) {
+                throw new IOException("this user has no permission to write to " + DurableFiles.directoryOf(file));
             }
             byte[] renewed = invocation.clientWithCredentials(credentials, path.toString())
                     .call(RenewClientCertificateRequest.newBuilder()
@@ -55,8 +55,8 @@ final class CertificateRenewal {
             Instant expiry = parse(renewed).getNotAfter().toInstant();
             boolean extended = expiry.isAfter(old.getNotAfter().toInstant().plus(EXPIRY_TOLERANCE));
             if (extended) {
-                DurableFile.replaceContent(file,
-                        Pem.block(Pem.CERTIFICATE, renewed)
+                DurableFiles.replaceContent(file,
+                        Pem.encode(Pem.CERTIFICATE, renewed)
                                 + (docker.isPresent() ? "" : credentials.ca() + credentials.key()));
             }
             if (!invocation.flags().isSet("--quiet")) {

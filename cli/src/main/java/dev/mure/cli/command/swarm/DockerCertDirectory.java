@@ -1,10 +1,10 @@
 package dev.mure.cli.command.swarm;
 
 import dev.mure.cli.context.ClientCredentials;
-import dev.mure.cli.context.Pem;
 import dev.mure.cli.context.PrivateFile;
 import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
+import dev.mure.node.Pem;
 import dev.mure.node.ShellQuoting;
 import dev.mure.node.TextFile;
 import dev.mure.v1.IssueClientCertificateResponse;
@@ -51,9 +51,9 @@ record DockerCertDirectory(Path path) {
 
     void write(IssueClientCertificateResponse response, String privateKey) throws IOException {
         PrivateFile.create(path.resolve(CA_FILE),
-                Pem.block(Pem.CERTIFICATE, response.getRootCertificate().toByteArray()));
+                Pem.encode(Pem.CERTIFICATE, response.getRootCertificate().toByteArray()));
         PrivateFile.create(path.resolve(CERT_FILE),
-                Pem.block(Pem.CERTIFICATE, response.getCertificate().toByteArray()));
+                Pem.encode(Pem.CERTIFICATE, response.getCertificate().toByteArray()));
         PrivateFile.create(path.resolve(KEY_FILE), privateKey);
     }
 

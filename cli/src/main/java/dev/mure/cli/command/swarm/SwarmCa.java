@@ -5,12 +5,12 @@ import dev.mure.cli.command.Command;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
-import dev.mure.cli.context.Pem;
 import dev.mure.cli.context.PrivateFile;
 import dev.mure.cli.context.PrivateKeys;
 import dev.mure.cli.process.CliUsageException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.docker.DockerText;
+import dev.mure.node.Pem;
 import dev.mure.node.TextFile;
 import dev.mure.v1.GetRootRequest;
 import dev.mure.v1.GetRootResponse;
@@ -93,7 +93,7 @@ final class SwarmCa implements Command {
         }
         if (flags.has("--ca-cert")) {
             request.setRootCertificate(
-                    readSingleBlock("CERTIFICATE", "--ca-cert", flags, text -> Pem.blocks(Pem.CERTIFICATE, text)))
+                    readSingleBlock("CERTIFICATE", "--ca-cert", flags, text -> Pem.decodeAll(Pem.CERTIFICATE, text)))
                     .setRootKey(readSingleBlock("PRIVATE KEY", "--ca-key", flags, PrivateKeys::parse));
         }
         return request.build();
@@ -117,7 +117,7 @@ final class SwarmCa implements Command {
     }
 
     private static void print(Invocation invocation, RootView root) {
-        invocation.out().append(Pem.block(Pem.CERTIFICATE, root.getCertificate().toByteArray()));
+        invocation.out().append(Pem.encode(Pem.CERTIFICATE, root.getCertificate().toByteArray()));
         if (root.getReplacing()) {
             invocation.err().append("mure: ").append(RootRotationText.summary(root)).append('\n');
         }

@@ -6,13 +6,13 @@ import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.FormatFlags;
 import dev.mure.cli.command.Invocation;
-import dev.mure.cli.context.Pem;
 import dev.mure.cli.context.PrivateFile;
 import dev.mure.cli.format.Listing;
 import dev.mure.cli.process.CliUsageException;
 import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.docker.DockerText;
+import dev.mure.node.Pem;
 import dev.mure.v1.ClientCertificate;
 import dev.mure.v1.GetClusterRequest;
 import dev.mure.v1.GetClusterResponse;
@@ -113,7 +113,7 @@ final class SwarmClientCertificate implements Command {
         }
         IssueClientCertificateResponse response =
                 invocation.client().call(request.build(), IssueClientCertificateResponse.getDefaultInstance());
-        String key = Pem.block(Pem.PRIVATE_KEY, keyPair.getPrivate().getEncoded());
+        String key = Pem.encode(Pem.PRIVATE_KEY, keyPair.getPrivate().getEncoded());
         if (docker.isPresent()) {
             write(docker.get().path().toString(), () -> docker.get().write(response, key));
             invocation.out().append(docker.get().nextSteps(manager));
@@ -121,8 +121,8 @@ final class SwarmClientCertificate implements Command {
         }
         // The key goes last, because Java's CertificateFactory treats the first block as a certificate, whatever its
         // type.
-        String text = Pem.block(Pem.CERTIFICATE, response.getCertificate().toByteArray())
-                + Pem.block(Pem.CERTIFICATE, response.getRootCertificate().toByteArray())
+        String text = Pem.encode(Pem.CERTIFICATE, response.getCertificate().toByteArray())
+                + Pem.encode(Pem.CERTIFICATE, response.getRootCertificate().toByteArray())
                 + key;
         String file = flags.value("--output");
         if (file == null) {

@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Duration;
-import dev.mure.cli.context.Pem;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.testing.CliRun;
 import dev.mure.cli.testing.TestWithManager;
 import dev.mure.features.FeatureLevel;
+import dev.mure.node.Pem;
 import dev.mure.v1.AwaitedNode;
 import dev.mure.v1.GetRootResponse;
 import dev.mure.v1.GetSwarmStatusResponse;
@@ -114,7 +114,7 @@ class SwarmCaTest extends TestWithManager {
     void takesARootOfOnesOwn() throws IOException {
         answer(ROOT);
         Path certificate = Files.writeString(dir.resolve("ca.pem"), PEM);
-        Path key = Files.writeString(dir.resolve("ca.key"), Pem.block(Pem.PRIVATE_KEY, new byte[]{1}));
+        Path key = Files.writeString(dir.resolve("ca.key"), Pem.encode(Pem.PRIVATE_KEY, new byte[]{1}));
         assertThat(mure("swarm", "ca", "--rotate", "-d", "--ca-cert", certificate.toString(), "--ca-key",
                 key.toString()).exitCode()).isEqualTo(ExitCode.OK);
         RotateRootRequest request = RotateRootRequest.parseFrom(manager.bodies("RotateRoot").getFirst());

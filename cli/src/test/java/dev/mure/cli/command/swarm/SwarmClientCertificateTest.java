@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Timestamp;
-import dev.mure.cli.context.Pem;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.testing.CliRun;
 import dev.mure.cli.testing.SampleViews;
 import dev.mure.cli.testing.TestWithManager;
+import dev.mure.node.Pem;
 import dev.mure.v1.ClientCertificate;
 import dev.mure.v1.Cluster;
 import dev.mure.v1.GetClusterResponse;
@@ -117,8 +117,8 @@ class SwarmClientCertificateTest extends TestWithManager {
 
         assertThat(mure("swarm", "client-certificate", "--renew", link).out()).startsWith(link + " was renewed");
 
-        assertThat(file).hasContent(before.replace(Pem.block(Pem.CERTIFICATE, der(ALICE).toByteArray()),
-                Pem.block(Pem.CERTIFICATE, der(ALICE_FOR_LONGER).toByteArray())));
+        assertThat(file).hasContent(before.replace(Pem.encode(Pem.CERTIFICATE, der(ALICE).toByteArray()),
+                Pem.encode(Pem.CERTIFICATE, der(ALICE_FOR_LONGER).toByteArray())));
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file))).isEqualTo("r--r-----");
         assertThat(mure("swarm", "client-certificate", "--renew", link).out()).contains("needs no renewal yet");
         assertThat(mure("swarm", "client-certificate", "-q", "--renew", link))

@@ -96,6 +96,15 @@ public final class GoDuration {
         return sign + minutes / 60 + "h" + minutes % 60 + "m" + seconds;
     }
 
+    public static String formatMillis(long millis) {
+        return format(Duration.ofMillis(millis));
+    }
+
+    /** Formats a countdown, rounded up to whole seconds and at least 1s: {@code 8s}, {@code 2m5s}. */
+    public static String formatRemaining(long millis) {
+        return formatMillis(Math.max(1, (millis + 999) / 1_000) * 1_000);
+    }
+
     private static String decimal(long value, long unit) {
         if (value % unit == 0) {
             return Long.toString(value / unit);

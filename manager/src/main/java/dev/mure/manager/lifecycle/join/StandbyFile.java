@@ -1,7 +1,7 @@
 package dev.mure.manager.lifecycle.join;
 
 import dev.mure.node.DataDirectory;
-import dev.mure.node.DurableFile;
+import dev.mure.node.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -54,7 +54,7 @@ public final class StandbyFile {
     }
 
     public void write(Contents contents) throws IOException {
-        DurableFile.replace(file,
+        DurableFiles.replace(file,
                 (contents.demoted() ? "" : NOT_DEMOTED + "\n") + MANAGERS_PREFIX + String.join(",", contents.managers())
                         + "\n");
     }

@@ -1,7 +1,7 @@
 package dev.mure.manager.lifecycle.start;
 
 import dev.mure.node.DataDirectory;
-import dev.mure.node.DurableFile;
+import dev.mure.node.DurableFiles;
 import dev.mure.node.NodeAddress;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -45,7 +45,7 @@ public record LastStart(Optional<String> name, Optional<String> advertise, Optio
                 line("grpc-port", grpcPort), line("raft-port", raftPort)).collect(Collectors.joining());
         Path file = directory.resolve(FILE);
         if (!Files.exists(file) || !Files.readString(file).equals(text)) {
-            DurableFile.replace(file, text);
+            DurableFiles.replace(file, text);
         }
     }
 

@@ -9,7 +9,7 @@ import dev.mure.manager.planning.scheduler.RejectedNode;
 import dev.mure.manager.planning.scheduler.ResourceShortage;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
-import dev.mure.spec.TimeText;
+import dev.mure.node.template.GoDuration;
 import dev.mure.v1.Explanation;
 import dev.mure.v1.Node;
 import dev.mure.v1.Revision;
@@ -293,7 +293,7 @@ final class FindingText {
     }
 
     private String timeInState(Task task) {
-        return TimeText.remaining(nowMillis - task.getStatus().getClockMillis());
+        return GoDuration.formatRemaining(nowMillis - task.getStatus().getClockMillis());
     }
 
     private String nodeName(String id) {

@@ -1,8 +1,9 @@
 package dev.mure.manager.planning.explain;
 
+import com.google.protobuf.util.Durations;
 import dev.mure.manager.planning.RolloutStates;
 import dev.mure.manager.state.store.ClusterState;
-import dev.mure.spec.TimeText;
+import dev.mure.node.template.GoDuration;
 import dev.mure.v1.Rollout;
 import dev.mure.v1.RolloutFailure;
 import dev.mure.v1.Service;
@@ -30,7 +31,7 @@ final class PauseText {
         return switch (rollout.getPauseCause()) {
             case PAUSE_CAUSE_FAILURE -> "paused: " + describeFailure(rollout) + ": " + advice(rollout);
             case PAUSE_CAUSE_NO_PROGRESS -> "paused: no slot got good within the progress deadline of "
-                    + TimeText.of(rollout.getPolicy().getProgressDeadline()) + lastFailure(rollout) + ": "
+                    + GoDuration.formatMillis(Durations.toMillis(rollout.getPolicy().getProgressDeadline())) + lastFailure(rollout) + ": "
                     + advice(rollout);
             case PAUSE_CAUSE_REQUEST -> "paused by request: resume to continue";
             case PAUSE_CAUSE_CANARY -> "canary: the first slots are done: promote or resume to continue";
@@ -67,7 +68,7 @@ final class PauseText {
 
     /** Describes the time left until the canary is promoted automatically. */
     String describeCanary(Rollout rollout) {
-        return "canary: promoted in " + TimeText.remaining(rollout.getCanaryUntilClockMillis() - nowMillis)
+        return "canary: promoted in " + GoDuration.formatRemaining(rollout.getCanaryUntilClockMillis() - nowMillis)
                 + " if all its tasks stay healthy";
     }
 }

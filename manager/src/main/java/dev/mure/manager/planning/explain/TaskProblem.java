@@ -1,5 +1,6 @@
 package dev.mure.manager.planning.explain;
 
+import com.google.protobuf.util.Durations;
 import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.ImportPhases;
 import dev.mure.manager.planning.Slot;
@@ -12,9 +13,9 @@ import dev.mure.manager.planning.traffic.CompatiblePorts;
 import dev.mure.manager.planning.traffic.HeldStops;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
+import dev.mure.node.template.GoDuration;
 import dev.mure.spec.Constraints;
 import dev.mure.spec.Platforms;
-import dev.mure.spec.TimeText;
 import dev.mure.v1.IngressPort;
 import dev.mure.v1.Node;
 import dev.mure.v1.NodeDescription;
@@ -185,7 +186,7 @@ public final class TaskProblem {
         }
         boolean hasWindow = StateTime.millis(policy.getWindow()) > 0;
         return prefix + "restart-max-attempts " + policy.getMaxAttempts() + " is used up"
-                + (hasWindow ? " within " + TimeText.of(policy.getWindow()) : "");
+                + (hasWindow ? " within " + GoDuration.formatMillis(Durations.toMillis(policy.getWindow())) : "");
     }
 
     private boolean isLastOfItsSlot(Task task) {

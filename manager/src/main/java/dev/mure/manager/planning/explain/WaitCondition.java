@@ -1,6 +1,6 @@
 package dev.mure.manager.planning.explain;
 
-import dev.mure.spec.TimeText;
+import dev.mure.node.template.GoDuration;
 import dev.mure.v1.RolloutWait;
 import dev.mure.v1.RolloutWait.Gate;
 
@@ -21,7 +21,7 @@ record WaitCondition(Gate gate, String description, long untilMillis, String lin
     /** Creates a condition with a known end, displayed as, for example, {@code monitor: 4s left}. */
     static WaitCondition until(Gate gate, String description, long untilMillis, long nowMillis) {
         return new WaitCondition(gate, description, untilMillis,
-                description + ": " + TimeText.remaining(untilMillis - nowMillis) + " left");
+                description + ": " + GoDuration.formatRemaining(untilMillis - nowMillis) + " left");
     }
 
     /** Returns a copy with a suffix appended to the display line. */

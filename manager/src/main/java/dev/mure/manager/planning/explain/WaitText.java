@@ -7,7 +7,7 @@ import dev.mure.manager.planning.traffic.DelayedStops;
 import dev.mure.manager.planning.traffic.HeldStops;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
-import dev.mure.spec.TimeText;
+import dev.mure.node.template.GoDuration;
 import dev.mure.v1.Node;
 import dev.mure.v1.RolloutWait.Gate;
 import dev.mure.v1.SlotProgress;
@@ -115,7 +115,7 @@ final class WaitText {
         return slot.progress().filter(progress -> progress.getRetryClockMillis() > nowMillis).map(progress -> {
             String failed = "failed" + failureSuffix(progress);
             return new WaitCondition(Gate.RETRY, failed + "; until it is tried again", progress.getRetryClockMillis(),
-                    failed + "; tried again in " + TimeText.remaining(progress.getRetryClockMillis() - nowMillis));
+                    failed + "; tried again in " + GoDuration.formatRemaining(progress.getRetryClockMillis() - nowMillis));
         });
     }
 
@@ -139,7 +139,7 @@ final class WaitText {
         long next = RestartDelay.endMillis(state, task);
         return next > nowMillis
                 ? new WaitCondition(Gate.RETRY, loop + reason + "; until it is tried again", next,
-                        loop + ", next in " + TimeText.remaining(next - nowMillis) + reason)
+                        loop + ", next in " + GoDuration.formatRemaining(next - nowMillis) + reason)
                 : new WaitCondition(Gate.RETRY, loop + reason);
     }
 
@@ -154,7 +154,7 @@ final class WaitText {
     private String deadlineSuffix(SlotView slot) {
         return slot.progress().map(SlotProgress::getDeadlineClockMillis)
                 .filter(at -> at > 0 && at - nowMillis <= DEADLINE_WARNING_MILLIS)
-                .map(at -> " (start-deadline: " + TimeText.remaining(at - nowMillis) + " left)")
+                .map(at -> " (start-deadline: " + GoDuration.formatRemaining(at - nowMillis) + " left)")
                 .orElse("");
     }
 

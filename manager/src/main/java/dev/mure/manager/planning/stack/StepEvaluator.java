@@ -13,8 +13,8 @@ import dev.mure.manager.planning.rollout.UpdatePolicy;
 import dev.mure.manager.planning.stack.StepStatus.Kind;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
+import dev.mure.node.template.GoDuration;
 import dev.mure.spec.SpecDefaults;
-import dev.mure.spec.TimeText;
 import dev.mure.v1.FailureKind;
 import dev.mure.v1.PauseCause;
 import dev.mure.v1.Revision;
@@ -194,7 +194,7 @@ public final class StepEvaluator {
             return status;
         }
         return new StepStatus(Kind.FAILED,
-                service.getName() + " does not run after " + TimeText.remaining(nowMillis - since)
+                service.getName() + " does not run after " + GoDuration.formatRemaining(nowMillis - since)
                         + (status.message().isEmpty() ? "" : ": " + status.message()),
                 status.failure());
     }

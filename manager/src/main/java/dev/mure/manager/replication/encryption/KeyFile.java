@@ -3,7 +3,7 @@ package dev.mure.manager.replication.encryption;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.mure.node.DataDirectory;
-import dev.mure.node.DurableFile;
+import dev.mure.node.DurableFiles;
 import dev.mure.v1.DataKeyRing;
 import java.io.IOException;
 import java.io.StringReader;
@@ -137,14 +137,14 @@ public final class KeyFile {
     private void write(KeyRing ring, KeyLock lock) throws IOException {
         boolean locked = lock.key().isPresent();
         if (!locked && !Files.exists(kekFile)) {
-            DurableFile.replace(kekFile, base64(randomBytes(DataKey.BYTES)) + "\n");
+            DurableFiles.replace(kekFile, base64(randomBytes(DataKey.BYTES)) + "\n");
         }
         SecretKey key = locked ? lock.key().get().secret() : readKek();
         byte[] salt = randomBytes(MessageKey.SALT_BYTES);
         byte[] nonce = randomBytes(MessageKey.NONCE_BYTES);
         byte[] sealed = MessageKey.derive(key, salt, PURPOSE)
                 .seal(nonce, associatedData(ring.clusterId(), locked), ring.toProto().toByteArray());
-        DurableFile.replace(file, """
+        DurableFiles.replace(file, """
                 cluster=%s
                 locked=%s
                 since=%d
@@ -154,7 +154,7 @@ public final class KeyFile {
                 """.formatted(ring.clusterId(), locked, lock.sinceIndex(), base64(salt), base64(nonce),
                 base64(sealed)));
         if (locked && Files.deleteIfExists(kekFile)) {
-            DurableFile.syncDirectory(DurableFile.directoryOf(file));
+            DurableFiles.sync(DurableFiles.directoryOf(file));
         }
     }
 
@@ -175,13 +175,13 @@ public final class KeyFile {
 
     private SecretKey readKek() throws IOException {
         if (!Files.exists(kekFile)) {
-            throw new IOException(kekFile + " is missing: bring it back, or empty " + DurableFile.directoryOf(file)
+            throw new IOException(kekFile + " is missing: bring it back, or empty " + DurableFiles.directoryOf(file)
                     + " and join as a new manager");
         }
         try {
             return new SecretKeySpec(Base64.getDecoder().decode(Files.readString(kekFile).strip()), "HKDF");
         } catch (IllegalArgumentException e) {
-            throw new IOException(kekFile + " is damaged: bring it back, or empty " + DurableFile.directoryOf(file)
+            throw new IOException(kekFile + " is damaged: bring it back, or empty " + DurableFiles.directoryOf(file)
                     + " and join as a new manager", e);
         }
     }
@@ -215,7 +215,7 @@ public final class KeyFile {
 
     private IOException corruptFile(String reason) {
         return new IOException(file + " is damaged (" + reason + "): bring it back, or empty "
-                + DurableFile.directoryOf(file) + " and join as a new manager");
+                + DurableFiles.directoryOf(file) + " and join as a new manager");
     }
 
     private byte[] randomBytes(int length) {

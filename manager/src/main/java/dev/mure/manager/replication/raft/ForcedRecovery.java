@@ -1,7 +1,6 @@
 package dev.mure.manager.replication.raft;
 
 import dev.mure.manager.replication.encryption.DataKeys;
-import dev.mure.manager.replication.raft.disk.DurableFiles;
 import dev.mure.manager.replication.raft.disk.RaftIdentity;
 import dev.mure.manager.replication.raft.disk.RaftSettings;
 import dev.mure.manager.replication.raft.disk.RaftStartException;
@@ -9,6 +8,7 @@ import dev.mure.manager.replication.raft.disk.RecoveryMarker;
 import dev.mure.manager.replication.raft.voters.Voter;
 import dev.mure.manager.replication.raft.workarounds.PeerTls;
 import dev.mure.node.Deadline;
+import dev.mure.node.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -123,7 +123,7 @@ public final class ForcedRecovery {
             Path configuration = survivor.identity().groupDir(settings).resolve("current").resolve("raft-meta.conf");
             // The newest configuration wins, so this one must come after every entry in the log.
             TermIndex afterLastEntry = TermIndex.valueOf(survivor.lastTerm(), survivor.lastIndex() + 1);
-            DurableFiles.write(configuration,
+            DurableFiles.replace(configuration,
                     singleMemberConfiguration(afterLastEntry, survivor.identity().peerId(),
                             newSettings.advertisedAddress()).toByteArray());
         } catch (IOException e) {

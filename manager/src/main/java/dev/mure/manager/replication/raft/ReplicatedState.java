@@ -8,7 +8,6 @@ import dev.mure.manager.replication.encryption.IntegrityException;
 import dev.mure.manager.replication.encryption.KeyLock;
 import dev.mure.manager.replication.encryption.KeyMissingException;
 import dev.mure.manager.replication.encryption.UnlockKey;
-import dev.mure.manager.replication.raft.disk.DurableFiles;
 import dev.mure.manager.replication.raft.disk.EntryCodec;
 import dev.mure.manager.replication.raft.disk.IntroducedKeys;
 import dev.mure.manager.replication.raft.disk.LogCheck;
@@ -21,6 +20,8 @@ import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.StateDelta;
 import dev.mure.manager.state.store.TransactionResult;
 import dev.mure.manager.state.store.UnsupportedEntryException;
+import dev.mure.node.Directories;
+import dev.mure.node.DurableFiles;
 import dev.mure.v1.Batch;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -167,7 +168,7 @@ final class ReplicatedState extends BaseStateMachine {
             Optional<String> conflict = SnapshotDirectory.findReceived(incomingDir)
                     .flatMap(new LogOverlap(division())::findConflict);
             if (conflict.isPresent()) {
-                DurableFiles.deleteTree(incomingDir);
+                Directories.deleteTree(incomingDir);
                 RuntimeException rejection = new IllegalStateException("snapshot rejected: " + conflict.get());
                 rejection.setStackTrace(new StackTraceElement[0]); // Expected, but Ratis logs it as an error.
                 throw rejection;
@@ -201,7 +202,7 @@ final class ReplicatedState extends BaseStateMachine {
     /** Ratis does not sync a received snapshot to disk, yet drops the log that the snapshot replaces. */
     private void forceIncomingSnapshot() {
         try {
-            DurableFiles.forceTree(incomingDir());
+            DurableFiles.syncTree(incomingDir());
         } catch (IOException e) {
             log.warn("The incoming snapshot may not survive a power loss: {}", e.toString());
         }
@@ -213,7 +214,7 @@ final class ReplicatedState extends BaseStateMachine {
         try {
             SnapshotDirectory.StoredSnapshot installed = snapshots.rescan()
                     .orElseThrow(() -> new IOException("the installed snapshot is missing"));
-            DurableFiles.force(groupDir());
+            DurableFiles.sync(groupDir());
             restore(installed);
             observer.onApplied(installed.position());
             getLifeCycle().transition(LifeCycle.State.STARTING);

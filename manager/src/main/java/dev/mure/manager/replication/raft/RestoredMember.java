@@ -1,13 +1,13 @@
 package dev.mure.manager.replication.raft;
 
 import dev.mure.manager.replication.encryption.DataKeys;
-import dev.mure.manager.replication.raft.disk.DurableFiles;
 import dev.mure.manager.replication.raft.disk.RaftIdentity;
 import dev.mure.manager.replication.raft.disk.RaftSettings;
 import dev.mure.manager.replication.raft.disk.RaftStartException;
 import dev.mure.manager.replication.raft.disk.RatisProperties;
 import dev.mure.manager.replication.raft.disk.SnapshotDirectory;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.node.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -73,7 +73,7 @@ public final class RestoredMember {
         storage.getMetadataFile()
                 .persist(RaftStorageMetadata.valueOf(SNAPSHOT_POSITION.getTerm(),
                         RaftPeerId.valueOf(identity.peerId())));
-        DurableFiles.write(current.resolve("raft-meta.conf"),
+        DurableFiles.replace(current.resolve("raft-meta.conf"),
                 ForcedRecovery
                         .singleMemberConfiguration(SNAPSHOT_POSITION, identity.peerId(), settings.advertisedAddress())
                         .toByteArray());

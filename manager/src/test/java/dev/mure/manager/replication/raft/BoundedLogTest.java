@@ -1,10 +1,10 @@
 package dev.mure.manager.replication.raft;
 
-import dev.mure.manager.replication.raft.disk.DurableFiles;
 import dev.mure.manager.replication.raft.disk.LogFiles;
 import dev.mure.manager.replication.raft.disk.SnapshotPolicy;
 import dev.mure.manager.replication.raft.feed.Subscription;
 
+import dev.mure.node.Directories;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -91,7 +91,7 @@ class BoundedLogTest {
 
     private static long snapshots(Path group) {
         try {
-            return DurableFiles.list(group.resolve("sm")).stream().filter(file -> !file.toString().endsWith(".md5"))
+            return Directories.list(group.resolve("sm")).stream().filter(file -> !file.toString().endsWith(".md5"))
                     .count();
         } catch (IOException e) {
             throw new IllegalStateException(e);

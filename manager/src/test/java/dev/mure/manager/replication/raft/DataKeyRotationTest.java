@@ -6,11 +6,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import dev.mure.features.FeatureLevel;
 import dev.mure.manager.replication.encryption.KeyRing;
-import dev.mure.manager.replication.raft.disk.DurableFiles;
 import dev.mure.manager.replication.raft.disk.RaftSettings;
 import dev.mure.manager.replication.raft.disk.RaftStartException;
 import dev.mure.manager.replication.raft.disk.SnapshotDirectory;
 import dev.mure.manager.replication.raft.workarounds.PeerOnlyFilter;
+import dev.mure.node.Directories;
 import dev.mure.v1.Batch;
 import dev.mure.v1.BeginDataKey;
 import dev.mure.v1.Cluster;
@@ -187,7 +187,7 @@ class DataKeyRotationTest {
 
     private static long snapshots(TestCluster cluster, RaftMember member) {
         try {
-            return DurableFiles.list(member.identity().groupDir(cluster.settingsOf(member)).resolve("sm")).stream()
+            return Directories.list(member.identity().groupDir(cluster.settingsOf(member)).resolve("sm")).stream()
                     .filter(path -> SnapshotDirectory.position(path).isPresent())
                     // A snapshot without its digest would be dropped at the next start.
                     .filter(path -> Files.exists(Path.of(path + ".md5")))

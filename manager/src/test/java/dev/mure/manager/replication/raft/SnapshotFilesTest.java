@@ -7,12 +7,12 @@ import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
 import dev.mure.manager.replication.encryption.DataKeys;
 import dev.mure.manager.replication.encryption.KeyRing;
-import dev.mure.manager.replication.raft.disk.DurableFiles;
 import dev.mure.manager.replication.raft.disk.SnapshotDamagedException;
 import dev.mure.manager.replication.raft.disk.SnapshotDirectory;
 import dev.mure.manager.replication.raft.disk.SnapshotFile;
 import dev.mure.manager.state.store.Applier;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.node.Directories;
 import dev.mure.v1.SnapshotHeader;
 import java.io.ByteArrayOutputStream;
 import java.io.File;
@@ -177,7 +177,7 @@ class SnapshotFilesTest {
             directory.adopt();
             directory.cleanupOldSnapshots(new SnapshotRetentionPolicy() {});
         }
-        assertThat(DurableFiles.list(sm)).containsExactly(sm.resolve("snapshot.1_4"), sm.resolve("snapshot.1_4.md5"),
+        assertThat(Directories.list(sm)).containsExactly(sm.resolve("snapshot.1_4"), sm.resolve("snapshot.1_4.md5"),
                 sm.resolve("snapshot.1_5"), sm.resolve("snapshot.1_5.md5"));
     }
 
@@ -187,7 +187,7 @@ class SnapshotFilesTest {
         Files.writeString(sm.resolve("snapshot.1_9.tmp"), "half");
         Files.writeString(sm.resolve("snapshot.1_8"), "without its digest");
         assertThat(directory.rescan().orElseThrow().position()).isEqualTo(TermIndex.valueOf(1, 3));
-        assertThat(DurableFiles.list(sm)).containsExactly(sm.resolve("snapshot.1_3"), sm.resolve("snapshot.1_3.md5"));
+        assertThat(Directories.list(sm)).containsExactly(sm.resolve("snapshot.1_3"), sm.resolve("snapshot.1_3.md5"));
     }
 
     @Test

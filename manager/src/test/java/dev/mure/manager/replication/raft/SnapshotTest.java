@@ -3,12 +3,12 @@ package dev.mure.manager.replication.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.mure.manager.replication.raft.disk.DurableFiles;
 import dev.mure.manager.replication.raft.disk.RaftStartException;
 import dev.mure.manager.replication.raft.disk.SnapshotDirectory;
 import dev.mure.manager.replication.raft.disk.SnapshotFile;
 import dev.mure.manager.replication.raft.disk.SnapshotPolicy;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.node.Directories;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -101,7 +101,7 @@ class SnapshotTest {
             }
             Path sm = member.identity().groupDir(cluster.settingsOf(member)).resolve("sm");
             int checked = 0;
-            for (Path file : DurableFiles.list(sm)) {
+            for (Path file : Directories.list(sm)) {
                 Optional<TermIndex> position = SnapshotDirectory.position(file);
                 if (position.isPresent()) {
                     ClusterState state = SnapshotFile.read(file, position.get(), TestKeys.fresh());
@@ -130,7 +130,7 @@ class SnapshotTest {
             assertThat(TestCluster.contents(cluster.leader().feed().current())).isEqualTo(before);
             cluster.stop(again);
 
-            List<Path> snapshots = DurableFiles.list(group.resolve("sm")).stream()
+            List<Path> snapshots = Directories.list(group.resolve("sm")).stream()
                     .filter(file -> SnapshotDirectory.position(file).isPresent())
                     .toList();
             Path newest = snapshots.stream()

@@ -6,7 +6,6 @@ import static org.awaitility.Awaitility.await;
 import dev.mure.features.FeatureLevel;
 import dev.mure.manager.replication.encryption.DataKeys;
 import dev.mure.manager.replication.encryption.KeyRing;
-import dev.mure.manager.replication.raft.disk.DurableFiles;
 import dev.mure.manager.replication.raft.disk.RaftIdentity;
 import dev.mure.manager.replication.raft.disk.RaftSettings;
 import dev.mure.manager.replication.raft.disk.SnapshotPolicy;
@@ -14,6 +13,7 @@ import dev.mure.manager.replication.raft.feed.StateChange;
 import dev.mure.manager.replication.raft.workarounds.PeerOnlyFilter;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.StateDelta;
+import dev.mure.node.Directories;
 import dev.mure.v1.Batch;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.Node;
@@ -168,7 +168,7 @@ public final class TestCluster implements AutoCloseable {
         // Unblocks the old id, so that only the members themselves distinguish the old member from the new one.
         network.joined(member.peerId());
         forget(member);
-        DurableFiles.deleteTree(same.dataDir());
+        Directories.deleteTree(same.dataDir());
         RaftMember again =
                 RaftBootstrap.join(same, CLUSTER_ID, members.getFirst().identity().groupId(), nodeId, environment());
         add(again, same);

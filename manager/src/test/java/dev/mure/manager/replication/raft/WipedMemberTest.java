@@ -3,10 +3,10 @@ package dev.mure.manager.replication.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.mure.manager.replication.raft.disk.DurableFiles;
 import dev.mure.manager.replication.raft.disk.RaftIdentity;
 import dev.mure.manager.replication.raft.disk.RaftSettings;
 import dev.mure.manager.replication.raft.disk.RaftStartException;
+import dev.mure.node.Directories;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
@@ -30,7 +30,7 @@ class WipedMemberTest {
             RaftMember lost = cluster.followers().getFirst();
             RaftSettings settings = cluster.settingsOf(lost);
             cluster.stop(lost);
-            DurableFiles.deleteTree(settings.raftDir());
+            Directories.deleteTree(settings.raftDir());
 
             assertThatThrownBy(() -> cluster.restart(lost)).isInstanceOf(RaftStartException.class)
                     .hasMessageContaining("raft-meta")
@@ -44,7 +44,7 @@ class WipedMemberTest {
             assertThat(settings.raftDir()).doesNotExist();
 
             cluster.forget(lost);
-            DurableFiles.deleteTree(settings.dataDir());
+            Directories.deleteTree(settings.dataDir());
             RaftMember again = cluster.joiner("n9");
             cluster.admit(again);
             assertThat(again.peerId()).isNotEqualTo(lost.peerId());

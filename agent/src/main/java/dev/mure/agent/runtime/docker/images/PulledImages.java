@@ -1,6 +1,6 @@
 package dev.mure.agent.runtime.docker.images;
 
-import dev.mure.node.DurableFile;
+import dev.mure.node.DurableFiles;
 import dev.mure.node.registry.ImageName;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -90,7 +90,7 @@ public final class PulledImages {
     private void write() {
         if (file.isPresent()) {
             try {
-                DurableFile.replace(file.get(), images.stream().map(Pulled::toLine).collect(Collectors.joining()));
+                DurableFiles.replace(file.get(), images.stream().map(Pulled::toLine).collect(Collectors.joining()));
             } catch (IOException e) {
                 // At worst this wastes disk space: an image that is not on the list is never removed.
                 log.warn("Can't write {}: {}", file.get(), e.getMessage());

@@ -1,6 +1,7 @@
 package dev.mure.manager.api.control.image;
 
 import dev.mure.manager.api.common.AgentQueries;
+import dev.mure.manager.api.control.service.ResolvedImage;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.Deadline;
 import dev.mure.node.registry.ImageName;
@@ -112,25 +113,10 @@ public final class ImageDetailsQuery {
         for (Future<Optional<ImageDetails>> response : pending) {
             Optional<ImageDetails> details = await(response);
             if (details.isPresent()) {
-                merged = Optional.of(merge(merged.orElse(details.get()), details.get()));
+                merged = Optional.of(ResolvedImage.merge(merged.orElse(details.get()), details.get()));
             }
         }
         return merged;
-    }
-
-    /**
-     * Returns the union of both. Unknown platforms allow every node, so if either side's are unknown, so are the
-     * result's.
-     */
-    public static ImageDetails merge(ImageDetails first, ImageDetails second) {
-        ImageDetails.Builder merged = ImageDetails.newBuilder().addAllVolumes(
-                Stream.concat(first.getVolumesList().stream(), second.getVolumesList().stream())
-                        .distinct().sorted().toList());
-        if (first.getPlatformsCount() > 0 && second.getPlatformsCount() > 0) {
-            merged.addAllPlatforms(Stream.concat(first.getPlatformsList().stream(), second.getPlatformsList().stream())
-                    .distinct().toList());
-        }
-        return merged.build();
     }
 
     private Future<Optional<ImageDetails>> queryAsync(Node node, DescribeImage request, Deadline deadline) {

@@ -74,7 +74,7 @@ public final class ImageResolver {
             return ResolvedImage.NONE;
         }
         ImageRequest imageRequest =
-                validatedRequest(state, request.getSpec(), login(request).login(), Optional.empty());
+                validatedRequest(state, request.getSpec(), RequestLogin.of(request).login(), Optional.empty());
         ResolvedImage image = lookUp
                 ? resolveDigest(imageRequest, request.getImageDigest())
                 : lookup.refresh(state, imageRequest.task(), imageRequest.login(), "", LeaderForwarding.timeLeft());
@@ -110,7 +110,7 @@ public final class ImageResolver {
         }
         String name = request.getSpec().getTask().getContainer().getImage();
         ImageRequest imageRequest = validatedRequest(state, request.getSpec(),
-                login(request).login().or(() -> ServiceLogins.find(state, service.getId(), name)),
+                RequestLogin.of(request).login().or(() -> ServiceLogins.find(state, service.getId(), name)),
                 state.currentRevision(service));
         String pinnedDigest = lookUp ? "" : next.orElseThrow().getImageDigest();
         ResolvedImage image = ResolvedImage.NONE;
@@ -238,16 +238,6 @@ public final class ImageResolver {
                         login.or(() -> ServiceLogins.findInAnyService(state, request.getImage())),
                         LeaderForwarding.timeLeft()))
                 .build();
-    }
-
-    static RequestLogin login(CreateServiceRequest request) {
-        return new RequestLogin(
-                request.hasRegistryLogin() ? Optional.of(request.getRegistryLogin()) : Optional.empty());
-    }
-
-    static RequestLogin login(UpdateServiceRequest request) {
-        return new RequestLogin(
-                request.hasRegistryLogin() ? Optional.of(request.getRegistryLogin()) : Optional.empty());
     }
 
     private static ImageRequest validatedRequest(ClusterState state, ServiceSpec spec, Optional<RegistryLogin> login,

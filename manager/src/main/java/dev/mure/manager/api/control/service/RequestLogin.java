@@ -5,14 +5,26 @@ import dev.mure.manager.planning.ServiceLogins;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.node.registry.ImageName;
 import dev.mure.spec.SpecValidation;
+import dev.mure.v1.CreateServiceRequest;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.RegistryLogin;
 import dev.mure.v1.TaskSpec;
+import dev.mure.v1.UpdateServiceRequest;
 import java.util.List;
 import java.util.Optional;
 
 /** The registry credentials that a request supplies for its image. */
 public record RequestLogin(Optional<RegistryLogin> login) {
+
+    static RequestLogin of(CreateServiceRequest request) {
+        return new RequestLogin(
+                request.hasRegistryLogin() ? Optional.of(request.getRegistryLogin()) : Optional.empty());
+    }
+
+    static RequestLogin of(UpdateServiceRequest request) {
+        return new RequestLogin(
+                request.hasRegistryLogin() ? Optional.of(request.getRegistryLogin()) : Optional.empty());
+    }
 
     /** Returns the mutations that store the credentials with the service. */
     public List<Mutation> storeMutations(String serviceId) {

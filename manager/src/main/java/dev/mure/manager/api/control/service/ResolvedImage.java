@@ -1,6 +1,5 @@
 package dev.mure.manager.api.control.service;
 
-import dev.mure.manager.api.control.image.ImageDetailsQuery;
 import dev.mure.node.registry.ImageName;
 import dev.mure.v1.ImageChoice;
 import dev.mure.v1.ImageDetails;
@@ -8,6 +7,7 @@ import dev.mure.v1.Revision;
 import dev.mure.v1.TaskSpec;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * The result of resolving an image tag.
@@ -55,8 +55,23 @@ public record ResolvedImage(Optional<String> digest, List<String> warnings, Opti
      */
     Optional<Revision> widenPlatforms(Revision current) {
         return details.filter(_ -> current.getImageDigest().isEmpty())
-                .map(found -> ImageDetailsQuery.merge(current.getImageDetails(), found))
+                .map(found -> merge(current.getImageDetails(), found))
                 .filter(merged -> merged.getPlatformsCount() > current.getImageDetails().getPlatformsCount())
                 .map(merged -> current.toBuilder().setImageDetails(merged).build());
+    }
+
+    /**
+     * Returns the union of both. Unknown platforms allow every node, so if either side's are unknown, so are the
+     * result's.
+     */
+    public static ImageDetails merge(ImageDetails first, ImageDetails second) {
+        ImageDetails.Builder merged = ImageDetails.newBuilder().addAllVolumes(
+                Stream.concat(first.getVolumesList().stream(), second.getVolumesList().stream())
+                        .distinct().sorted().toList());
+        if (first.getPlatformsCount() > 0 && second.getPlatformsCount() > 0) {
+            merged.addAllPlatforms(Stream.concat(first.getPlatformsList().stream(), second.getPlatformsList().stream())
+                    .distinct().toList());
+        }
+        return merged.build();
     }
 }

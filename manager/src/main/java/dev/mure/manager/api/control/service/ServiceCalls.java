@@ -48,7 +48,7 @@ public final class ServiceCalls implements ControlMethods.MethodGroup {
     @Override
     public void addTo(ControlMethods methods) {
         methods.write(ControlGrpc.getCreateServiceMethod(), request -> {
-            CreateService creation = new CreateService(ids.next(), request.getSpec(), ImageResolver.login(request),
+            CreateService creation = new CreateService(ids.next(), request.getSpec(), RequestLogin.of(request),
                     images.resolve(request), request.hasSent() ? Optional.of(request.getSent()) : Optional.empty());
             return request.hasArrival() ? new ImportService(creation, request.getArrival()) : creation;
         });

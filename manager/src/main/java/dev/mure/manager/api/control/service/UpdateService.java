@@ -72,7 +72,7 @@ public record UpdateService(UpdateServiceRequest request, ResolvedImage image,
                 ResolvedSpec.of(pending, service.getId(), request.getSpec()), before);
         requireSameIdentity(before, after);
         ResolvedSpec.requireCompatibleVolumes(pending, before.getTask(), after.getTask());
-        RequestLogin login = ImageResolver.login(request);
+        RequestLogin login = RequestLogin.of(request);
         login.validateFor(after.getTask());
         String digest = pending.currentRevision(service).map(Revision::getImageDigest).orElse("");
         boolean sameImage = image.digest().isEmpty() || image.digest().get().equals(digest);

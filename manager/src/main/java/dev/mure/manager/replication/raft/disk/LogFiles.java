@@ -1,5 +1,6 @@
 package dev.mure.manager.replication.raft.disk;
 
+import dev.mure.node.Directories;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,7 +28,7 @@ public final class LogFiles {
 
     /** Returns the paths of all segment files. */
     static List<Path> list(Path current) throws IOException {
-        return DurableFiles.list(current)
+        return Directories.list(current)
                 .stream()
                 .filter(path -> SEGMENT.matcher(String.valueOf(path.getFileName())).matches())
                 .toList();
@@ -37,7 +38,7 @@ public final class LogFiles {
      * Returns the segments, oldest first. Skips an open segment of zero length, which was created but never written.
      */
     public static List<Segment> segments(Path current) throws IOException {
-        List<Path> files = DurableFiles.list(current);
+        List<Path> files = Directories.list(current);
         return files.stream()
                 .map(LogFiles::parseSegment)
                 .flatMap(Optional::stream)

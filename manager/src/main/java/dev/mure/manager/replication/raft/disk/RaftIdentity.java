@@ -1,6 +1,8 @@
 package dev.mure.manager.replication.raft.disk;
 
 import dev.mure.node.DataDirectory;
+import dev.mure.node.Directories;
+import dev.mure.node.DurableFiles;
 import java.io.IOException;
 import java.io.StringReader;
 import java.nio.charset.StandardCharsets;
@@ -89,8 +91,8 @@ public record RaftIdentity(String clusterId, UUID groupId, String peerId) {
      */
     private static void requireNoLog(RaftSettings settings) throws RaftStartException, IOException {
         if (Files.exists(settings.dataDir().resolve(CREATION_MARKER))) {
-            DurableFiles.deleteTree(settings.raftDir());
-        } else if (!DurableFiles.list(settings.raftDir()).isEmpty()) {
+            Directories.deleteTree(settings.raftDir());
+        } else if (!Directories.list(settings.raftDir()).isEmpty()) {
             throw new RaftStartException(settings.raftDir() + " holds a log, but " + settings.dataDir().resolve(FILE)
                     + " is missing: bring it back, or empty " + settings.dataDir() + " and join as a new manager");
         }
@@ -102,7 +104,7 @@ public record RaftIdentity(String clusterId, UUID groupId, String peerId) {
      */
     public static void beginCreation(RaftSettings settings) throws IOException {
         Files.createDirectories(settings.dataDir());
-        DurableFiles.write(settings.dataDir().resolve(CREATION_MARKER), new byte[0]);
+        DurableFiles.replace(settings.dataDir().resolve(CREATION_MARKER), new byte[0]);
         for (Path stale : List.of(AppliedIndexFile.path(settings), VotersFile.path(settings))) {
             Files.deleteIfExists(stale);
         }
@@ -111,16 +113,16 @@ public record RaftIdentity(String clusterId, UUID groupId, String peerId) {
 
     /** Syncs the log directories, then writes the identity. */
     public void commit(RaftSettings settings) throws IOException {
-        DurableFiles.force(groupDir(settings).resolve("current"));
-        DurableFiles.force(groupDir(settings));
-        DurableFiles.force(settings.raftDir());
+        DurableFiles.sync(groupDir(settings).resolve("current"));
+        DurableFiles.sync(groupDir(settings));
+        DurableFiles.sync(settings.raftDir());
         String content = """
                 cluster=%s
                 group=%s
                 peer=%s
                 checksum=%s
                 """.formatted(clusterId, groupId, peerId, checksum());
-        DurableFiles.write(settings.dataDir().resolve(FILE), content.getBytes(StandardCharsets.UTF_8));
+        DurableFiles.replace(settings.dataDir().resolve(FILE), content);
         Files.deleteIfExists(settings.dataDir().resolve(CREATION_MARKER));
     }
 
@@ -132,12 +134,12 @@ public record RaftIdentity(String clusterId, UUID groupId, String peerId) {
      */
     public Path archive(RaftSettings settings) throws IOException {
         Path archiveDir = settings.dataDir().resolve("raft-left-" + peerId);
-        DurableFiles.deleteTree(archiveDir);
+        Directories.deleteTree(archiveDir);
         Files.createDirectories(archiveDir);
         // Move the identity first: a log without one is not mistaken for a member.
         Files.move(settings.dataDir().resolve(FILE), archiveDir.resolve(FILE));
         Files.move(settings.raftDir(), archiveDir.resolve("raft"));
-        DurableFiles.force(settings.dataDir());
+        DurableFiles.sync(settings.dataDir());
         return archiveDir;
     }
 
@@ -160,7 +162,7 @@ public record RaftIdentity(String clusterId, UUID groupId, String peerId) {
 
     /** Deletes a directory that {@link #archive} created. */
     public static void deleteArchive(Path archiveDir) throws IOException {
-        DurableFiles.deleteTree(archiveDir);
+        Directories.deleteTree(archiveDir);
     }
 
     public Path groupDir(RaftSettings settings) {

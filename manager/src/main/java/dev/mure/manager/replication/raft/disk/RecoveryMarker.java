@@ -1,7 +1,7 @@
 package dev.mure.manager.replication.raft.disk;
 
+import dev.mure.node.DurableFiles;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
@@ -14,7 +14,7 @@ public final class RecoveryMarker {
     private RecoveryMarker() {}
 
     public static void write(RaftSettings settings, boolean moved) throws IOException {
-        DurableFiles.write(file(settings), (moved ? MOVED : "").getBytes(StandardCharsets.UTF_8));
+        DurableFiles.replace(file(settings), (moved ? MOVED : ""));
     }
 
     public static boolean exists(RaftSettings settings) {
@@ -28,7 +28,7 @@ public final class RecoveryMarker {
 
     public static void delete(RaftSettings settings) throws IOException {
         Files.deleteIfExists(file(settings));
-        DurableFiles.force(settings.dataDir());
+        DurableFiles.sync(settings.dataDir());
     }
 
     private static Path file(RaftSettings settings) {

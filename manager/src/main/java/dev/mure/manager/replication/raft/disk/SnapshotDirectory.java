@@ -2,6 +2,8 @@ package dev.mure.manager.replication.raft.disk;
 
 import dev.mure.manager.replication.encryption.DataKeys;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.node.Directories;
+import dev.mure.node.DurableFiles;
 import java.io.File;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -74,7 +76,7 @@ public final class SnapshotDirectory implements StateMachineStorage {
     /** Adopts the latest snapshot on disk, and deletes incomplete ones. */
     public synchronized Optional<StoredSnapshot> rescan() throws IOException {
         Optional<StoredSnapshot> newest = Optional.empty();
-        for (Path path : DurableFiles.list(dir())) {
+        for (Path path : Directories.list(dir())) {
             Optional<TermIndex> position = position(path);
             if (position.isEmpty() ? path.toString().endsWith(".tmp") : isIncomplete(path)) {
                 Files.delete(path);
@@ -135,7 +137,7 @@ public final class SnapshotDirectory implements StateMachineStorage {
         }
         DurableFiles.publish(temporary, target.file());
         MD5FileUtil.saveMD5File(target.file().toFile(), md5);
-        DurableFiles.force(dir());
+        DurableFiles.sync(dir());
         written = info(target, md5);
         return true;
     }
@@ -185,7 +187,7 @@ public final class SnapshotDirectory implements StateMachineStorage {
         if (newest == null) {
             return;
         }
-        List<Path> old = DurableFiles.list(dir()).stream()
+        List<Path> old = Directories.list(dir()).stream()
                 .filter(path -> position(path).filter(termIndex -> termIndex.getIndex() <= newest.getIndex())
                         .isPresent())
                 .sorted(Comparator.comparing((Path path) -> position(path).orElseThrow(), BY_INDEX).reversed())
@@ -228,13 +230,13 @@ public final class SnapshotDirectory implements StateMachineStorage {
      */
     public static Optional<TermIndex> findReceived(Path incomingDir) throws IOException {
         Optional<TermIndex> received = Optional.empty();
-        for (Path transferDir : DurableFiles.list(incomingDir)) {
-            Optional<TermIndex> position = DurableFiles.list(transferDir).stream()
+        for (Path transferDir : Directories.list(incomingDir)) {
+            Optional<TermIndex> position = Directories.list(transferDir).stream()
                     .filter(file -> Files.exists(md5File(file)))
                     .flatMap(file -> position(file).stream())
                     .findFirst();
             if (position.isEmpty()) {
-                DurableFiles.deleteTree(transferDir);
+                Directories.deleteTree(transferDir);
             }
             received = received.or(() -> position);
         }
@@ -262,7 +264,7 @@ public final class SnapshotDirectory implements StateMachineStorage {
 
         static void repair(Path groupDir) throws IOException {
             Path directory = groupDir.resolve("sm");
-            List<Path> replaced = DurableFiles.list(groupDir).stream()
+            List<Path> replaced = Directories.list(groupDir).stream()
                     .filter(path -> String.valueOf(path.getFileName()).startsWith("sm.tmp"))
                     .toList();
             if (!Files.exists(directory)) {
@@ -273,12 +275,12 @@ public final class SnapshotDirectory implements StateMachineStorage {
                     log.warn("A snapshot was being installed when this manager stopped; reverting to {}", newest);
                     Files.move(newest, directory, StandardCopyOption.ATOMIC_MOVE);
                 }
-                DurableFiles.force(groupDir);
+                DurableFiles.sync(groupDir);
             }
             for (Path leftover : replaced) {
-                DurableFiles.deleteTree(leftover);
+                Directories.deleteTree(leftover);
             }
-            DurableFiles.deleteTree(groupDir.resolve("tmp"));
+            Directories.deleteTree(groupDir.resolve("tmp"));
         }
     }
 }

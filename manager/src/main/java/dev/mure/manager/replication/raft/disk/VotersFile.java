@@ -1,5 +1,6 @@
 package dev.mure.manager.replication.raft.disk;
 
+import dev.mure.node.DurableFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -56,7 +57,7 @@ public final class VotersFile {
         ByteBuffer content = ByteBuffer.allocate(Integer.BYTES + entry.length)
                 .putInt(checksum(entry, identity.peerId())).put(entry);
         try {
-            DurableFiles.write(path(settings), content.array());
+            DurableFiles.replace(path(settings), content.array());
         } catch (IOException e) {
             log.warn("{} can't be written: {}", path(settings), e.toString());
         }
@@ -73,7 +74,7 @@ public final class VotersFile {
         Optional<LogEntryProto> ratisEntry = parse(readIfExists(file));
         if (copy.isPresent() && ratisEntry.filter(candidate -> isUpToDate(candidate, copy.get())).isEmpty()) {
             log.warn("{} is damaged; recreating it from {}", file, path(settings));
-            DurableFiles.write(file, copy.get().toByteArray());
+            DurableFiles.replace(file, copy.get().toByteArray());
         } else if (ratisEntry.isEmpty() && Files.exists(file)) {
             throw new LogDamagedException(file + " does not list the members");
         }

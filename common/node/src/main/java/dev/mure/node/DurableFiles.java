@@ -18,15 +18,24 @@ import java.util.Objects;
  * Writes small files atomically and durably: after a power loss, a file has either its complete old content or its
  * complete new content.
  */
-public final class DurableFile {
+public final class DurableFiles {
 
-    private DurableFile() {}
+    private DurableFiles() {}
 
     /** Replaces the file's content. */
     public static void replace(Path file, String content) throws IOException {
-        Path temporary = writeTemporary(file, content);
+        publish(writeTemporary(file, content), file);
+    }
+
+    /** Replaces the file's content. */
+    public static void replace(Path file, byte[] content) throws IOException {
+        publish(writeTemporary(file, content), file);
+    }
+
+    /** Atomically renames a synced temporary file to its final name, and syncs the directory. */
+    public static void publish(Path temporary, Path file) throws IOException {
         Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-        syncDirectory(directoryOf(file));
+        sync(directoryOf(file));
     }
 
     /** Replaces the content of an existing file, preserving its owner, group and permissions. */
@@ -43,7 +52,7 @@ public final class DurableFile {
         } finally {
             Files.deleteIfExists(temporary);
         }
-        syncDirectory(directoryOf(file));
+        sync(directoryOf(file));
     }
 
     /**
@@ -56,7 +65,7 @@ public final class DurableFile {
         try {
             // A hard link, unlike a rename, fails when the target exists.
             Files.createLink(file, temporary);
-            syncDirectory(directoryOf(file));
+            sync(directoryOf(file));
             return true;
         } catch (FileAlreadyExistsException e) {
             return false;
@@ -65,17 +74,29 @@ public final class DurableFile {
         }
     }
 
-    /** Syncs a directory, so that its entries survive a power loss. */
-    public static void syncDirectory(Path directory) throws IOException {
-        try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
+    /** Syncs a file, or a directory's entries, to disk. */
+    public static void sync(Path path) throws IOException {
+        StandardOpenOption mode = Files.isDirectory(path) ? StandardOpenOption.READ : StandardOpenOption.WRITE;
+        try (FileChannel channel = FileChannel.open(path, mode)) {
             channel.force(true);
         }
     }
 
+    /** Syncs a directory and everything below it to disk. */
+    public static void syncTree(Path directory) throws IOException {
+        for (Path path : Directories.tree(directory)) {
+            sync(path);
+        }
+    }
+
     private static Path writeTemporary(Path file, String content) throws IOException {
+        return writeTemporary(file, content.getBytes(StandardCharsets.UTF_8));
+    }
+
+    private static Path writeTemporary(Path file, byte[] content) throws IOException {
         Path temporary = Files.createTempFile(directoryOf(file), file.getFileName() + ".", ".tmp");
         try (FileChannel channel = FileChannel.open(temporary, StandardOpenOption.WRITE)) {
-            ByteBuffer bytes = ByteBuffer.wrap(content.getBytes(StandardCharsets.UTF_8));
+            ByteBuffer bytes = ByteBuffer.wrap(content);
             while (bytes.hasRemaining()) {
                 channel.write(bytes);
             }

@@ -1,5 +1,6 @@
-package dev.mure.cli.context;
+package dev.mure.node;
 
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -9,6 +10,7 @@ import java.util.List;
 public final class Pem {
     public static final String CERTIFICATE = "CERTIFICATE";
     public static final String PRIVATE_KEY = "PRIVATE KEY";
+    public static final String PUBLIC_KEY = "PUBLIC KEY";
 
     private static final String BEGIN = "-----BEGIN ";
     private static final String DASHES = "-----";
@@ -17,7 +19,7 @@ public final class Pem {
     private Pem() {}
 
     /** Encodes one block, including its final newline. */
-    public static String block(String label, byte[] der) {
+    public static String encode(String label, byte[] der) {
         Base64.Encoder encoder = Base64.getMimeEncoder(LINE_LENGTH, new byte[]{'\n'});
         return BEGIN + label + DASHES + '\n' + encoder.encodeToString(der) + "\n-----END " + label + DASHES + '\n';
     }
@@ -27,7 +29,7 @@ public final class Pem {
      *
      * @throws IllegalArgumentException if a block is truncated or is not Base64
      */
-    public static List<byte[]> blocks(String label, String text) {
+    public static List<byte[]> decodeAll(String label, String text) {
         List<byte[]> blocks = new ArrayList<>();
         String header = BEGIN + label + DASHES;
         String footer = "-----END " + label + DASHES;
@@ -41,6 +43,24 @@ public final class Pem {
             blocks.add(Base64.getMimeDecoder()
                     .decode(text.substring(contentStart, contentEnd).getBytes(StandardCharsets.ISO_8859_1)));
             blockStart = text.indexOf(header, contentEnd);
+        }
+        return blocks;
+    }
+
+    /**
+     * Decodes all blocks with the given label from a file that Mure wrote.
+     *
+     * @throws IOException if a block is corrupt, or there are fewer than {@code minCount}
+     */
+    public static List<byte[]> decodeAtLeast(String label, String text, int minCount) throws IOException {
+        List<byte[]> blocks;
+        try {
+            blocks = decodeAll(label, text);
+        } catch (IllegalArgumentException e) {
+            throw new IOException(e.getMessage(), e);
+        }
+        if (blocks.size() < minCount) {
+            throw new IOException("no " + label + " in it");
         }
         return blocks;
     }

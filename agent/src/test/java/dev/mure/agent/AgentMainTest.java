@@ -111,9 +111,9 @@ class AgentMainTest {
         Path image = Files.createDirectories(directory.resolve("images/box/1"));
         Files.writeString(image.resolve("image.json"), "{\"Cmd\": [\"/bin/sleep\", \"1000\"]}");
         try (FakeManager manager = FakeManager.onLoopback("cluster")) {
-            manager.letIn(directory.resolve("data"));
+            manager.enroll(directory.resolve("data"));
             Process first = launch("first", manager);
-            FakeSession session = manager.session();
+            FakeSession session = manager.awaitSession();
             assertThat(session.hello().getNodeName()).isEqualTo("worker");
             assertThat(session.hello().getDescription().getRuntime()).isEqualTo("process");
             assertThat(directory.resolve("data/node")).hasContent("id=" + session.hello().getNodeId());
@@ -128,14 +128,14 @@ class AgentMainTest {
 
             first.destroy(); // SIGTERM
             assertThat(first.waitFor()).isZero();
-            assertThat(session.sawGoodbye()).isTrue();
+            assertThat(session.awaitCompletion()).isTrue();
             assertThat(task.isAlive()).isTrue();
             assertThat(directory.resolve("first.err")).content().contains(
                     "worker Agent: Node " + session.hello().getNodeId(),
                     "Joined cluster cluster");
 
             Process third = launch("third", manager);
-            FakeSession nextSession = manager.session();
+            FakeSession nextSession = manager.awaitSession();
             assertThat(nextSession.hello().getNodeId()).isEqualTo(session.hello().getNodeId());
             assertThat(nextSession.hello().getHeldTaskIdsList()).containsExactly("task1");
             nextSession.assign(assignments(TaskState.TASK_STATE_REMOVE, TaskState.TASK_STATE_RUNNING));
@@ -150,14 +150,14 @@ class AgentMainTest {
     void reconnectsWhenKilledRightAfterJoining() throws Exception {
         Files.createDirectories(directory.resolve("images"));
         try (FakeManager manager = FakeManager.onLoopback("cluster")) {
-            manager.letIn(directory.resolve("data"));
+            manager.enroll(directory.resolve("data"));
             Process first = launch("first", manager);
-            String node = manager.session().hello().getNodeId();
+            String node = manager.awaitSession().hello().getNodeId();
             first.destroyForcibly().waitFor();
 
             launch("second", List.of(), "127.0.0.1:" + freePort());
 
-            assertThat(manager.session().hello().getNodeId()).isEqualTo(node);
+            assertThat(manager.awaitSession().hello().getNodeId()).isEqualTo(node);
         }
     }
 
@@ -169,9 +169,9 @@ class AgentMainTest {
         Files.writeString(image.resolve("image.json"), "{\"Cmd\": [\"/bin/sleep\", \"1000\"]}");
         Path data = directory.resolve("data");
         try (TmpfsDisk disk = TmpfsDisk.mount(data); FakeManager manager = FakeManager.onLoopback("cluster")) {
-            manager.letIn(data);
+            manager.enroll(data);
             Process first = launch("first", manager);
-            FakeSession session = manager.session();
+            FakeSession session = manager.awaitSession();
             session.assign(assignments("task1", TaskState.TASK_STATE_RUNNING, TaskState.TASK_STATE_ASSIGNED));
             ProcessHandle task =
                     ProcessHandle.of(awaitState(session, TaskState.TASK_STATE_RUNNING).getContainer().getPid())
@@ -180,7 +180,7 @@ class AgentMainTest {
             first.destroyForcibly().waitFor();
 
             launch("second", List.of("-Djava.io.tmpdir=" + data), manager.hostAndPort());
-            FakeSession nextSession = manager.session();
+            FakeSession nextSession = manager.awaitSession();
             assertThat(nextSession.hello().getHeldTaskIdsList()).containsExactly("task1");
             nextSession.assign(assignments("task1", TaskState.TASK_STATE_RUNNING, TaskState.TASK_STATE_RUNNING));
             nextSession.assign(assignments("task2", TaskState.TASK_STATE_RUNNING, TaskState.TASK_STATE_ASSIGNED));
@@ -205,9 +205,9 @@ class AgentMainTest {
         Files.writeString(image.resolve("image.json"), new Gson().toJson(Map.of("Cmd",
                 List.of(JAVA, "-Xmx32m", "-cp", System.getProperty("java.class.path"), PortProgram.class.getName()))));
         try (FakeManager manager = FakeManager.onLoopback("cluster")) {
-            manager.letIn(directory.resolve("data"));
+            manager.enroll(directory.resolve("data"));
             launch("agent", manager);
-            FakeSession session = manager.session();
+            FakeSession session = manager.awaitSession();
             IngressPort port = IngressPort.newBuilder().setTargetPort(80).setPublishedPort(freePort())
                     .setOnlyAt("127.0.0.1").build();
             Assignments assignments = assignments(TaskState.TASK_STATE_RUNNING, TaskState.TASK_STATE_ASSIGNED);
@@ -217,14 +217,14 @@ class AgentMainTest {
             awaitState(session, TaskState.TASK_STATE_RUNNING);
             String trafficAddress = session.hello().getDescription().getTrafficAddress();
             assertThat(trafficAddress).startsWith("127.0.0.1:");
-            session.route(Routes.newBuilder().setIndex(7).setComplete(true).addChanged(Route.newBuilder()
+            session.sendRoutes(Routes.newBuilder().setIndex(7).setComplete(true).addChanged(Route.newBuilder()
                     .setServiceId("web")
                     .addPorts(port)
                     .setTasksExpected(true)
                     .addTargets(RouteTarget.newBuilder().setTaskId("task1").setNodeId(session.hello().getNodeId())
                             .setTrafficAddress(trafficAddress)))
                     .build());
-            assertThat(session.routesTaken()).isEqualTo(7);
+            assertThat(session.awaitRouteAck()).isEqualTo(7);
             Socket client = Awaitility.await().atMost(TIMEOUT).ignoreExceptions()
                     .until(() -> new Socket(InetAddress.getLoopbackAddress(), port.getPublishedPort()),
                             Socket::isConnected);
@@ -247,7 +247,7 @@ class AgentMainTest {
         Files.createDirectories(directory.resolve("images"));
         try (FakeManager manager = FakeManager.onLoopback("cluster");
                 FakeManager other = FakeManager.onLoopback("cluster")) {
-            manager.letIn(directory.resolve("data"));
+            manager.enroll(directory.resolve("data"));
             Process agent = launch("misled", List.of(), other.hostAndPort() + ",127.0.0.1:" + freePort());
             Awaitility.await().atMost(TIMEOUT).untilAsserted(() -> assertThat(directory.resolve("misled.err")).content()
                     .contains("No session with a manager; retrying", "the certificate is not of this cluster",
@@ -274,7 +274,7 @@ class AgentMainTest {
     void requestsAJoinTokenForAnExpiredCertificateWithAnUnknownKey() throws Exception {
         try (FakeManager manager = FakeManager.onLoopback("cluster")) {
             Instant issuedAt = Instant.now().minus(CertificateAuthority.NODE_LIFETIME).minusSeconds(10);
-            manager.letIn(directory.resolve("data"), issuedAt);
+            manager.enroll(directory.resolve("data"), issuedAt);
             Process process = launch("process", manager);
             assertThat(process.waitFor()).isEqualTo(1);
             assertThat(Files.readAllLines(directory.resolve("process.err"))).last().asString()
@@ -285,7 +285,7 @@ class AgentMainTest {
 
     private static TaskStatus awaitState(FakeSession session, TaskState state) throws InterruptedException {
         while (true) {
-            StatusReport report = session.report();
+            StatusReport report = session.awaitReport();
             session.acknowledge(report);
             for (TaskObservation observation : report.getObservationsList()) {
                 if (observation.getStatus().getState() == state) {

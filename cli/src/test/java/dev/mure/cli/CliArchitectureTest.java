@@ -41,13 +41,13 @@ class CliArchitectureTest {
     }
 
     @Test
-    void loadsAServerOnlyForThePages() {
+    void loadsTheHttpServerOnlyForTheWebUi() {
         noClasses().that().resideOutsideOfPackage("dev.mure.cli.command.ui").should().dependOnClassesThat()
                 .resideInAPackage("com.sun.net.httpserver").check(CLASSES);
     }
 
     @Test
-    void loadsTheLabOnlyToRunOne() {
+    void loadsTheLabOnlyForLabCommands() {
         noClasses().that().resideOutsideOfPackage("..command.lab..").should().dependOnClassesThat()
                 .resideInAPackage("dev.mure.lab..").check(CLASSES);
         noClasses().should().callMethodWhere(target(rawReturnType("dev.mure.client.MureClient")))
@@ -73,7 +73,7 @@ class CliArchitectureTest {
     }
 
     @Test
-    void formatsWithoutKnowingWhatFor() {
+    void formattingDoesNotDependOnItsCallers() {
         noClasses().that().resideInAPackage("dev.mure.cli.format..").should().dependOnClassesThat()
                 .resideInAnyPackage("dev.mure.cli.command..", "dev.mure.cli.connect..", "dev.mure.cli.progress..",
                         "dev.mure.cli.process..")

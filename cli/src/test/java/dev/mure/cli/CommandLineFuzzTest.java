@@ -73,35 +73,35 @@ class CommandLineFuzzTest {
 
     @Test
     void commands() throws IOException {
-        int runsEach = Math.max(1, Fuzz.runs() / COMMANDS.size());
+        int runsPerCommand = Math.max(1, Fuzz.runs() / COMMANDS.size());
         for (String command : COMMANDS) {
-            List<String> words = List.of(command.split(" "));
-            List<String> values = words.stream().filter(word -> word.startsWith("~")).map(word -> word.substring(1))
+            List<String> tokens = List.of(command.split(" "));
+            List<String> values = tokens.stream().filter(token -> token.startsWith("~")).map(token -> token.substring(1))
                     .toList();
             int[] run = {0};
-            Fuzz.allowing().fuzzStrings(values, runsEach, value -> assertAnswered(spoilt(words, value, run[0]++)));
+            Fuzz.allowing().fuzzStrings(values, runsPerCommand, value -> assertHandled(withFuzzedValue(tokens, value, run[0]++)));
         }
         manager.close();
     }
 
     /** Returns the arguments with one marked value replaced by the fuzzed value; the others stay valid. */
-    private static String[] spoilt(List<String> words, String value, int run) {
-        List<Integer> places = new ArrayList<>();
-        for (int i = 0; i < words.size(); i++) {
-            if (words.get(i).startsWith("~")) {
-                places.add(i);
+    private static String[] withFuzzedValue(List<String> tokens, String value, int run) {
+        List<Integer> positions = new ArrayList<>();
+        for (int i = 0; i < tokens.size(); i++) {
+            if (tokens.get(i).startsWith("~")) {
+                positions.add(i);
             }
         }
-        int place = places.get(run % places.size());
-        String[] arguments = new String[words.size()];
+        int position = positions.get(run % positions.size());
+        String[] arguments = new String[tokens.size()];
         for (int i = 0; i < arguments.length; i++) {
-            String word = words.get(i);
-            arguments[i] = i == place ? value : word.startsWith("~") ? word.substring(1) : word;
+            String token = tokens.get(i);
+            arguments[i] = i == position ? value : token.startsWith("~") ? token.substring(1) : token;
         }
         return arguments;
     }
 
-    private void assertAnswered(String... arguments) {
+    private void assertHandled(String... arguments) {
         CliRun run = CliRun.of(variables, new FakeTime(), arguments);
         assertThat(run.exitCode()).as("%s: %s", List.of(arguments), run.err()).isNotEqualTo(ExitCode.BUG);
         if (run.exitCode() != ExitCode.OK) {
@@ -126,22 +126,22 @@ class CommandLineFuzzTest {
                 """);
         assertThat(CliRun.of(variables, new FakeTime(), "context", "create", "good", "--host", "tcp://h:1", "--cert",
                 certificate.toString()).exitCode()).isEqualTo(ExitCode.OK);
-        String good = CliRun.of(variables, new FakeTime(), "context", "export", "good", "-").out();
+        String exported = CliRun.of(variables, new FakeTime(), "context", "export", "good", "-").out();
         Path file = directory.resolve("config/contexts/good.json");
         Path imported = directory.resolve("imported");
-        Fuzz.allowing().fuzzStrings(List.of(good), Fuzz.runs() / 4, text -> {
+        Fuzz.allowing().fuzzStrings(List.of(exported), Fuzz.runs() / 4, text -> {
             Files.write(file, text.getBytes(StandardCharsets.UTF_8));
-            assertAnswered("context", "ls");
-            assertAnswered("context", "inspect", "good");
+            assertHandled("context", "ls");
+            assertHandled("context", "inspect", "good");
             Files.write(imported, text.getBytes(StandardCharsets.UTF_8));
-            assertAnswered("context", "import", "other", imported.toString());
-            assertAnswered("context", "rm", "-f", "other");
+            assertHandled("context", "import", "other", imported.toString());
+            assertHandled("context", "rm", "-f", "other");
         });
         Fuzz.allowing().fuzzStrings(List.of(Files.readString(certificate)), Fuzz.runs() / 4, text -> {
             Files.write(certificate, text.getBytes(StandardCharsets.UTF_8));
-            assertAnswered("context", "create", "other", "--host", "tcp://h:1", "--cert",
+            assertHandled("context", "create", "other", "--host", "tcp://h:1", "--cert",
                     certificate.toString());
-            assertAnswered("context", "rm", "-f", "other");
+            assertHandled("context", "rm", "-f", "other");
         });
     }
 }

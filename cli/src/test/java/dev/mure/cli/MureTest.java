@@ -33,7 +33,7 @@ class MureTest extends TestWithManager {
         "completion tcsh|invalid value \"tcsh\" for the shell: expected bash, zsh, fish or man; see 'mure completion --help'",
         "manager --init|'manager' is a separate program: start it with the launcher bin/mure; see 'mure --help'"
     })
-    void tellsWrongUsageInOneLine(String arguments, String message) {
+    void reportsAUsageErrorInOneLine(String arguments, String message) {
         assertThat(mure(arguments.split(" ")))
                 .isEqualTo(new CliRun(ExitCode.WRONG_USAGE, "", "mure: " + message + "\n"));
         assertThat(manager.requests()).isEmpty();
@@ -82,7 +82,7 @@ class MureTest extends TestWithManager {
     }
 
     @Test
-    void saysInOneLineThatNoManagerIsThere() {
+    void reportsAnUnreachableManagerInOneLine() {
         CliRun run =
                 CliRun.of(Map.of("MURE_DATA_DIR", directory.toString() + "/none"), new FakeTime(), "service", "ls");
 
@@ -92,8 +92,8 @@ class MureTest extends TestWithManager {
     }
 
     @Test
-    void takesHostsFromTheFlag() {
-        manager.answer("GetCluster",
+    void theHostFlagOverridesTheVariable() {
+        manager.respond("GetCluster",
                 GetClusterResponse.newBuilder().setCluster(Cluster.newBuilder().setId("c1")).setLeaderId("n1").build());
 
         CliRun run = CliRun.of(Map.of("MURE_HOST", "unix:///wrong"), new FakeTime(), "--host",
@@ -112,7 +112,7 @@ class MureTest extends TestWithManager {
     }
 
     @Test
-    void endsInOneLineWhenTheVersionsClusterIsNotThere() {
+    void versionPrintsTheClientAndFailsIfTheClusterIsUnreachable() {
         CliRun run = CliRun.of(Map.of("MURE_HOST", "unix:///none"), new FakeTime(), "version");
 
         assertThat(run.out()).startsWith("Client:\n");
@@ -128,7 +128,7 @@ class MureTest extends TestWithManager {
     }
 
     @Test
-    void completesInFishAndHasAManualPage() {
+    void generatesFishCompletionAndAManPage() {
         assertThat(mure("completion", "fish").out()).contains(
                 "complete -c mure -n '__fish_seen_subcommand_from service; and __fish_seen_subcommand_from create'"
                 + " -l name -r -d 'Name of the service; generated if omitted.'\n");
@@ -138,8 +138,8 @@ class MureTest extends TestWithManager {
     }
 
     @Test
-    void takesAMistakeOfItsOwnForWhatItIs() {
-        manager.answer("ListServices", (out, _) -> out.write(
+    void reportsAnUnparsableResponseAsABug() {
+        manager.respond("ListServices", (out, _) -> out.write(
                 "HTTP/1.1 200 OK\r\nContent-Type: application/proto\r\nContent-Length: 2\r\n\r\n\n\u0005".getBytes(
                         java.nio.charset.StandardCharsets.ISO_8859_1)));
 

@@ -33,14 +33,14 @@ class SourceTreeTest {
 
     /** Creates a source tree and a fake Maven, which builds a distribution that prints its arguments. */
     @BeforeEach
-    void makeTree() throws IOException {
+    void createTree() throws IOException {
         tree = directory.resolve("tree");
         source = write(tree.resolve("cli/src/main/java/Mure.java"), "class Mure {}");
         write(tree.resolve("pom.xml"), "<project/>");
         write(tree.resolve("cli/pom.xml"), "<project/>");
-        program(tree.resolve("cli/src/main/dist/bin/mure"), "echo /a/jdk");
+        writeScript(tree.resolve("cli/src/main/dist/bin/mure"), "echo /a/jdk");
         Files.copy(Path.of("../mure"), tree.resolve("mure"), StandardCopyOption.COPY_ATTRIBUTES);
-        program(directory.resolve("bin/mvn"), """
+        writeScript(directory.resolve("bin/mvn"), """
                 for pom; do case $pom in */pom.xml) dist=${pom%/*}/cli/target/mure ;; esac; done
                 rm -rf "$dist"
                 mkdir -p "$dist/bin" "$dist/lib"
@@ -51,7 +51,7 @@ class SourceTreeTest {
     }
 
     @Test
-    void runsThroughLinks() throws Exception {
+    void runsThroughSymlinks() throws Exception {
         Path link = Files.createSymbolicLink(directory.resolve("mure"), tree.resolve("mure"));
         Path linkToLink = Files.createSymbolicLink(directory.resolve("m"), Path.of("mure"));
 
@@ -64,18 +64,18 @@ class SourceTreeTest {
         assertThat(run(tree.resolve("mure"))).contains("building");
         assertThat(run(tree.resolve("mure"))).doesNotContain("building");
 
-        letTimePass(tree);
+        backdate(tree);
         Files.writeString(source, "class Mure { int changed; }");
         assertThat(run(tree.resolve("mure"))).contains("building");
         assertThat(run(tree.resolve("mure"))).doesNotContain("building");
 
-        letTimePass(tree);
+        backdate(tree);
         Files.delete(source);
         assertThat(run(tree.resolve("mure"))).contains("building");
     }
 
     @Test
-    void copiedTreeIsNotBuiltAgain() throws Exception {
+    void doesNotRebuildACopiedTree() throws Exception {
         run(tree.resolve("mure"));
         run(tree.resolve("mure"));
         Path copy = directory.resolve("copy");
@@ -86,7 +86,7 @@ class SourceTreeTest {
 
         assertThat(run(copy.resolve("mure"))).isEqualTo("runs node ls\n");
 
-        letTimePass(copy);
+        backdate(copy);
         Files.writeString(copy.resolve("cli/pom.xml"), "<project>changed</project>");
         assertThat(run(copy.resolve("mure"))).contains("building");
     }
@@ -95,7 +95,7 @@ class SourceTreeTest {
      * Backdates all files by a second: changes within a few milliseconds get the same modification time, and no user
      * edits that fast.
      */
-    private static void letTimePass(Path tree) throws IOException {
+    private static void backdate(Path tree) throws IOException {
         try (Stream<Path> files = Files.walk(tree)) {
             for (Path file : files.toList()) {
                 Files.setLastModifiedTime(file,
@@ -128,7 +128,7 @@ class SourceTreeTest {
         }
     }
 
-    private static void program(Path file, String script) throws IOException {
+    private static void writeScript(Path file, String script) throws IOException {
         write(file, "#!/bin/sh\n" + script);
         Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rwxr-xr-x"));
     }

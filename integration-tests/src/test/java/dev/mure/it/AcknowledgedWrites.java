@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class AcknowledgedWrites implements AutoCloseable {
 
-    private static final long PACE_NANOS = 20_000_000;
+    private static final long WRITE_INTERVAL_NANOS = 20_000_000;
 
     private final MureClient control;
     private final String prefix;
@@ -27,20 +27,20 @@ final class AcknowledgedWrites implements AutoCloseable {
     private AcknowledgedWrites(MureClient control, String prefix) {
         this.control = control;
         this.prefix = prefix;
-        this.writer = Thread.ofVirtual().name("writes-" + prefix).start(this::write);
+        this.writer = Thread.ofVirtual().name("writes-" + prefix).start(this::writeLoop);
     }
 
     static AcknowledgedWrites start(LocalCluster cluster, String prefix) {
         return new AcknowledgedWrites(cluster.control(), prefix);
     }
 
-    private void write() {
+    private void writeLoop() {
         try {
             for (int i = 1; !stopped; i++) {
                 String name = prefix + "-" + i;
                 control.create(Specs.service(name, "redis:3.0.6", 0));
                 acknowledged.add(name);
-                LockSupport.parkNanos(PACE_NANOS);
+                LockSupport.parkNanos(WRITE_INTERVAL_NANOS);
             }
         } catch (Throwable e) {
             failure = e;
@@ -48,14 +48,14 @@ final class AcknowledgedWrites implements AutoCloseable {
     }
 
     /** Stops writing, asserts that each acknowledged service exists exactly once, and removes the services. */
-    void assertAllThere() {
+    void assertNoneLost() {
         close();
         assertThat(failure).as("failure of the writer").isNull();
         assertThat(acknowledged).isNotEmpty();
-        List<String> there = control.services().stream().map(service -> service.getSpec().getName())
+        List<String> existing = control.services().stream().map(service -> service.getSpec().getName())
                 .filter(name -> name.startsWith(prefix + "-")).toList();
-        assertThat(there).containsExactlyInAnyOrderElementsOf(acknowledged);
-        there.forEach(control::remove);
+        assertThat(existing).containsExactlyInAnyOrderElementsOf(acknowledged);
+        existing.forEach(control::remove);
     }
 
     @Override

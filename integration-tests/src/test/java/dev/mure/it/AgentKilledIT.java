@@ -22,7 +22,7 @@ class AgentKilledIT {
     private static final int REPLICAS = 3;
 
     @RegisterExtension
-    static final SharedCluster SHARED = SharedCluster.handedOn();
+    static final SharedCluster SHARED = SharedCluster.pooled();
 
     @Test
     void adoptsItsTasksDuringAnUpdate() {
@@ -38,7 +38,7 @@ class AgentKilledIT {
 
         cluster.control().update("updated", current -> Specs.withImage(current, "steered:2"));
         Task first = service.awaitTask("the first new task runs",
-                task -> task.getRevision() == 2 && ObservedService.runs(task));
+                task -> task.getRevision() == 2 && ObservedService.isRunning(task));
         SortedSet<Long> firstProcesses = service.processes().get(first.getId());
         MureProcess agent = agentOf(first.getId());
         agent.kill();
@@ -49,18 +49,18 @@ class AgentKilledIT {
         assertThat(service.processes()).as("the task that was there when its agent was killed")
                 .containsEntry(first.getId(), firstProcesses);
         assertThat(bystander.processes()).as("processes of a service that nobody touched").isEqualTo(untouched);
-        ObservedService.assertMachineMatchesState(cluster);
+        ObservedService.assertProcessesMatchState(cluster);
         cluster.awaitComplete();
     }
 
     @Test
-    void learnsHowATaskEndedWhileItWasAway() {
+    void reportsATaskExitThatHappenedWhileItWasDown() {
         LocalCluster cluster = SHARED.get();
         ObservedService service = new ObservedService(cluster, "ends");
         cluster.control().create(Specs.service("ends", "ending:1", REPLICAS));
         service.awaitRunning(1, REPLICAS);
         Task victim = service.tasks().getFirst();
-        List<String> others = service.tasks().stream().map(Task::getId).filter(id -> !id.equals(victim.getId()))
+        List<String> otherTaskIds = service.tasks().stream().map(Task::getId).filter(id -> !id.equals(victim.getId()))
                 .toList();
 
         MureProcess agent = agentOf(victim.getId());
@@ -70,13 +70,13 @@ class AgentKilledIT {
                 .until(() -> !cluster.taskProcesses().containsKey(victim.getId()));
         agent.start();
 
-        Task ended = service.awaitTask("the end is known", task -> task.getId().equals(victim.getId())
+        Task failed = service.awaitTask("the end is known", task -> task.getId().equals(victim.getId())
                 && task.getStatus().getState() == TaskState.TASK_STATE_FAILED);
-        assertThat(ended.getStatus().getContainer().getExitCode()).isEqualTo(3);
-        assertThat(ended.getStatus().getError()).isEqualTo("task: non-zero exit (3)");
+        assertThat(failed.getStatus().getContainer().getExitCode()).isEqualTo(3);
+        assertThat(failed.getStatus().getError()).isEqualTo("task: non-zero exit (3)");
         service.awaitRunning(1, REPLICAS);
-        assertThat(service.running(1)).extracting(Task::getId).containsAll(others);
-        ObservedService.assertMachineMatchesState(cluster);
+        assertThat(service.runningTasks(1)).extracting(Task::getId).containsAll(otherTaskIds);
+        ObservedService.assertProcessesMatchState(cluster);
     }
 
     private static MureProcess agentOf(String taskId) {

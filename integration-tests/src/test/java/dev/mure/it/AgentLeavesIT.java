@@ -29,7 +29,7 @@ class AgentLeavesIT {
     private final LocalCluster cluster = SHARED.get();
 
     @Test
-    void anAgentLeavesItsTasksGoElsewhereAndItComesBackAsAnotherNode() {
+    void agentLeavesItsTasksMoveAndItRejoinsAsANewNode() {
         MureProcess agent = cluster.stranger("agent", "leaver", List.of("--join", cluster.awaitLeader().address(),
                 "--token", cluster.reader().joinToken(CertificateRole.CERTIFICATE_ROLE_WORKER)));
         agent.start();
@@ -40,16 +40,16 @@ class AgentLeavesIT {
         String id = node("leaver").orElseThrow().getId();
         assertThat(service.tasks()).as("tasks on the node").anyMatch(task -> task.getNodeId().equals(id));
 
-        CliResult elsewhere = cluster.cli(cluster.agentHost("leaver")).run("node", "ls");
-        assertThat(elsewhere.err()).contains("This node is not a swarm manager.");
+        CliResult listing = cluster.cli(cluster.agentHost("leaver")).run("node", "ls");
+        assertThat(listing.err()).contains("This node is not a swarm manager.");
         assertThat(cluster.cli(cluster.agentHost("leaver")).run("swarm", "leave").succeeded())
                 .isEqualTo("Node left the swarm.\n");
         assertThat(agent.awaitExit()).as("exit code; %s", agent.log()).isZero();
         assertThat(node("leaver").orElseThrow().getState()).isEqualTo(NodeState.NODE_STATE_DOWN);
         assertThat(node("leaver").orElseThrow().getMessage()).isEqualTo("left the swarm");
         service.awaitRunning(1, 4);
-        assertThat(service.tasks()).filteredOn(ObservedService::runs).noneMatch(task -> task.getNodeId().equals(id));
-        ObservedService.assertMachineMatchesState(cluster);
+        assertThat(service.tasks()).filteredOn(ObservedService::isRunning).noneMatch(task -> task.getNodeId().equals(id));
+        ObservedService.assertProcessesMatchState(cluster);
 
         cluster.cli().run("node", "rm", "leaver").succeeded();
         agent.start();
@@ -61,30 +61,30 @@ class AgentLeavesIT {
     }
 
     @Test
-    void aManagerAndTheAgentBesideItLeaveTogetherAndTheAgentSaysWhenTheManagerIsStopped() {
-        try (LocalCluster own = LocalCluster.start(new ClusterShape(3, 1, true),
+    void colocatedAgentReportsAStoppedManagerAndLeavesWithIt() {
+        try (LocalCluster dedicatedCluster = LocalCluster.start(new ClusterShape(3, 1, true),
                 new AgentRuntime.Processes())) {
-            ObservedService service = new ObservedService(own, "moves");
-            own.control().create(Specs.service("moves", "redis:3.0.6", 4));
+            ObservedService service = new ObservedService(dedicatedCluster, "moves");
+            dedicatedCluster.control().create(Specs.service("moves", "redis:3.0.6", 4));
             service.awaitRunning(1, 4);
-            ManagerNode manager = own.manager("m1");
+            ManagerNode manager = dedicatedCluster.manager("m1");
             manager.process().terminate();
-            CliResult stopped = own.cli(own.agentHost("m1")).run("service", "ls");
+            CliResult stopped = dedicatedCluster.cli(dedicatedCluster.agentHost("m1")).run("service", "ls");
             assertThat(stopped.err())
                     .contains("its manager is not running: mure manager --data-dir " + manager.dataDir());
             assertThat(stopped.exitCode()).isEqualTo(3);
             manager.process().start();
-            own.awaitComplete();
-            assertThat(own.cli(manager.host()).run("swarm", "leave").succeeded()).isEqualTo("Node left the swarm.\n");
+            dedicatedCluster.awaitComplete();
+            assertThat(dedicatedCluster.cli(manager.host()).run("swarm", "leave").succeeded()).isEqualTo("Node left the swarm.\n");
             assertThat(manager.process().awaitExit()).as("exit code of the manager").isZero();
-            assertThat(own.agent("m1").awaitExit()).as("exit code of the agent; %s", own.agent("m1").log()).isZero();
+            assertThat(dedicatedCluster.agent("m1").awaitExit()).as("exit code of the agent; %s", dedicatedCluster.agent("m1").log()).isZero();
             service.awaitRunning(1, 4);
-            assertThat(own.control().nodes()).extracting(NodeView::getNode)
+            assertThat(dedicatedCluster.control().nodes()).extracting(NodeView::getNode)
                     .filteredOn(node -> node.getName().equals("m1")).allSatisfy(node -> {
                         assertThat(node.hasManager()).isFalse();
                         assertThat(node.getState()).isEqualTo(NodeState.NODE_STATE_DOWN);
                     });
-            ObservedService.assertMachineMatchesState(own);
+            ObservedService.assertProcessesMatchState(dedicatedCluster);
         }
     }
 

@@ -48,23 +48,23 @@ class AotCacheIT {
 
     /** Caches are selected by this id, because the JVM might accept another build's cache and run its classes. */
     @Test
-    void aBuildIsNamedAfterTheContentOfItsJars() throws Exception {
+    void buildIdIsTheDigestOfItsJars() throws Exception {
         Path lib = LAUNCHER.resolveSibling("../lib");
         List<Path> jars = new ArrayList<>();
         try (DirectoryStream<Path> files = Files.newDirectoryStream(lib, "*.jar")) {
             files.forEach(jars::add);
         }
         jars.sort(Comparator.comparing(jar -> jar.getFileName().toString()));
-        MessageDigest all = MessageDigest.getInstance("SHA-256");
+        MessageDigest digest = MessageDigest.getInstance("SHA-256");
         for (Path jar : jars) {
-            all.update(MessageDigest.getInstance("SHA-256").digest(Files.readAllBytes(jar)));
-            all.update(jar.getFileName().toString().getBytes(StandardCharsets.UTF_8));
+            digest.update(MessageDigest.getInstance("SHA-256").digest(Files.readAllBytes(jar)));
+            digest.update(jar.getFileName().toString().getBytes(StandardCharsets.UTF_8));
         }
-        assertThat(lib.resolve("build")).hasContent(HexFormat.of().formatHex(all.digest()));
+        assertThat(lib.resolve("build")).hasContent(HexFormat.of().formatHex(digest.digest()));
     }
 
     @Test
-    void nothingIsLeftOfWhatACacheWasMadeFrom() throws IOException {
+    void leavesNoIntermediateCacheFiles() throws IOException {
         try (DirectoryStream<Path> caches = Files.newDirectoryStream(LAUNCHER.resolveSibling("../lib"), "*.aot*")) {
             assertThat(caches).as("one of each program").hasSize(3);
         }

@@ -45,42 +45,42 @@ class BackupIT {
     Path dir;
 
     @Test
-    void aBackupTakenDuringARolloutBringsTheClusterBackAndNothingThatItHoldsStops() {
-        LocalCluster cluster = ofThreeManagers();
-        ObservedService kept = running(cluster, "kept", 3);
-        ObservedService undone = running(cluster, "undone", 1);
-        ObservedService rolled = running(cluster, "rolled", 4);
+    void restoresABackupTakenMidRolloutWithoutStoppingItsTasks() {
+        LocalCluster cluster = ensureThreeManagers();
+        ObservedService kept = startService(cluster, "kept", 3);
+        ObservedService undone = startService(cluster, "undone", 1);
+        ObservedService rolled = startService(cluster, "rolled", 4);
         Map<String, SortedSet<Long>> keptProcesses = kept.processes();
         String token = cluster.reader().joinToken(CertificateRole.CERTIFICATE_ROLE_MANAGER);
         Cluster before = cluster.reader().cluster().getCluster();
 
         cluster.control().update("rolled", spec -> Specs.withDelay(Specs.withImage(spec, "redis:3.0.7"), 500));
-        rolled.awaitTask("the first slot is rolled", task -> task.getRevision() == 2 && ObservedService.runs(task));
+        rolled.awaitTask("the first slot is rolled", task -> task.getRevision() == 2 && ObservedService.isRunning(task));
         Path file = dir.resolve("backup");
         try (AcknowledgedWrites writes = AcknowledgedWrites.start(cluster, "meanwhile")) {
             assertThat(cluster.cli(cluster.follower().host()).run("swarm", "backup", file.toString()).succeeded())
                     .startsWith("Saved the state at index ");
-            writes.assertAllThere();
+            writes.assertNoneLost();
         }
         assertThat(permissions(file)).isEqualTo("rw-------");
         assertThat(dir).isDirectoryNotContaining(path -> !path.equals(file));
 
         // Changes made after the backup.
         rolled.awaitRollout(RolloutState.ROLLOUT_STATE_COMPLETED);
-        Set<String> lateTasks = ids(running(cluster, "late", 1).tasks());
+        Set<String> lateTasks = ids(startService(cluster, "late", 1).tasks());
         Set<String> stopped = ids(undone.tasks());
         cluster.control().remove("undone");
-        awaitGone(cluster, stopped);
+        awaitExited(cluster, stopped);
 
         ManagerNode first = cluster.managers().getFirst();
-        loseAllManagers(cluster);
+        destroyAllManagers(cluster);
         ManagerNode restored = cluster.withFlags(first);
         assertThat(restore(cluster, restored, file, "--check").succeeded()).contains("Cluster:    " + before.getId(),
                 "The backup is intact.");
         assertThat(restore(cluster, restored, file).succeeded()).contains("Restored as manager ");
-        CliResult again = restore(cluster, restored, file);
-        assertThat(again.exitCode()).as("%s", again).isEqualTo(FAILURE);
-        assertThat(again.err()).contains("is not empty").hasLineCount(1);
+        CliResult secondRestore = restore(cluster, restored, file);
+        assertThat(secondRestore.exitCode()).as("%s", secondRestore).isEqualTo(FAILURE);
+        assertThat(secondRestore.err()).contains("is not empty").hasLineCount(1);
         restored.process().start();
         cluster.awaitComplete();
 
@@ -91,14 +91,14 @@ class BackupIT {
         assertThat(cluster.reader().joinToken(CertificateRole.CERTIFICATE_ROLE_MANAGER)).isEqualTo(token);
         assertThat(cluster.control().services()).extracting(service -> service.getSpec().getName())
                 .doesNotContain("late");
-        awaitGone(cluster, lateTasks);
+        awaitExited(cluster, lateTasks);
         undone.awaitRunning(1, 1);
         rolled.awaitRunning(2, 4);
         rolled.awaitRollout(RolloutState.ROLLOUT_STATE_COMPLETED);
-        ObservedService.assertMachineMatchesState(cluster);
+        ObservedService.assertProcessesMatchState(cluster);
         assertThat(kept.processes()).as("processes that nobody should have touched").isEqualTo(keptProcesses);
 
-        ofThreeManagers();
+        ensureThreeManagers();
         assertThat(cluster.cli().run("swarm", "status").succeeded())
                 .contains("3 of 3 managers online, 2 needed: 1 more may fail");
         cluster.control().update("kept", spec -> Specs.withImage(spec, "redis:3.0.7"));
@@ -109,30 +109,30 @@ class BackupIT {
     }
 
     @Test
-    void aSealedBackupIsRestoredElsewhereAndTheAgentsAreSentThere() throws IOException {
-        LocalCluster cluster = ofThreeManagers();
-        ObservedService service = running(cluster, "moved", 2);
+    void restoresAnEncryptedBackupOnANewManagerAndRedirectsAgents() throws IOException {
+        LocalCluster cluster = ensureThreeManagers();
+        ObservedService service = startService(cluster, "moved", 2);
         Map<String, SortedSet<Long>> processes = service.processes();
         Path passphrase = Files.writeString(dir.resolve("passphrase"), "correct horse battery\n");
-        Path wrong = Files.writeString(dir.resolve("wrong"), "correct horse buttery\n");
+        Path wrongPassphrase = Files.writeString(dir.resolve("wrong"), "correct horse buttery\n");
         Path file = dir.resolve("backup");
         CliResult backup = cluster.cli().run("swarm", "backup", "--passphrase-file", passphrase.toString(),
                 file.toString());
         assertThat(backup.succeeded()).startsWith("Saved the state at index ");
         assertThat(backup.err()).isEmpty();
 
-        loseAllManagers(cluster);
-        ManagerNode elsewhere = cluster.addManager();
-        CliResult refused = restore(cluster, elsewhere, file, "--passphrase-file", wrong.toString());
-        assertThat(refused.exitCode()).as("%s", refused).isEqualTo(FAILURE);
-        assertThat(refused.err()).contains("the passphrase is wrong").hasLineCount(1);
-        assertThat(elsewhere.dataDir()).isEmptyDirectory();
-        restore(cluster, elsewhere, file, "--passphrase-file", passphrase.toString()).succeeded();
-        elsewhere.process().start();
+        destroyAllManagers(cluster);
+        ManagerNode newManager = cluster.addManager();
+        CliResult rejected = restore(cluster, newManager, file, "--passphrase-file", wrongPassphrase.toString());
+        assertThat(rejected.exitCode()).as("%s", rejected).isEqualTo(FAILURE);
+        assertThat(rejected.err()).contains("the passphrase is wrong").hasLineCount(1);
+        assertThat(newManager.dataDir()).isEmptyDirectory();
+        restore(cluster, newManager, file, "--passphrase-file", passphrase.toString()).succeeded();
+        newManager.process().start();
         cluster.awaitLeader();
         for (MureProcess agent : cluster.agents()) {
             agent.kill();
-            cluster.sentTo(agent, elsewhere).start();
+            cluster.sentTo(agent, newManager).start();
         }
         cluster.awaitComplete();
 
@@ -142,7 +142,7 @@ class BackupIT {
         cluster.control().remove("moved");
     }
 
-    private static LocalCluster ofThreeManagers() {
+    private static LocalCluster ensureThreeManagers() {
         LocalCluster cluster = SHARED.get();
         while (cluster.managers().size() < 3) {
             cluster.addManager("--join", cluster.managers().getFirst().address()).process().start();
@@ -151,14 +151,14 @@ class BackupIT {
         return cluster;
     }
 
-    private static ObservedService running(LocalCluster cluster, String name, int replicas) {
+    private static ObservedService startService(LocalCluster cluster, String name, int replicas) {
         ObservedService service = new ObservedService(cluster, name);
         cluster.control().create(Specs.service(name, "redis:3.0.6", replicas));
         service.awaitRunning(1, replicas);
         return service;
     }
 
-    private static void loseAllManagers(LocalCluster cluster) {
+    private static void destroyAllManagers(LocalCluster cluster) {
         for (ManagerNode manager : cluster.managers()) {
             manager.process().kill();
             cluster.forget(manager);
@@ -166,7 +166,7 @@ class BackupIT {
         }
     }
 
-    private static void awaitGone(LocalCluster cluster, Set<String> tasks) {
+    private static void awaitExited(LocalCluster cluster, Set<String> tasks) {
         await("the processes of " + tasks + " end").atMost(LocalCluster.SETTLE_LIMIT).untilAsserted(
                 () -> assertThat(cluster.taskProcesses().keySet()).doesNotContainAnyElementsOf(tasks));
     }

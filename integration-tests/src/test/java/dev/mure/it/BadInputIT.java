@@ -32,14 +32,14 @@ class BadInputIT {
     private static final int WRONG_USAGE = 125;
 
     @RegisterExtension
-    static final SharedCluster SHARED = SharedCluster.handedOn();
+    static final SharedCluster SHARED = SharedCluster.pooled();
 
     /**
      * An invalid command and its expected result.
      *
      * @param fragments substrings that the error line must contain
      */
-    record Mistake(int exitCode, List<String> told, List<String> command) {
+    record BadCommand(int exitCode, List<String> fragments, List<String> command) {
 
         @Override
         public String toString() {
@@ -51,101 +51,101 @@ class BadInputIT {
      * The state that a client can change. Excludes the state index, because an agent that connects in the meantime
      * advances it too.
      */
-    private record Everything(List<ServiceView> services, List<TaskView> tasks) {
+    private record VisibleState(List<ServiceView> services, List<TaskView> tasks) {
 
-        static Everything now() {
+        static VisibleState capture() {
             LocalCluster cluster = SHARED.get();
-            return new Everything(cluster.control().services(), cluster.control().tasks());
+            return new VisibleState(cluster.control().services(), cluster.control().tasks());
         }
     }
 
     @BeforeAll
-    static void runAService() {
+    static void createService() {
         SHARED.get().control().create(Specs.service("taken", "redis:3.0.6", 1));
         new ObservedService(SHARED.get(), "taken").awaitRunning(1, 1);
     }
 
-    static Stream<Mistake> mistakes() {
+    static Stream<BadCommand> badCommands() {
         return Stream.of(
-                wrongUsage(List.of("--nosuch"), "service", "create", "--nosuch", "redis:3.0.6"),
-                wrongUsage(List.of("--nosuch"), "service", "update", "--nosuch", "taken"),
-                wrongUsage(List.of("nosuch"), "service", "nosuch"),
-                wrongUsage(List.of("nosuch"), "nosuch"),
-                wrongUsage(List.of("IMAGE"), "service", "create"),
-                wrongUsage(List.of("--update-delay", "10x"), "service", "create", "--update-delay", "10x",
+                usageError(List.of("--nosuch"), "service", "create", "--nosuch", "redis:3.0.6"),
+                usageError(List.of("--nosuch"), "service", "update", "--nosuch", "taken"),
+                usageError(List.of("nosuch"), "service", "nosuch"),
+                usageError(List.of("nosuch"), "nosuch"),
+                usageError(List.of("IMAGE"), "service", "create"),
+                usageError(List.of("--update-delay", "10x"), "service", "create", "--update-delay", "10x",
                         "redis:3.0.6"),
-                wrongUsage(List.of("--update-delay", "10x"), "service", "update", "--update-delay", "10x", "taken"),
-                wrongUsage(List.of("--replicas", "-1"), "service", "create", "--replicas", "-1", "redis:3.0.6"),
-                wrongUsage(List.of("--replicas", "abc"), "service", "create", "--replicas", "abc", "redis:3.0.6"),
-                wrongUsage(List.of("--replicas", "abc"), "service", "update", "--replicas", "abc", "taken"),
-                wrongUsage(List.of("taken", "-1"), "service", "scale", "taken=-1"),
-                wrongUsage(List.of("taken", "abc"), "service", "scale", "taken=abc"),
-                wrongUsage(List.of("--update-failure-action", "explode"), "service", "create",
+                usageError(List.of("--update-delay", "10x"), "service", "update", "--update-delay", "10x", "taken"),
+                usageError(List.of("--replicas", "-1"), "service", "create", "--replicas", "-1", "redis:3.0.6"),
+                usageError(List.of("--replicas", "abc"), "service", "create", "--replicas", "abc", "redis:3.0.6"),
+                usageError(List.of("--replicas", "abc"), "service", "update", "--replicas", "abc", "taken"),
+                usageError(List.of("taken", "-1"), "service", "scale", "taken=-1"),
+                usageError(List.of("taken", "abc"), "service", "scale", "taken=abc"),
+                usageError(List.of("--update-failure-action", "explode"), "service", "create",
                         "--update-failure-action", "explode", "redis:3.0.6"),
-                refused(List.of("nosuch"), "service", "update", "--image", "redis:3.0.7", "nosuch"),
-                refused(List.of("nosuch"), "service", "inspect", "nosuch"),
-                refused(List.of("nosuch"), "service", "ps", "nosuch"),
-                refused(List.of("nosuch"), "service", "rm", "nosuch"),
-                refused(List.of("nosuch"), "service", "scale", "nosuch=2"),
-                refused(List.of("name", "in valid"), "service", "create", "--name", "in valid", "redis:3.0.6"),
-                refused(List.of("image", "Redis:3.0.6"), "service", "create", "--name", "new", "Redis:3.0.6"),
-                refused(List.of("image", "redis:3.0.6:1"), "service", "update", "--image", "redis:3.0.6:1", "taken"),
-                refused(List.of("taken", "already exists"), "service", "create", "--name", "taken", "redis:3.0.6"),
-                refused(List.of("already exists"), "service", "create", "--name", "TAKEN", "redis:3.0.6"),
-                wrongUsage(List.of("--driver", "macvlan"), "network", "create", "--driver", "macvlan", "new"),
-                wrongUsage(List.of("--endpoint-mode", "x"), "service", "create", "--endpoint-mode", "x", "redis:3.0.6"),
-                refused(List.of("10.80.0.0/33"), "network", "create", "--subnet", "10.80.0.0/33", "new"),
-                refused(List.of("nosuch"), "network", "rm", "nosuch"),
-                refused(List.of("nosuch"), "network", "inspect", "nosuch"),
-                refused(List.of("network nosuch"), "service", "create", "--network", "nosuch", "redis:3.0.6"),
-                refused(List.of("port 80", "vip"), "service", "create", "--endpoint-mode", "dnsrr", "-p", "80:80",
+                rejected(List.of("nosuch"), "service", "update", "--image", "redis:3.0.7", "nosuch"),
+                rejected(List.of("nosuch"), "service", "inspect", "nosuch"),
+                rejected(List.of("nosuch"), "service", "ps", "nosuch"),
+                rejected(List.of("nosuch"), "service", "rm", "nosuch"),
+                rejected(List.of("nosuch"), "service", "scale", "nosuch=2"),
+                rejected(List.of("name", "in valid"), "service", "create", "--name", "in valid", "redis:3.0.6"),
+                rejected(List.of("image", "Redis:3.0.6"), "service", "create", "--name", "new", "Redis:3.0.6"),
+                rejected(List.of("image", "redis:3.0.6:1"), "service", "update", "--image", "redis:3.0.6:1", "taken"),
+                rejected(List.of("taken", "already exists"), "service", "create", "--name", "taken", "redis:3.0.6"),
+                rejected(List.of("already exists"), "service", "create", "--name", "TAKEN", "redis:3.0.6"),
+                usageError(List.of("--driver", "macvlan"), "network", "create", "--driver", "macvlan", "new"),
+                usageError(List.of("--endpoint-mode", "x"), "service", "create", "--endpoint-mode", "x", "redis:3.0.6"),
+                rejected(List.of("10.80.0.0/33"), "network", "create", "--subnet", "10.80.0.0/33", "new"),
+                rejected(List.of("nosuch"), "network", "rm", "nosuch"),
+                rejected(List.of("nosuch"), "network", "inspect", "nosuch"),
+                rejected(List.of("network nosuch"), "service", "create", "--network", "nosuch", "redis:3.0.6"),
+                rejected(List.of("port 80", "vip"), "service", "create", "--endpoint-mode", "dnsrr", "-p", "80:80",
                         "redis:3.0.6"),
                 unreachable(List.of("/no/such/mure.sock"), "--host", "unix:///no/such/mure.sock", "service", "ls"),
                 unreachable(List.of("127.0.0.1:1"), "--host", "http://127.0.0.1:1", "service", "ls"),
-                wrongUsage(List.of("--host", "ftp://x"), "--host", "ftp://x", "service", "ls"));
+                usageError(List.of("--host", "ftp://x"), "--host", "ftp://x", "service", "ls"));
     }
 
-    private static Mistake wrongUsage(List<String> told, String... command) {
-        return new Mistake(WRONG_USAGE, told, List.of(command));
+    private static BadCommand usageError(List<String> fragments, String... command) {
+        return new BadCommand(WRONG_USAGE, fragments, List.of(command));
     }
 
-    private static Mistake unreachable(List<String> told, String... command) {
-        return new Mistake(UNREACHABLE, told, List.of(command));
+    private static BadCommand unreachable(List<String> fragments, String... command) {
+        return new BadCommand(UNREACHABLE, fragments, List.of(command));
     }
 
-    private static Mistake refused(List<String> told, String... command) {
-        return new Mistake(FAILURE, told, List.of(command));
+    private static BadCommand rejected(List<String> fragments, String... command) {
+        return new BadCommand(FAILURE, fragments, List.of(command));
     }
 
     @ParameterizedTest
-    @MethodSource("mistakes")
-    void isToldInOneLine(Mistake mistake) {
-        Everything before = Everything.now();
-        CliResult result = SHARED.get().cli().run(mistake.command().toArray(String[]::new));
+    @MethodSource("badCommands")
+    void reportsTheErrorInOneLine(BadCommand badCommand) {
+        VisibleState before = VisibleState.capture();
+        CliResult result = SHARED.get().cli().run(badCommand.command().toArray(String[]::new));
 
-        assertThat(result.exitCode()).as("exit code of %s", result).isEqualTo(mistake.exitCode());
+        assertThat(result.exitCode()).as("exit code of %s", result).isEqualTo(badCommand.exitCode());
         assertThat(result.err().lines().toList()).as("standard error of %s", result).singleElement().asString()
                 .startsWith("mure: ")
-                .contains(mistake.told());
-        assertThat(Everything.now()).isEqualTo(before);
+                .contains(badCommand.fragments());
+        assertThat(VisibleState.capture()).isEqualTo(before);
     }
 
     @Test
-    void aBodyOverTheLimit() throws IOException {
-        Everything before = Everything.now();
+    void rejectsAnOversizedBody() throws IOException {
+        VisibleState before = VisibleState.capture();
         String label = "x".repeat(5 * 1024 * 1024);
-        Response answer = SHARED.get().awaitLeader().api().exchange(Request.post("/mure.v1.Control/CreateService")
+        Response response = SHARED.get().awaitLeader().api().exchange(Request.post("/mure.v1.Control/CreateService")
                 .withJson("{\"spec\":{\"name\":\"big\",\"labels\":[{\"key\":\"l\",\"value\":\"" + label + "\"}]}}"),
                 Duration.ofSeconds(20));
-        assertThat(answer.status()).as("status of %s", answer.text()).isEqualTo(429);
-        assertThat(answer.text().lines().toList()).singleElement().asString().contains("resource_exhausted", "bytes");
-        assertThat(Everything.now()).isEqualTo(before);
+        assertThat(response.status()).as("status of %s", response.text()).isEqualTo(429);
+        assertThat(response.text().lines().toList()).singleElement().asString().contains("resource_exhausted", "bytes");
+        assertThat(VisibleState.capture()).isEqualTo(before);
     }
 
     @Test
-    void noLeader() {
+    void rejectsAWriteWithoutALeader() {
         LocalCluster cluster = SHARED.get();
-        Everything before = Everything.now();
+        VisibleState before = VisibleState.capture();
         // Kill the leader first, so that it cannot have accepted the write.
         List<MureProcess> killed = List.of(cluster.awaitLeader().process(), cluster.follower().process());
         killed.forEach(MureProcess::kill);

@@ -32,7 +32,7 @@ class ClientCertificateIT {
     private static String address;
 
     @BeforeAll
-    static void openATcpDoorAtOneThatFollows() throws IOException {
+    static void openATcpPortOnAFollower() throws IOException {
         directory = TestFolder.create();
         LocalCluster cluster = SHARED.get();
         int port;
@@ -61,13 +61,13 @@ class ClientCertificateIT {
         return cli;
     }
 
-    private static void assertRefused(CliResult result, String line) {
+    private static void assertRejected(CliResult result, String message) {
         assertThat(result.exitCode()).as("exit code of %s", result).isEqualTo(FAILURE);
-        assertThat(result.err()).startsWith("mure: ").contains(line).hasLineCount(1);
+        assertThat(result.err()).startsWith("mure: ").contains(message).hasLineCount(1);
     }
 
     @Test
-    void anAdminMayDoEverything() {
+    void adminHasFullAccess() {
         MureCli alice = operator("alice", "admin");
         assertThat(alice.run("service", "create", "--name", "web", "redis:3.0.6").succeeded()).contains("converged");
         assertThat(alice.run("service", "ls", "--format", "{{.Name}}").succeeded()).isEqualTo("web\n");
@@ -82,55 +82,55 @@ class ClientCertificateIT {
     }
 
     @Test
-    void aReaderMayLookAndChangeNothing() {
+    void readOnlyOperatorCanReadButNotWrite() {
         MureCli bob = operator("bob", "read-only");
         bob.run("service", "ls").succeeded();
         bob.run("node", "ls").succeeded();
         bob.run("swarm", "status").succeeded();
-        assertRefused(bob.run("service", "create", "--name", "mine", "redis:3.0.6"),
+        assertRejected(bob.run("service", "create", "--name", "mine", "redis:3.0.6"),
                 "CreateService is not allowed for read-only operator bob");
-        assertRefused(bob.run("swarm", "join-token", "worker"), "GetJoinToken is not allowed for read-only operator bob");
-        assertRefused(bob.run("swarm", "client-certificate", "--role", "admin", "bob"),
+        assertRejected(bob.run("swarm", "join-token", "worker"), "GetJoinToken is not allowed for read-only operator bob");
+        assertRejected(bob.run("swarm", "client-certificate", "--role", "admin", "bob"),
                 "IssueClientCertificate is not allowed for read-only operator bob");
     }
 
     @Test
-    void aRevokedCertificateIsRefused() {
+    void rejectsARevokedCertificate() {
         MureCli dave = operator("dave", "admin");
         dave.run("service", "ls").succeeded();
         String id = SHARED.get().cli().run("swarm", "client-certificate", "--list", "--format", "{{.Name}} {{.ID}}")
-                .succeeded().lines().filter(line -> line.startsWith("dave ")).findFirst().orElseThrow()
+                .succeeded().lines().filter(message -> message.startsWith("dave ")).findFirst().orElseThrow()
                 .substring("dave ".length());
         assertThat(SHARED.get().cli().run("swarm", "client-certificate", "--revoke", id).succeeded())
                 .isEqualTo("dave\n");
         SHARED.get().awaitComplete();
-        assertRefused(dave.run("service", "ls"), "the certificate of dave was revoked");
-        assertRefused(dave.run("service", "create", "--name", "his", "redis:3.0.6"), "was revoked");
+        assertRejected(dave.run("service", "ls"), "the certificate of dave was revoked");
+        assertRejected(dave.run("service", "create", "--name", "his", "redis:3.0.6"), "was revoked");
     }
 
     @Test
-    void aCertificateEndsWithTheRootThatSignedIt() {
+    void rootRotationInvalidatesClientCertificates() {
         MureCli frank = operator("frank", "admin");
         CliResult rotation = frank.run("swarm", "ca", "--rotate");
         // Progress may never be printed: with one manager, the rotation can finish before the first poll.
         rotation.succeeded();
         assertThat(rotation.err()).contains("the root was rotated, so this command's client certificate is no longer valid");
-        assertRefused(frank.run("service", "ls"), "the cluster's root was replaced since");
+        assertRejected(frank.run("service", "ls"), "the cluster's root was replaced since");
         assertThat(SHARED.get().cli().run("swarm", "client-certificate", "--list", "--format", "{{.Name}} {{.Status}}")
                 .succeeded()).contains("frank Revoked\n");
         operator("grace", "admin").run("service", "ls").succeeded();
     }
 
     @Test
-    void withoutACertificateOfTheClusterNobodyGetsIn() {
-        MureCli stranger = SHARED.get().cli("").with("MURE_CONFIG", directory.path().resolve("stranger").toString());
-        assertThat(stranger.run("--host", address, "service", "ls").err())
+    void rejectsClientsWithoutACertificateOfTheCluster() {
+        MureCli outsider = SHARED.get().cli("").with("MURE_CONFIG", directory.path().resolve("stranger").toString());
+        assertThat(outsider.run("--host", address, "service", "ls").err())
                 .startsWith("mure: tcp:// needs a client certificate: set MURE_CERT");
-        try (LocalCluster other = LocalCluster.start(ClusterShape.of(1, 0),
+        try (LocalCluster otherCluster = LocalCluster.start(ClusterShape.of(1, 0),
                 new AgentRuntime.Processes())) {
             Path file = directory.path().resolve("eve.pem");
-            other.cli().run("swarm", "client-certificate", "--role", "admin", "-o", file.toString(), "eve").succeeded();
-            assertRefused(stranger.with("MURE_CERT", file.toString()).run("--host", address, "service", "ls"),
+            otherCluster.cli().run("swarm", "client-certificate", "--role", "admin", "-o", file.toString(), "eve").succeeded();
+            assertRejected(outsider.with("MURE_CERT", file.toString()).run("--host", address, "service", "ls"),
                     address + " is not a manager of the cluster whose CA is in " + file);
         }
     }

@@ -40,7 +40,7 @@ class ClientLibrariesIT {
     private static final String DOCKERODE = "dockerode@5.0.1";
 
     @RegisterExtension
-    static final SharedCluster SHARED = SharedCluster.handedOn();
+    static final SharedCluster SHARED = SharedCluster.pooled();
 
     private static Path socket() {
         return SHARED.get().follower().dataDir().resolve("mure.sock");
@@ -59,20 +59,20 @@ class ClientLibrariesIT {
             String id = docker.createServiceCmd(spec("counting:1")).exec().getId();
             ObservedService service = new ObservedService(SHARED.get(), "java");
             service.awaitRunning(1, 2);
-            assertThat(lines(docker, id)).isNotEmpty().allMatch(line -> line.matches("[0-9]+"));
+            assertThat(logLines(docker, id)).isNotEmpty().allMatch(line -> line.matches("[0-9]+"));
 
-            Service first = docker.inspectServiceCmd("java").exec();
-            assertThat(first.getId()).isEqualTo(id);
+            Service original = docker.inspectServiceCmd("java").exec();
+            assertThat(original.getId()).isEqualTo(id);
             docker.updateServiceCmd(id, spec("steered:1")).withVersion(version(docker, id)).exec();
             service.awaitRollout(RolloutState.ROLLOUT_STATE_COMPLETED);
             service.awaitRunning(2, 2);
 
             // docker-java has no rollback option, so programs resend the spec that they read earlier.
-            docker.updateServiceCmd(id, first.getSpec()).withVersion(version(docker, id)).exec();
+            docker.updateServiceCmd(id, original.getSpec()).withVersion(version(docker, id)).exec();
             service.awaitRunning(3, 2);
-            assertThat(docker.inspectServiceCmd(id).exec().getSpec()).isEqualTo(first.getSpec());
+            assertThat(docker.inspectServiceCmd(id).exec().getSpec()).isEqualTo(original.getSpec());
             docker.removeServiceCmd(id).exec();
-            assertThat(actions(docker, id)).startsWith("create", "update").endsWith("remove");
+            assertThat(eventActions(docker, id)).startsWith("create", "update").endsWith("remove");
         }
     }
 
@@ -88,7 +88,7 @@ class ClientLibrariesIT {
                 Objects.requireNonNull(docker.inspectServiceCmd(id).exec().getVersion()).getIndex());
     }
 
-    private static List<String> actions(DockerClient docker, String id) throws InterruptedException {
+    private static List<String> eventActions(DockerClient docker, String id) throws InterruptedException {
         List<String> actions = new CopyOnWriteArrayList<>();
         docker.eventsCmd().withSince("1").withUntil(Long.toString(Instant.now().getEpochSecond() + 1))
                 .withEventTypeFilter("service").exec(new ResultCallback.Adapter<Event>() {
@@ -102,7 +102,7 @@ class ClientLibrariesIT {
         return actions;
     }
 
-    private static List<String> lines(DockerClient docker, String id) throws InterruptedException {
+    private static List<String> logLines(DockerClient docker, String id) throws InterruptedException {
         List<String> lines = new CopyOnWriteArrayList<>();
         docker.logServiceCmd(id).withStdout(true).withTail(5).exec(new ResultCallback.Adapter<Frame>() {
             @Override

@@ -11,7 +11,7 @@ import java.util.TreeSet;
 public final class CommandLineOptions {
 
     private final Map<String, String> values = new TreeMap<>();
-    private final Set<String> given = new TreeSet<>();
+    private final Set<String> presentFlags = new TreeSet<>();
 
     /**
      * Parses the arguments.
@@ -20,31 +20,31 @@ public final class CommandLineOptions {
      * @param flags names of the options that take no value
      * @throws IllegalArgumentException with a message for the user, if the arguments are invalid
      */
-    public CommandLineOptions(List<String> arguments, List<String> known, List<String> flags) {
-        for (Iterator<String> rest = arguments.iterator(); rest.hasNext();) {
-            String name = rest.next();
+    public CommandLineOptions(List<String> arguments, List<String> valueOptions, List<String> flags) {
+        for (Iterator<String> remaining = arguments.iterator(); remaining.hasNext();) {
+            String name = remaining.next();
             if (flags.contains(name)) {
-                given.add(name);
-            } else if (!known.contains(name)) {
+                presentFlags.add(name);
+            } else if (!valueOptions.contains(name)) {
                 throw new IllegalArgumentException(
-                        "unknown option " + name + " (expected: " + known + (flags.isEmpty() ? "" : ", " + flags)
+                        "unknown option " + name + " (expected: " + valueOptions + (flags.isEmpty() ? "" : ", " + flags)
                                 + ")");
-            } else if (!rest.hasNext()) {
+            } else if (!remaining.hasNext()) {
                 throw new IllegalArgumentException("missing value for " + name);
             } else {
-                values.put(name, rest.next());
+                values.put(name, remaining.next());
             }
         }
     }
 
     /** True if the flag was given. */
     public boolean has(String flag) {
-        return given.contains(flag);
+        return presentFlags.contains(flag);
     }
 
     /** Returns the value of a positive integer option. */
-    public int number(String name, int otherwise) {
-        String value = values.getOrDefault(name, Integer.toString(otherwise));
+    public int number(String name, int defaultValue) {
+        String value = values.getOrDefault(name, Integer.toString(defaultValue));
         if (!value.matches("[1-9][0-9]{0,5}")) {
             throw new IllegalArgumentException(name + ": " + value + " (expected: a whole number from 1 to 999999)");
         }

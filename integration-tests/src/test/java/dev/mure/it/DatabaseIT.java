@@ -63,7 +63,7 @@ class DatabaseIT {
     private final MureCli mure = cluster.cli();
 
     @Test
-    void itsDataIsWholeWhateverHappens() throws IOException, InterruptedException {
+    void dataSurvivesUpdatesAndFailures() throws IOException, InterruptedException {
         mure.piping("{{.Service.Name}}@{{.Node.ID}}").run("secret", "create", "--template-driver", "golang", "who", "-")
                 .succeeded();
         mure.run("service", "create", "--name", "db", "--secret", "who", "--mount",
@@ -72,91 +72,91 @@ class DatabaseIT {
                 "0",
                 "--unixsocket", "/data/" + SOCKET, "--dir", "/data", "--appendonly", "yes", "--appendfsync", "always")
                 .succeeded();
-        String home = running().getNodeName();
-        DockerEngine engine = home.equals("a1") ? FIRST.get() : SECOND.get();
-        assertThat(ask(engine, "SET created 1")).isEqualTo("+OK");
+        String nodeName = runningTask().getNodeName();
+        DockerEngine engine = nodeName.equals("a1") ? FIRST.get() : SECOND.get();
+        assertThat(sendCommand(engine, "SET created 1")).isEqualTo("+OK");
 
         mure.run("service", "update", "--image", "redis:3.0.7", "db").succeeded();
-        assertWhole(engine, home, "created");
-        assertThat(ask(engine, "SET updated 1")).isEqualTo("+OK");
+        assertDataIntact(engine, nodeName, "created");
+        assertThat(sendCommand(engine, "SET updated 1")).isEqualTo("+OK");
 
         ManagerNode leader = cluster.awaitLeader();
         leader.process().kill();
-        assertThat(ask(engine, "SET leaderless 1")).isEqualTo("+OK");
+        assertThat(sendCommand(engine, "SET leaderless 1")).isEqualTo("+OK");
         mure.run("service", "update", "--force", "db").succeeded();
-        assertWhole(engine, home, "created", "updated", "leaderless");
+        assertDataIntact(engine, nodeName, "created", "updated", "leaderless");
         leader.process().start();
 
         engine.kill();
-        engine.startAgain();
-        assertWhole(engine, home, "created", "updated", "leaderless");
+        engine.restart();
+        assertDataIntact(engine, nodeName, "created", "updated", "leaderless");
 
-        reboot(home, engine);
-        assertWhole(engine, home, "created", "updated", "leaderless");
+        reboot(nodeName, engine);
+        assertDataIntact(engine, nodeName, "created", "updated", "leaderless");
         List<EngineContainer> running = engine.api().containers(EngineContainer.TASK_LABEL).stream()
                 .filter(EngineContainer::isRunning)
                 .toList();
         assertThat(running).hasSize(1);
-        assertThat(engine.api().file(running.getFirst().id(), "/run/secrets/who"))
-                .isEqualTo("db@" + running().getTask().getNodeId());
-        assertThat(engine.api().file(running.getFirst().id(), "/etc/hostname")).isEqualTo("db-1\n");
+        assertThat(engine.api().readFile(running.getFirst().id(), "/run/secrets/who"))
+                .isEqualTo("db@" + runningTask().getTask().getNodeId());
+        assertThat(engine.api().readFile(running.getFirst().id(), "/etc/hostname")).isEqualTo("db-1\n");
 
         Path directory = Files.createDirectory(engine.socket().resolveSibling("directory"));
-        mure.run("service", "create", "--name", "bound", "--constraint", "node.hostname==" + home, "--mount",
+        mure.run("service", "create", "--name", "bound", "--constraint", "node.hostname==" + nodeName, "--mount",
                 "type=bind,source=" + directory + ",target=/data", "redis:3.0.6", "/usr/bin/redis-server", "--port",
                 "0",
                 "--unixsocket", "/data/" + SOCKET).succeeded();
-        waitsForItsNode(home);
-        assertWhole(engine, home, "created", "updated", "leaderless");
-        isFoundAgain(home, engine);
-        assertWhole(engine, home, "created", "updated", "leaderless");
+        verifyWaitsForItsNode(nodeName);
+        assertDataIntact(engine, nodeName, "created", "updated", "leaderless");
+        verifyRejoinAsNewNode(nodeName, engine);
+        assertDataIntact(engine, nodeName, "created", "updated", "leaderless");
         assertThat(mure.run("volume", "ls", "--format", "{{.Name}} {{.Node}} {{.Users}}").succeeded())
-                .isEqualTo("dbdata-1 " + home + " db.1\n");
+                .isEqualTo("dbdata-1 " + nodeName + " db.1\n");
 
         assertThat(mure.run("volume", "rm", "dbdata-1").err()).contains("volume dbdata-1 is in use by service db");
         mure.run("service", "rm", "db").succeeded();
         mure.run("volume", "rm", "dbdata-1").succeeded();
         CommandWaits.awaiting("the volume is gone").untilAsserted(() -> {
             assertThat(mure.run("volume", "ls", "-q").succeeded()).isEmpty();
-            assertThat(volume(engine)).doesNotExist();
+            assertThat(volumePath(engine)).doesNotExist();
         });
         // Stop the agents gracefully, so that they remove their mounts.
         cluster.agents().forEach(MureProcess::terminate);
     }
 
     /** Simulates a reboot: containers, agent and engine die together, and in-memory files are lost. */
-    private void reboot(String home, DockerEngine engine) {
-        String memory = "/run/mure-files/" + running().getTask().getNodeId();
-        cluster.agent(home).kill();
-        engine.loseMachine();
-        String _ = SystemCommand.run(List.of("umount", memory));
-        engine.startAgain();
-        cluster.agent(home).start();
+    private void reboot(String nodeName, DockerEngine engine) {
+        String tmpfsPath = "/run/mure-files/" + runningTask().getTask().getNodeId();
+        cluster.agent(nodeName).kill();
+        engine.simulatePowerFailure();
+        String _ = SystemCommand.run(List.of("umount", tmpfsPath));
+        engine.restart();
+        cluster.agent(nodeName).start();
     }
 
     /**
      * Checks that while the node's agent is down, no replacement starts elsewhere and the containers keep running, both
      * with a volume and with a bind mount.
      */
-    private void waitsForItsNode(String home) {
-        List<ContainerStatus> before = containers();
-        cluster.agent(home).kill();
+    private void verifyWaitsForItsNode(String nodeName) {
+        List<ContainerStatus> before = containerStatuses();
+        cluster.agent(nodeName).kill();
         CommandWaits.awaiting("it waits and says why").untilAsserted(
                 () -> assertThat(mure.run("service", "ps", "--no-trunc", "--format", "{{.Error}}", "db").succeeded())
-                        .containsPattern("its data \\(dbdata-1\\) is on " + home
+                        .containsPattern("its data \\(dbdata-1\\) is on " + nodeName
                                 + ", down since [^;]*; 'mure volume release dbdata-1' lets it start empty elsewhere"));
-        cluster.agent(home).start();
+        cluster.agent(nodeName).start();
         await("it goes on").atMost(LocalCluster.SETTLE_LIMIT).untilAsserted(() -> {
-            assertThat(containers()).isEqualTo(before);
+            assertThat(containerStatuses()).isEqualTo(before);
             assertThat(List.of("db", "bound")).allSatisfy(service -> assertThat(cluster.control().tasks(service))
                     .filteredOn(task -> task.getTask().getNodeId().isEmpty())
                     .isEmpty());
         });
     }
 
-    private List<ContainerStatus> containers() {
+    private List<ContainerStatus> containerStatuses() {
         return Stream.of("db", "bound")
-                .map(service -> running(service).getTask().getStatus().getContainer())
+                .map(service -> runningTask(service).getTask().getStatus().getContainer())
                 .toList();
     }
 
@@ -164,12 +164,12 @@ class DatabaseIT {
      * Rejoins the host as a new node while the old container is still running. The old container must stop first,
      * because two writers would corrupt the data.
      */
-    private void isFoundAgain(String home, DockerEngine engine) {
-        TaskView before = running();
-        cluster.installAnew(cluster.agent(home));
+    private void verifyRejoinAsNewNode(String nodeName, DockerEngine engine) {
+        TaskView before = runningTask();
+        cluster.installAnew(cluster.agent(nodeName));
         // Allow extra time, because the old node must first be marked down.
         await("the new node has it").atMost(LocalCluster.SETTLE_LIMIT.multipliedBy(2)).ignoreExceptions()
-                .untilAsserted(() -> assertThat(running().getTask().getNodeId())
+                .untilAsserted(() -> assertThat(runningTask().getTask().getNodeId())
                         .isNotEqualTo(before.getTask().getNodeId()));
         assertThat(engine.api().containers(EngineContainer.TASK_LABEL)).extracting(EngineContainer::taskId)
                 .doesNotContain(before.getTask().getId());
@@ -177,18 +177,18 @@ class DatabaseIT {
         String _ = SystemCommand.run(List.of("umount", "/run/mure-files/" + before.getTask().getNodeId()));
     }
 
-    private void assertWhole(DockerEngine engine, String home, String... keys) {
+    private void assertDataIntact(DockerEngine engine, String nodeName, String... keys) {
         await("it serves with all its data").atMost(LocalCluster.SETTLE_LIMIT).ignoreExceptions().untilAsserted(() -> {
-            assertThat(running().getNodeName()).isEqualTo(home);
-            assertThat(List.of(keys)).allSatisfy(key -> assertThat(ask(engine, "EXISTS " + key)).isEqualTo(":1"));
+            assertThat(runningTask().getNodeName()).isEqualTo(nodeName);
+            assertThat(List.of(keys)).allSatisfy(key -> assertThat(sendCommand(engine, "EXISTS " + key)).isEqualTo(":1"));
         });
     }
 
-    private TaskView running() {
-        return running("db");
+    private TaskView runningTask() {
+        return runningTask("db");
     }
 
-    private TaskView running(String service) {
+    private TaskView runningTask(String service) {
         List<TaskView> running = cluster.control()
                 .tasks(service)
                 .stream()
@@ -199,7 +199,7 @@ class DatabaseIT {
         return running.getFirst();
     }
 
-    private static Path volume(DockerEngine engine) {
+    private static Path volumePath(DockerEngine engine) {
         return engine.socket().resolveSibling("data/volumes/dbdata-1/_data");
     }
 
@@ -207,8 +207,8 @@ class DatabaseIT {
      * Sends a Redis command over a Unix socket in the volume. The engine's containers have no network, but their
      * volumes are directories on this host.
      */
-    private static String ask(DockerEngine engine, String command) {
-        try (SocketChannel channel = SocketChannel.open(UnixDomainSocketAddress.of(volume(engine).resolve(SOCKET)))) {
+    private static String sendCommand(DockerEngine engine, String command) {
+        try (SocketChannel channel = SocketChannel.open(UnixDomainSocketAddress.of(volumePath(engine).resolve(SOCKET)))) {
             channel.write(ByteBuffer.wrap((command + "\r\n").getBytes(StandardCharsets.UTF_8)));
             return new BufferedReader(new InputStreamReader(Channels.newInputStream(channel), StandardCharsets.UTF_8))
                     .readLine();

@@ -26,15 +26,15 @@ import org.junit.jupiter.api.parallel.Isolated;
 @Isolated("it shows a cluster on a machine that does nothing else")
 class DemoIT {
 
-    private static final Duration LIMIT = Duration.ofMinutes(5);
+    private static final Duration TIMEOUT = Duration.ofMinutes(5);
     private static final Pattern DIRECTORY = Pattern.compile("(/[^\0]*/mure-lab-demo-[^/\0]+)/");
 
     /**
      * Inherited by every process that the demo starts, except the tasks, which are recognized by the demo's directory.
      */
-    private final String mark = "demo-" + UUID.randomUUID();
+    private final String marker = "demo-" + UUID.randomUUID();
     private final TestFolder home = TestFolder.create();
-    private final MureCli mure = MureCli.withoutCluster(home).with("MURE_IT_MARK", mark);
+    private final MureCli mure = MureCli.withoutCluster(home).with("MURE_IT_MARK", marker);
 
     @AfterEach
     void removeTheHome() {
@@ -42,47 +42,47 @@ class DemoIT {
     }
 
     @Test
-    void tellsItsStoryAndLosesNoRequest() {
+    void runsToCompletionWithoutLosingARequest() {
         RunningCli demo = mure.start("demo");
         Path directory = awaitDirectory();
-        CliResult result = demo.await(LIMIT);
+        CliResult result = demo.await(TIMEOUT);
 
         assertThat(result.exitCode()).as("exit code of %s", result).isZero();
         assertThat(result.out()).containsSubsequence("converged", " \\_ ", "Killed m", "update paused due to failure",
                 "The password is swordfish", "The password is tuna", "all were answered");
-        assertNothingIsLeft(directory);
+        assertCleanedUp(directory);
     }
 
     @Test
-    void keepsALabThatItsLastLinesBreakAndStop() {
+    void keepLeavesALabOnWhichTheSuggestedCommandsWork() {
         RunningCli demo = mure.start("demo", "--quick", "--keep");
         Path directory = awaitDirectory();
-        String said = demo.await(LIMIT).succeeded();
-        List<String> advised = said.substring(said.indexOf("The lab is still running")).lines()
+        String output = demo.await(TIMEOUT).succeeded();
+        List<String> suggestedCommands = output.substring(output.indexOf("The lab is still running")).lines()
                 .filter(line -> line.startsWith("    ")).toList();
 
-        CliResult typed;
+        CliResult result;
         try {
-            typed = mure.type(String.join(" &&", advised));
+            result = mure.type(String.join(" &&", suggestedCommands));
         } finally {
-            mure.type(advised.getLast());
+            mure.type(suggestedCommands.getLast());
         }
 
-        assertThat(typed.succeeded()).containsSubsequence("web:4", "Killed m", "stopped and removed");
-        await().atMost(LIMIT).untilAsserted(() -> assertNothingIsLeft(directory));
+        assertThat(result.succeeded()).containsSubsequence("web:4", "Killed m", "stopped and removed");
+        await().atMost(TIMEOUT).untilAsserted(() -> assertCleanedUp(directory));
     }
 
     @Test
     void cleansUpAfterCtrlC() {
         RunningCli demo = mure.start("demo");
         Path directory = awaitDirectory();
-        await("a task runs").atMost(LIMIT).pollInterval(Duration.ofMillis(100))
+        await("a task runs").atMost(TIMEOUT).pollInterval(Duration.ofMillis(100))
                 .until(() -> SystemProcess.all().stream().anyMatch(process -> isTask(process, directory)));
         demo.interrupt();
-        CliResult result = demo.await(LIMIT);
+        CliResult result = demo.await(TIMEOUT);
 
         assertThat(result.exitCode()).as("exit code of %s", result).isEqualTo(130);
-        assertNothingIsLeft(directory);
+        assertCleanedUp(directory);
     }
 
     private static boolean isTask(SystemProcess process, Path directory) {
@@ -90,20 +90,20 @@ class DemoIT {
     }
 
     private Path awaitDirectory() {
-        return await("the demo starts managers").atMost(LIMIT).pollInterval(Duration.ofMillis(100))
-                .until(this::directory, Optional::isPresent).orElseThrow();
+        return await("the demo starts managers").atMost(TIMEOUT).pollInterval(Duration.ofMillis(100))
+                .until(this::findDirectory, Optional::isPresent).orElseThrow();
     }
 
-    private Optional<Path> directory() {
-        return SystemProcess.all().stream().filter(process -> process.mentions(mark))
+    private Optional<Path> findDirectory() {
+        return SystemProcess.all().stream().filter(process -> process.mentions(marker))
                 .map(process -> DIRECTORY.matcher(process.commandLine())).filter(Matcher::find)
-                .map(found -> Path.of(found.group(1))).findFirst();
+                .map(matcher -> Path.of(matcher.group(1))).findFirst();
     }
 
-    private void assertNothingIsLeft(Path directory) {
-        List<SystemProcess> left = SystemProcess.all().stream()
-                .filter(process -> process.mentions(mark) || process.mentions(directory + "/")).toList();
-        assertThat(left).as("processes of the demo").isEmpty();
+    private void assertCleanedUp(Path directory) {
+        List<SystemProcess> leftovers = SystemProcess.all().stream()
+                .filter(process -> process.mentions(marker) || process.mentions(directory + "/")).toList();
+        assertThat(leftovers).as("processes of the demo").isEmpty();
         assertThat(Files.exists(directory)).as("%s is there", directory).isFalse();
     }
 }

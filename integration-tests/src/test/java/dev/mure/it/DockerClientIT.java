@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.mure.it.cluster.CommandWaits;
-import dev.mure.it.cluster.ThirdParty;
+import dev.mure.it.cluster.ThirdPartyTools;
 import dev.mure.it.docker.DockerEngine;
 import dev.mure.lab.CliResult;
 import dev.mure.lab.LocalCluster;
@@ -25,27 +25,27 @@ import org.junit.jupiter.api.io.TempDir;
 class DockerClientIT {
 
     @RegisterExtension
-    static final SharedCluster SHARED = SharedCluster.handedOn();
+    static final SharedCluster SHARED = SharedCluster.pooled();
 
     @TempDir
     Path directory;
 
     @BeforeAll
-    static void needsTheCommand() {
+    static void requireDockerCli() {
         assumeTrue(DockerEngine.isRequired() || DockerEngine.hasClient(), "docker is not installed");
     }
 
     /** Returns a shell whose Docker CLI connects to a follower. */
     private static MureCli docker() {
-        return at(SHARED.get().follower());
+        return dockerAt(SHARED.get().follower());
     }
 
-    private static MureCli at(ManagerNode manager) {
+    private static MureCli dockerAt(ManagerNode manager) {
         return SHARED.get().cli().with("DOCKER_HOST", "unix://" + manager.dataDir().resolve("mure.sock"));
     }
 
     @Test
-    void followsAnUpdateThoughTheLeaderIsKilled() {
+    void followsAnUpdateAcrossALeaderFailure() {
         LocalCluster cluster = SHARED.get();
         MureCli docker = docker();
         ObservedService shop = new ObservedService(cluster, "shop");
@@ -55,7 +55,7 @@ class DockerClientIT {
                 .succeeded()).contains("converged");
         CompletableFuture<CliResult> update =
                 CompletableFuture.supplyAsync(() -> docker.type("docker service update --image steered:2 shop"));
-        shop.awaitTask("the first new task runs", task -> task.getRevision() == 2 && ObservedService.runs(task));
+        shop.awaitTask("the first new task runs", task -> task.getRevision() == 2 && ObservedService.isRunning(task));
         ManagerNode leader = cluster.awaitLeader();
         leader.process().kill();
         assertThat(update.join().succeeded()).contains("converged");
@@ -70,26 +70,26 @@ class DockerClientIT {
     }
 
     @Test
-    void saysThatItsOwnManagerDiedWhileTheUpdateGoesOn() {
+    void failsWhenItsManagerDiesWhileTheUpdateContinues() {
         ManagerNode leader = SHARED.get().awaitLeader();
-        MureCli docker = at(leader);
-        ObservedService left = new ObservedService(SHARED.get(), "left");
+        MureCli docker = dockerAt(leader);
+        ObservedService service = new ObservedService(SHARED.get(), "left");
         docker.type("docker service create -d --replicas 2 --name left --update-monitor 1h steered:1").succeeded();
-        left.awaitRunning(1, 2);
+        service.awaitRunning(1, 2);
         CompletableFuture<CliResult> update =
                 CompletableFuture.supplyAsync(() -> docker.type("docker service update --image steered:2 left"));
-        left.awaitTask("the first new task runs", task -> task.getRevision() == 2 && ObservedService.runs(task));
+        service.awaitTask("the first new task runs", task -> task.getRevision() == 2 && ObservedService.isRunning(task));
 
         leader.process().kill();
 
         assertThat(update.join().exitCode()).isEqualTo(1);
         assertThat(update.join().err()).contains("mure.sock");
-        left.awaitRunning(2, 2);
+        service.awaitRunning(2, 2);
     }
 
     @Test
-    void theNewestClientDeploysUpdatesAndRemovesAStack() {
-        String newest = ThirdParty.program("docker") + " ";
+    void latestClientDeploysUpdatesAndRemovesAStack() {
+        String newest = ThirdPartyTools.program("docker") + " ";
         MureCli docker = docker();
 
         docker.piping("services: {web: {image: 'steered:1', deploy: {update_config: {monitor: 1s}}}}")
@@ -105,19 +105,19 @@ class DockerClientIT {
     }
 
     @Test
-    void waitsForMoreReplicasThoughAnEarlierUpdateIsComplete() {
+    void scaleWaitsForNewReplicasAfterACompletedUpdate() {
         MureCli docker = docker();
-        ObservedService grown = new ObservedService(SHARED.get(), "grown");
+        ObservedService scaled = new ObservedService(SHARED.get(), "grown");
         docker.type("docker service create -d --name grown --update-monitor 1s steered:1").succeeded();
-        grown.awaitRunning(1, 1);
+        scaled.awaitRunning(1, 1);
         docker.type("docker service update -d --image steered:2 grown").succeeded();
-        grown.awaitRollout(RolloutState.ROLLOUT_STATE_COMPLETED);
+        scaled.awaitRollout(RolloutState.ROLLOUT_STATE_COMPLETED);
 
         assertThat(docker.type("docker service scale grown=3").succeeded()).contains("3 out of 3 tasks", "converged");
     }
 
     @Test
-    void printsTheLogsOfOtherNodesBeforeItSaysThatOneIsMissing() {
+    void printsAvailableLogsBeforeReportingAnUnreachableNode() {
         MureCli docker = docker();
         docker.type("docker service create --detach --mode global --name counter counting:1").succeeded();
         new ObservedService(SHARED.get(), "counter").awaitRunning(1, 3);
@@ -127,15 +127,15 @@ class DockerClientIT {
 
         SHARED.get().agent("a1").kill();
 
-        CliResult read = docker.type(logs);
-        assertThat(read.out()).contains("@m1", "@a2");
-        assertThat(read.err()).contains("error from daemon in stream", "a1");
-        assertThat(read.exitCode()).isEqualTo(1);
+        CliResult result = docker.type(logs);
+        assertThat(result.out()).contains("@m1", "@a2");
+        assertThat(result.err()).contains("error from daemon in stream", "a1");
+        assertThat(result.exitCode()).isEqualTo(1);
         docker.type("docker service rm counter").succeeded();
     }
 
     @Test
-    void tellsWhatHappened() {
+    void reportsServiceEvents() {
         MureCli docker = docker();
         docker.type("docker service create --detach --replicas 0 --name told steered:1").succeeded();
         docker.type("docker service scale --detach told=2").succeeded();
@@ -150,7 +150,7 @@ class DockerClientIT {
     }
 
     @Test
-    void deploysAStackAndChangesOnlyWhoHasAnotherConfig() throws Exception {
+    void redeployUpdatesOnlyServicesWhoseConfigChanged() throws Exception {
         MureCli docker = docker();
         Path file = directory.resolve("stack.yml");
         Path config = directory.resolve("app.cfg");

@@ -28,7 +28,7 @@ class DockerSocketIT {
     private static final String MOUNT = "type=bind,source=/var/run/docker.sock,target=/var/run/docker.sock";
 
     /** The requests that Traefik polls with, as Docker CLI commands. */
-    private static final List<String> QUESTIONS = List.of("version", "service ls --quiet",
+    private static final List<String> POLLED_COMMANDS = List.of("version", "service ls --quiet",
             "network ls --filter scope=swarm", "service ps proxy", "node inspect self");
 
     @RegisterExtension
@@ -49,7 +49,7 @@ class DockerSocketIT {
     }
 
     @Test
-    void speaksForTheEngineAndTheSwarm() {
+    void servesBothTheEngineAndTheSwarmApi() {
         MureCli docker = docker(nodeSocket());
         docker.type("docker service create --name shop --update-monitor 1s redis:3.0.6").succeeded();
 
@@ -84,7 +84,7 @@ class DockerSocketIT {
         if (DockerEngine.usesContainerdStore()) {
             assertThat(docker.type("docker info").succeeded()).contains("io.containerd.snapshotter");
         }
-        HostImages.makeBusybox(ENGINE.get().api());
+        HostImages.createBusybox(ENGINE.get().api());
         MureProcess manager = SHARED.get().awaitLeader().process();
         manager.pause();
         try {
@@ -102,7 +102,7 @@ class DockerSocketIT {
 
     /** Over SSH, docker-py runs exactly this command on the node, without a socket path. */
     @Test
-    void isReachedOverSshThroughTheUsersContext(@TempDir Path configuration) {
+    void isReachableOverSshThroughTheUsersContext(@TempDir Path configuration) {
         MureCli user = SHARED.get().cli().with("DOCKER_HOST", "").with("DOCKER_CONFIG", configuration.toString());
         user.type("docker context create mure --docker host=unix://" + nodeSocket()).succeeded();
         user.type("docker context use mure").succeeded();
@@ -112,7 +112,7 @@ class DockerSocketIT {
 
     /** Mounts the socket into a container, as proxies and dashboards do. */
     @Test
-    void staysWithAContainerThoughTheAgentIsKilled() throws IOException {
+    void mountedSocketSurvivesAnAgentKill() throws IOException {
         // Copy the client, because the engine's host may not have the same executables.
         Path client = Files.copy(DockerEngine.client(), nodeSocket().resolveSibling("docker"));
         MureCli docker = docker(nodeSocket());
@@ -121,16 +121,16 @@ class DockerSocketIT {
         MureCli engine = docker(ENGINE.get().socket());
         String task = engine.type("docker ps --quiet --filter label=com.docker.swarm.service.name=proxy").succeeded()
                 .strip();
-        String ask = "docker exec " + task + " /docker ";
+        String execPrefix = "docker exec " + task + " /docker ";
 
         MureProcess agent = SHARED.get().agents().getFirst();
         for (int i = 0; i < 2; i++) {
             agent.kill();
-            List<CompletableFuture<CliResult>> waiting = QUESTIONS.stream()
-                    .map(question -> CompletableFuture.supplyAsync(() -> engine.type(ask + question)))
+            List<CompletableFuture<CliResult>> pending = POLLED_COMMANDS.stream()
+                    .map(command -> CompletableFuture.supplyAsync(() -> engine.type(execPrefix + command)))
                     .toList();
             agent.start();
-            waiting.forEach(answer -> assertThat(answer.join().succeeded()).isNotBlank());
+            pending.forEach(result -> assertThat(result.join().succeeded()).isNotBlank());
         }
         docker.type("docker service rm proxy").succeeded();
     }

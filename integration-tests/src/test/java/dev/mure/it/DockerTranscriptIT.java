@@ -55,10 +55,10 @@ class DockerTranscriptIT {
             """;
 
     @RegisterExtension
-    static final SharedCluster SHARED = SharedCluster.of(ClusterShape.of(3, 0), HOSTS::runtime, HOSTS::network);
+    static final SharedCluster SHARED = SharedCluster.of(ClusterShape.of(3, 0), HOSTS::start, HOSTS::network);
 
     private final LocalCluster cluster = SHARED.get();
-    private final MureCli docker = at(cluster.manager("m1").dataDir().resolve("docker.sock"));
+    private final MureCli docker = dockerAt(cluster.manager("m1").dataDir().resolve("docker.sock"));
 
     @TempDir
     Path directory;
@@ -68,19 +68,19 @@ class DockerTranscriptIT {
         assumeTrue(SHARED.get().cli().type("docker --version").out().startsWith("Docker version 28."),
                 "other clients than 28, which was recorded, have other words");
         for (String node : NODES) {
-            HostImages.makeBusybox(HOSTS.engine(node).api());
+            HostImages.createBusybox(HOSTS.engine(node).api());
             HOSTS.shareMounts(node);
             SHARED.get().join(node);
         }
     }
 
-    private MureCli at(Path socket) {
+    private MureCli dockerAt(Path socket) {
         return cluster.cli().with("DOCKER_HOST", "unix://" + socket);
     }
 
     @Test
     @Order(1)
-    void runsTheTutorialAsItIsWritten() {
+    void runsTheTutorialAsWritten() {
         String inspect = "docker service inspect --pretty redis";
         assertThat(docker.type("docker service create --replicas 3 --name redis --update-delay 10s redis:3.0.6")
                 .succeeded()).endsWith(" converged\n");
@@ -104,11 +104,11 @@ class DockerTranscriptIT {
     /** Traefik uses the addresses of tasks and nodes; dashboards use the labels of containers. */
     @Test
     @Order(2)
-    void tellsProxiesAndDashboardsWhereTasksAre() {
+    void exposesTaskAddressesAndLabelsToProxiesAndDashboards() {
         docker.piping(
                 "services: {web: {image: 'redis:3.0.6', deploy: {placement: {constraints: [node.hostname==m1]}}}}")
                 .type("docker stack deploy --detach -c - seen").succeeded();
-        Task task = new ObservedService(cluster, "seen_web").awaitTask("it runs", ObservedService::runs);
+        Task task = new ObservedService(cluster, "seen_web").awaitTask("it runs", ObservedService::isRunning);
         String container = task.getStatus().getContainer().getId();
 
         assertThat(inspect(task.getId(), "{{range .NetworksAttachments}}{{.Network.Spec.Name}} {{.Addresses}}{{end}}"))
@@ -128,21 +128,21 @@ class DockerTranscriptIT {
         assertThat(cluster.control().tasks()).isEmpty();
     }
 
-    private String inspect(String what, String format) {
-        return docker.type("docker inspect --format '" + format + "' " + what).succeeded().strip();
+    private String inspect(String object, String format) {
+        return docker.type("docker inspect --format '" + format + "' " + object).succeeded().strip();
     }
 
     @Test
     @Order(3)
-    void answersAsTheRecordedSwarmDid() throws IOException {
+    void matchesTheRecordedTranscript() throws IOException {
         Files.writeString(directory.resolve("f.txt"), "hello\n");
         assertThat(TRANSCRIPT.exchanges()).hasSize(75);
         for (RecordedCommand recorded : TRANSCRIPT.exchanges()) {
             prepare(recorded);
-            if (recorded.onlyLooks()) {
-                CommandWaits.awaiting(recorded.command()).untilAsserted(() -> compare(recorded));
+            if (recorded.isReadOnly()) {
+                CommandWaits.awaiting(recorded.command()).untilAsserted(() -> assertMatchesRecording(recorded));
             } else {
-                compare(recorded);
+                assertMatchesRecording(recorded);
             }
         }
         // Includes m3, which was demoted and promoted again.
@@ -151,19 +151,19 @@ class DockerTranscriptIT {
 
     /** Repeats the actions and waits that happened between the recorded commands. */
     private void prepare(RecordedCommand next) throws IOException {
-        if (next.is("service (scale|update|rollback) .*redis(=5)?|service inspect redis --format .*")) {
+        if (next.matches("service (scale|update|rollback) .*redis(=5)?|service inspect redis --format .*")) {
             await("redis has come to rest").atMost(LocalCluster.SETTLE_LIMIT)
-                    .until(() -> cluster.control().service("redis"), DockerTranscriptIT::rests);
-        } else if (next.is("service ps --no-trunc redis")) {
+                    .until(() -> cluster.control().service("redis"), DockerTranscriptIT::isSettled);
+        } else if (next.matches("service ps --no-trunc redis")) {
             CommandWaits.awaiting("its first revision is one to go back to").untilAsserted(
                     () -> assertThat(cluster.cli().run("service", "history", "redis").out()).contains("stable"));
-        } else if (next.is("stack deploy .*")) {
+        } else if (next.matches("stack deploy .*")) {
             Path file = directory.resolve("stack.yml");
             Files.writeString(file, Files.exists(file) ? STACK.replace("3.0.6", "3.0.7") : STACK);
         }
     }
 
-    private static boolean rests(ServiceView service) {
+    private static boolean isSettled(ServiceView service) {
         return switch (service.getRollout().getState()) {
             case ROLLOUT_STATE_UPDATING, ROLLOUT_STATE_ROLLBACK_STARTED -> false;
             case ROLLOUT_STATE_PAUSED -> true;
@@ -171,36 +171,36 @@ class DockerTranscriptIT {
         };
     }
 
-    private void compare(RecordedCommand recorded) {
-        RecordedCommand typed = type(docker, recorded.command());
-        assertThat(typed.masked()).as("$ %s%n%s", typed.command(), typed.output())
-                .isEqualTo(TRANSCRIPT.expected(onThisMachine(recorded)));
+    private void assertMatchesRecording(RecordedCommand recorded) {
+        RecordedCommand actual = run(docker, recorded.command());
+        assertThat(actual.masked()).as("$ %s%n%s", actual.command(), actual.output())
+                .isEqualTo(TRANSCRIPT.expected(adaptToThisHost(recorded)));
     }
 
     /**
      * Replaces the recorded details of the engine and its host with those that the local engine reports when queried
      * directly.
      */
-    private RecordedCommand onThisMachine(RecordedCommand recorded) {
-        if (!recorded.is("version|info")) {
+    private RecordedCommand adaptToThisHost(RecordedCommand recorded) {
+        if (!recorded.matches("version|info")) {
             return recorded;
         }
         // In a swarm, the engine's name is also the node's hostname.
-        String own = type(at(HOSTS.engine("m1").socket()), recorded.command()).output()
+        String localOutput = run(dockerAt(HOSTS.engine("m1").socket()), recorded.command()).output()
                 .replaceFirst("(?m)^ Name: .*", " Name: m1");
         Matcher swarm = SWARM_IN_INFO.matcher(recorded.output());
-        return recorded.with(swarm.find() ? SWARM_IN_INFO.matcher(own).replaceFirst(swarm.group()) : own);
+        return recorded.withOutput(swarm.find() ? SWARM_IN_INFO.matcher(localOutput).replaceFirst(swarm.group()) : localOutput);
     }
 
-    private RecordedCommand type(MureCli user, String command) {
+    private RecordedCommand run(MureCli user, String command) {
         // The commands were recorded without their quotes.
         CliResult result = user.type("cd " + directory + " && " + command.replaceAll("\\{\\{.*}}", "'$0'") + " 2>&1");
         return new RecordedCommand(command, result.out(), result.exitCode());
     }
 
     @Test
-    void differsOnlyWhereTheManualSaysSo() throws IOException {
+    void documentsEveryDifferenceInTheManual() throws IOException {
         assertThat(Files.readString(Path.of("../docs/docker.md"))).contains(
-                TRANSCRIPT.differences().stream().flatMap(difference -> difference.inManual().stream()).toList());
+                TRANSCRIPT.differences().stream().flatMap(difference -> difference.manualExcerpts().stream()).toList());
     }
 }

@@ -32,7 +32,7 @@ class DockerTutorialIT {
     static final SharedCluster SHARED = SharedCluster.ofDocker(ClusterShape.of(1, 3), () -> ENGINE.get().socket());
 
     @Test
-    void rollsRedisToTheNextImageAndBack() {
+    void updatesRedisAndRecoversFromABadImage() {
         LocalCluster cluster = SHARED.get();
         MureCli mure = cluster.cli();
         ObservedService redis = new ObservedService(cluster, "redis");
@@ -48,7 +48,7 @@ class DockerTutorialIT {
         GoldenText.load("tutorial/ps-updated.txt").assertMatchesTable(mure.run("service", "ps", "redis").succeeded());
         redis.assertEachSlotReplacedOnce(before, 2);
         assertEngineMatchesState();
-        assertThat(running()).extracting(EngineContainer::image).containsOnly("redis:3.0.7").hasSize(3);
+        assertThat(runningContainers()).extracting(EngineContainer::image).containsOnly("redis:3.0.7").hasSize(3);
 
         assertThat(mure.run("service", "update", "--image", "redis:bad", "redis").exitCode()).isEqualTo(10);
         assertThat(redis.rolloutState()).isEqualTo(RolloutState.ROLLOUT_STATE_PAUSED);
@@ -68,14 +68,14 @@ class DockerTutorialIT {
         await("the engine holds what the state says").atMost(LocalCluster.SETTLE_LIMIT)
                 .pollInterval(Duration.ofMillis(100)).untilAsserted(() -> {
                     List<Task> tasks = SHARED.get().control().tasks().stream().map(TaskView::getTask).toList();
-                    assertThat(running()).extracting(EngineContainer::taskId).containsExactlyInAnyOrderElementsOf(
-                            tasks.stream().filter(ObservedService::runs).map(Task::getId).toList());
+                    assertThat(runningContainers()).extracting(EngineContainer::taskId).containsExactlyInAnyOrderElementsOf(
+                            tasks.stream().filter(ObservedService::isRunning).map(Task::getId).toList());
                     assertThat(tasks).extracting(Task::getId)
                             .containsAll(containers().stream().map(EngineContainer::taskId).toList());
                 });
     }
 
-    private static List<EngineContainer> running() {
+    private static List<EngineContainer> runningContainers() {
         return containers().stream().filter(EngineContainer::isRunning).toList();
     }
 

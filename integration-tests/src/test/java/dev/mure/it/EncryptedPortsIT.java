@@ -24,27 +24,27 @@ import org.junit.jupiter.params.provider.ValueSource;
 class EncryptedPortsIT {
 
     @RegisterExtension
-    static final SharedCluster SHARED = SharedCluster.handedOn();
+    static final SharedCluster SHARED = SharedCluster.pooled();
 
-    private static final int LIMIT_MILLIS = 10_000;
+    private static final int TIMEOUT_MILLIS = 10_000;
 
     @ParameterizedTest
     @ValueSource(strings = {"grpc", "raft"})
-    void nobodyIsAnsweredInClear(String port) throws IOException {
+    void doesNotRespondInPlaintext(String port) throws IOException {
         try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port(port))) {
-            socket.setSoTimeout(LIMIT_MILLIS);
+            socket.setSoTimeout(TIMEOUT_MILLIS);
             socket.getOutputStream().write("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
             socket.getOutputStream().write(new byte[]{0, 0, 0, 4, 0, 0, 0, 0, 0});
-            byte[] answer = new byte[9];
-            int length = readOrNothing(socket, answer);
+            byte[] response = new byte[9];
+            int length = readIgnoringErrors(socket, response);
             // An HTTP/2 server would start with a SETTINGS frame: type 4 in the fourth byte.
-            assertThat(length < answer.length || answer[3] != 4).isTrue();
+            assertThat(length < response.length || response[3] != 4).isTrue();
         }
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"grpc", "raft"})
-    void olderVersionsOfTlsAreNotSpoken(String port) {
+    void rejectsOlderTlsVersions(String port) {
         assertThatThrownBy(() -> {
             try (SSLSocket socket = connect(port)) {
                 socket.setEnabledProtocols(new String[]{"TLSv1.2"});
@@ -54,7 +54,7 @@ class EncryptedPortsIT {
     }
 
     @Test
-    void withoutACertificateTheRaftPortSaysNothing() {
+    void raftPortRequiresAClientCertificate() {
         assertThatThrownBy(() -> {
             try (SSLSocket socket = connect("raft")) {
                 socket.startHandshake();
@@ -65,19 +65,19 @@ class EncryptedPortsIT {
     }
 
     @Test
-    void theGrpcPortShowsItsCertificateAndRoot() throws Exception {
+    void grpcPortPresentsItsCertificateAndRoot() throws Exception {
         try (SSLSocket socket = connect("grpc")) {
             socket.startHandshake();
             assertThat(socket.getSession().getProtocol()).isEqualTo("TLSv1.3");
-            X509Certificate shown = (X509Certificate) socket.getSession().getPeerCertificates()[0];
-            assertThat(shown.getSubjectX500Principal().getName()).contains("OU=mure-manager");
+            X509Certificate presented = (X509Certificate) socket.getSession().getPeerCertificates()[0];
+            assertThat(presented.getSubjectX500Principal().getName()).contains("OU=mure-manager");
             assertThat(socket.getSession().getPeerCertificates()).hasSize(2);
         }
     }
 
-    private static int readOrNothing(Socket socket, byte[] answer) {
+    private static int readIgnoringErrors(Socket socket, byte[] response) {
         try {
-            return socket.getInputStream().readNBytes(answer, 0, answer.length);
+            return socket.getInputStream().readNBytes(response, 0, response.length);
         } catch (IOException e) {
             return 0;
         }
@@ -85,10 +85,10 @@ class EncryptedPortsIT {
 
     private static SSLSocket connect(String port) throws IOException, GeneralSecurityException {
         SSLContext context = SSLContext.getInstance("TLS");
-        context.init(null, new TrustManager[]{new Anybody()}, null);
+        context.init(null, new TrustManager[]{new TrustAllManager()}, null);
         SSLSocket socket =
                 (SSLSocket) context.getSocketFactory().createSocket(InetAddress.getLoopbackAddress(), port(port));
-        socket.setSoTimeout(LIMIT_MILLIS);
+        socket.setSoTimeout(TIMEOUT_MILLIS);
         return socket;
     }
 
@@ -98,7 +98,7 @@ class EncryptedPortsIT {
     }
 
     /** Trusts every server, because the test only inspects the certificates. */
-    private static final class Anybody implements X509TrustManager {
+    private static final class TrustAllManager implements X509TrustManager {
         @Override
         public void checkClientTrusted(X509Certificate[] chain, String authType) {
             throw new UnsupportedOperationException("only for a client");

@@ -35,29 +35,29 @@ class EncryptedStorageIT {
     @RegisterExtension
     static final SharedCluster SHARED = SharedCluster.ofProcesses(ClusterShape.of(3, 1));
 
-    private static final String PLANTED = "correct-horse-battery-staple";
+    private static final String CANARY_SECRET = "correct-horse-battery-staple";
 
     /** The bytes that precede the CA's private key in the state: the PKCS #8 header of an ECDSA P-256 key. */
-    private static final String KEY_HEAD = latin1(new byte[]{0x2a, (byte) 0x86, 0x48, (byte) 0xce, 0x3d, 3, 1, 7, 4,
+    private static final String KEY_PREFIX = latin1(new byte[]{0x2a, (byte) 0x86, 0x48, (byte) 0xce, 0x3d, 3, 1, 7, 4,
         0x27, 0x30, 0x25, 2, 1, 1, 4, 0x20});
 
     @Test
-    void nothingSecretIsReadableOverAllThatHappensToManagers() throws IOException {
+    void secretsStayEncryptedThroughoutTheManagerLifecycle() throws IOException {
         LocalCluster cluster = SHARED.get();
-        assertThat(keyOf(cluster.manager("m1"))).as("what is looked for is what keys look like").contains(KEY_HEAD);
+        assertThat(privateKeyOf(cluster.manager("m1"))).as("what is looked for is what keys look like").contains(KEY_PREFIX);
         ServiceSpec.Builder spec = Specs.service("secretive", "redis:3.0.6", 1).toBuilder();
-        spec.getTaskBuilder().getContainerBuilder().addEnv("PASSWORD=" + PLANTED);
+        spec.getTaskBuilder().getContainerBuilder().addEnv("PASSWORD=" + CANARY_SECRET);
         cluster.control().create(spec.build());
         cluster.cli().run("swarm", "join-token", "--rotate", "-q", "worker").succeeded();
-        assertNothingShows(cluster);
+        assertNoPlaintextSecrets(cluster);
 
         cluster.cli().run("swarm", "update", "--rotate-data-key").succeeded();
         awaitSnapshots(cluster, 1);
-        assertNothingShows(cluster);
+        assertNoPlaintextSecrets(cluster);
 
         cluster.managers().forEach(manager -> manager.process().kill());
         cluster.managers().forEach(manager -> manager.process().start());
-        assertStillThere(cluster);
+        assertServiceIntact(cluster);
 
         ManagerNode replaced = cluster.follower();
         replaced.process().kill();
@@ -65,58 +65,58 @@ class EncryptedStorageIT {
         CommandWaits.awaiting("the others miss it").untilAsserted(
                 () -> cluster.cli().run("node", "rm", "--force", replaced.name()).succeeded());
         cluster.forget(replaced);
-        ManagerNode fresh = cluster.addManager("--join", cluster.awaitLeader().address());
-        fresh.process().start();
-        assertStillThere(cluster);
+        ManagerNode replacement = cluster.addManager("--join", cluster.awaitLeader().address());
+        replacement.process().start();
+        assertServiceIntact(cluster);
 
-        List<ManagerNode> lost = cluster.managers().stream().filter(manager -> !manager.equals(fresh)).toList();
+        List<ManagerNode> lost = cluster.managers().stream().filter(manager -> !manager.equals(replacement)).toList();
         cluster.managers().forEach(manager -> manager.process().kill());
-        assertNothingShows(cluster);
+        assertNoPlaintextSecrets(cluster);
         lost.forEach(cluster::forget);
-        cluster.cli().run("manager", "recover", "--force-new-cluster", "--data-dir", fresh.dataDir().toString(),
-                "--raft-port", Integer.toString(fresh.raftPort())).succeeded();
-        fresh.process().start();
-        assertStillThere(cluster);
+        cluster.cli().run("manager", "recover", "--force-new-cluster", "--data-dir", replacement.dataDir().toString(),
+                "--raft-port", Integer.toString(replacement.raftPort())).succeeded();
+        replacement.process().start();
+        assertServiceIntact(cluster);
         cluster.cli().run("swarm", "update", "--rotate-data-key").succeeded();
-        assertNothingShows(cluster);
+        assertNoPlaintextSecrets(cluster);
     }
 
     @Test
-    void aManagerThatWasAwayWhileKeysWereRotatedComesBack() {
+    void managerRejoinsAfterMissingKeyRotations() {
         LocalCluster cluster = SHARED.get();
         while (cluster.managers().size() < 3) {
             cluster.addManager("--join", cluster.awaitLeader().address()).process().start();
             cluster.awaitComplete();
         }
-        ManagerNode away = cluster.follower();
-        away.process().kill();
+        ManagerNode offline = cluster.follower();
+        offline.process().kill();
         cluster.cli().run("swarm", "update", "--rotate-data-key").succeeded();
         cluster.cli().run("swarm", "update", "--rotate-data-key").succeeded();
-        away.process().start();
+        offline.process().start();
         cluster.awaitComplete();
     }
 
-    private static void assertStillThere(LocalCluster cluster) {
+    private static void assertServiceIntact(LocalCluster cluster) {
         cluster.awaitComplete();
         assertThat(cluster.control().service("secretive").getSpec().getTask().getContainer().getEnvList())
-                .containsExactly("PASSWORD=" + PLANTED);
-        assertNothingShows(cluster);
+                .containsExactly("PASSWORD=" + CANARY_SECRET);
+        assertNoPlaintextSecrets(cluster);
     }
 
     private static void awaitSnapshots(LocalCluster cluster, int atLeast) {
         await("a snapshot of each manager").atMost(LocalCluster.SETTLE_LIMIT).untilAsserted(() -> {
             for (ManagerNode manager : cluster.managers()) {
-                assertThat(files(manager.dataDir()).keySet()).as(manager.name())
+                assertThat(readFiles(manager.dataDir()).keySet()).as(manager.name())
                         .filteredOn(file -> String.valueOf(file.getFileName()).matches("snapshot\\.\\d+_\\d+"))
                         .hasSizeGreaterThanOrEqualTo(atLeast);
             }
         });
     }
 
-    private static void assertNothingShows(LocalCluster cluster) {
+    private static void assertNoPlaintextSecrets(LocalCluster cluster) {
         Map<String, String> secrets = new HashMap<>();
-        secrets.put("a variable of a service", PLANTED);
-        secrets.put("the authority's key", KEY_HEAD);
+        secrets.put("a variable of a service", CANARY_SECRET);
+        secrets.put("the authority's key", KEY_PREFIX);
         if (cluster.managers().stream().anyMatch(manager -> manager.process().isAlive())) {
             for (CertificateRole role : List.of(CertificateRole.CERTIFICATE_ROLE_WORKER,
                     CertificateRole.CERTIFICATE_ROLE_MANAGER)) {
@@ -125,24 +125,24 @@ class EncryptedStorageIT {
             }
         }
         for (ManagerNode manager : cluster.managers()) {
-            Map<Path, String> files = files(manager.dataDir());
+            Map<Path, String> files = readFiles(manager.dataDir());
             assertThat(files.keySet()).as("files with the log of %s", manager.name())
                     .anyMatch(file -> String.valueOf(file.getFileName()).startsWith("log_"));
-            secrets.forEach((what, secret) -> {
-                files.forEach((file, content) -> assertThat(content.contains(secret)).as("%s in %s", what, file)
+            secrets.forEach((description, secret) -> {
+                files.forEach((file, content) -> assertThat(content.contains(secret)).as("%s in %s", description, file)
                         .isFalse());
-                assertThat(manager.process().log().contains(secret)).as("%s in the log of %s", what, manager.name())
+                assertThat(manager.process().log().contains(secret)).as("%s in the log of %s", description, manager.name())
                         .isFalse();
             });
         }
     }
 
     /** Returns the content of all regular files under a directory, decoded as Latin-1. */
-    private static Map<Path, String> files(Path directory) {
-        try (Stream<Path> all = Files.walk(directory)) {
+    private static Map<Path, String> readFiles(Path directory) {
+        try (Stream<Path> paths = Files.walk(directory)) {
             Map<Path, String> files = new HashMap<>();
-            all.filter(Files::isRegularFile)
-                    .forEach(file -> content(file).ifPresent(content -> files.put(file, content)));
+            paths.filter(Files::isRegularFile)
+                    .forEach(file -> readContent(file).ifPresent(content -> files.put(file, content)));
             return files;
         } catch (IOException | UncheckedIOException e) {
             throw new AssertionError("the files in " + directory + " can't be listed", e);
@@ -150,7 +150,7 @@ class EncryptedStorageIT {
     }
 
     /** Returns the file's content; empty if the file was deleted in the meantime. */
-    private static Optional<String> content(Path file) {
+    private static Optional<String> readContent(Path file) {
         try {
             return Optional.of(latin1(Files.readAllBytes(file)));
         } catch (NoSuchFileException e) {
@@ -160,7 +160,7 @@ class EncryptedStorageIT {
         }
     }
 
-    private static String keyOf(ManagerNode manager) throws IOException {
+    private static String privateKeyOf(ManagerNode manager) throws IOException {
         String pem = Files.readString(manager.dataDir().resolve("certificates").resolve("node.pem"));
         String begin = "-----BEGIN PRIVATE KEY-----";
         return latin1(Base64.getMimeDecoder().decode(

@@ -19,18 +19,18 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** Tests the event stream while managers are killed. */
 class EventsIT {
 
-    private static final Duration LIMIT = Duration.ofMinutes(1);
+    private static final Duration TIMEOUT = Duration.ofMinutes(1);
     /** Unique to this class, because the shared cluster retains the events of earlier test classes. */
     private static final String SERVICE = "eventful";
     private static final int CHANGES = 12;
     private static final Pattern SCALED = Pattern.compile("update=([0-9]+)");
 
     @RegisterExtension
-    static final SharedCluster SHARED = SharedCluster.handedOn();
+    static final SharedCluster SHARED = SharedCluster.pooled();
 
     /** Each update sets the next replica count, so that both a lost and a duplicated event are detected. */
     @Test
-    void whoFollowsThemNoticesNothingOfAKilledLeader() {
+    void eventStreamSurvivesALeaderFailureWithoutGapsOrDuplicates() {
         LocalCluster cluster = SHARED.get();
         ManagerNode leader = cluster.awaitLeader();
         MureCli mure = cluster.cli();
@@ -38,38 +38,38 @@ class EventsIT {
                 .map(manager -> "unix://" + manager.dataDir().resolve("mure.sock"))
                 .distinct()
                 .collect(Collectors.joining(","));
-        String[] wanted = {"events", "--filter", "service=" + SERVICE, "--since", "0s", "--format",
+        String[] eventsCommand = {"events", "--filter", "service=" + SERVICE, "--since", "0s", "--format",
             "{{.Action}}={{index .Actor.Attributes \"replicas.new\"}} {{.Actor.Attributes.by}}"};
-        RunningCli follower = mure.with("MURE_HOST", leaderFirst).start(wanted);
+        RunningCli subscriber = mure.with("MURE_HOST", leaderFirst).start(eventsCommand);
 
         mure.run("service", "create", "--detach", "--name", SERVICE, "--replicas", "0", "steered:1").succeeded();
         for (int replicas = 1; replicas <= CHANGES; replicas++) {
             if (replicas == CHANGES / 2) {
-                String before = "update=" + (replicas - 1) + " ";
-                await().atMost(LIMIT).until(() -> follower.written().contains(before));
+                String previousEvent = "update=" + (replicas - 1) + " ";
+                await().atMost(TIMEOUT).until(() -> subscriber.written().contains(previousEvent));
                 leader.process().kill();
             }
             mure.run("service", "update", "--detach", "--constraint-add", "node.labels.none==" + replicas, "--replicas",
                     Integer.toString(replicas), SERVICE).succeeded();
         }
         mure.run("service", "rm", SERVICE).succeeded();
-        await().atMost(LIMIT).until(() -> follower.written().contains("remove"));
+        await().atMost(TIMEOUT).until(() -> subscriber.written().contains("remove"));
         leader.process().start();
         cluster.awaitComplete();
 
-        follower.interrupt();
-        CliResult followed = follower.await(LIMIT);
-        assertThat(followed.exitCode()).isEqualTo(130);
-        assertThat(followed.err()).isEmpty();
-        assertThat(SCALED.matcher(followed.out()).results().map(scaled -> scaled.group(1)))
+        subscriber.interrupt();
+        CliResult streamed = subscriber.await(TIMEOUT);
+        assertThat(streamed.exitCode()).isEqualTo(130);
+        assertThat(streamed.err()).isEmpty();
+        assertThat(SCALED.matcher(streamed.out()).results().map(scaled -> scaled.group(1)))
                 .isEqualTo(IntStream.rangeClosed(1, CHANGES).mapToObj(Integer::toString).toList());
-        assertThat(followed.out()).startsWith("create=").contains(" an operator on a manager's machine\n");
+        assertThat(streamed.out()).startsWith("create=").contains(" an operator on a manager's machine\n");
 
         for (ManagerNode manager : cluster.managers()) {
-            wanted[4] = "1h";
-            String[] past = Stream.concat(Stream.of(wanted), Stream.of("--until", "0s")).toArray(String[]::new);
-            assertThat(mure.with("MURE_HOST", "unix://" + manager.dataDir().resolve("mure.sock")).run(past).succeeded())
-                    .as("what %s has", manager.name()).isEqualTo(followed.out());
+            eventsCommand[4] = "1h";
+            String[] historyCommand = Stream.concat(Stream.of(eventsCommand), Stream.of("--until", "0s")).toArray(String[]::new);
+            assertThat(mure.with("MURE_HOST", "unix://" + manager.dataDir().resolve("mure.sock")).run(historyCommand).succeeded())
+                    .as("what %s has", manager.name()).isEqualTo(streamed.out());
         }
     }
 }

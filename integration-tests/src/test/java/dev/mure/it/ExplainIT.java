@@ -23,43 +23,43 @@ class ExplainIT {
     private static final String IMAGE = "redis:3.0.6";
 
     @RegisterExtension
-    static final SharedCluster SHARED = SharedCluster.handedOn();
+    static final SharedCluster SHARED = SharedCluster.pooled();
 
     private final LocalCluster cluster = SHARED.get();
     private final MureCli mure = cluster.cli();
 
-    private void create(String name, String image, Consumer<TaskSpec.Builder> task) {
+    private void createService(String name, String image, Consumer<TaskSpec.Builder> task) {
         ServiceSpec.Builder spec = Specs.service(name, image, 1).toBuilder();
         spec.getTaskBuilder().getRestartBuilder().clearDelay();
         task.accept(spec.getTaskBuilder());
         cluster.control().create(spec.build());
     }
 
-    private void explained(String subject, String... words) {
+    private void awaitExplanation(String subject, String... fragments) {
         CommandWaits.awaiting(subject)
-                .untilAsserted(() -> assertThat(mure.run("explain", subject).succeeded()).contains(words));
+                .untilAsserted(() -> assertThat(mure.run("explain", subject).succeeded()).contains(fragments));
     }
 
     @Test
-    void tasksThatDoNotRun() {
-        create("wrong", "redis:9", task -> {});
-        create("crash", "redis:bad", task -> {});
-        create("large", IMAGE,
+    void explainsTasksThatDoNotRun() {
+        createService("wrong", "redis:9", task -> {});
+        createService("crash", "redis:bad", task -> {});
+        createService("large", IMAGE,
                 task -> task.getResourcesBuilder().getReservationsBuilder().setNanoCpus(5_000_000_000_000L));
-        create("picky", IMAGE, task -> task.getPlacementBuilder().addConstraints("node.labels.disk==ssd"));
-        create("missing", IMAGE, task -> task.getContainerBuilder().addCommand("no-such-program"));
+        createService("picky", IMAGE, task -> task.getPlacementBuilder().addConstraints("node.labels.disk==ssd"));
+        createService("missing", IMAGE, task -> task.getContainerBuilder().addCommand("no-such-program"));
         for (int slot = 1; slot <= 4; slot++) {
-            create("door" + slot, IMAGE, task -> task.addPorts(
+            createService("door" + slot, IMAGE, task -> task.addPorts(
                     PortConfig.newBuilder().setTargetPort(80).setPublishedPort(18_080)
                             .setMode(PortConfig.PublishMode.HOST)));
         }
 
-        explained("wrong", "wrong.1: No such image: redis:9", "mure service update --image IMAGE wrong");
-        explained("crash.1", "task: non-zero exit (1)", "  | bad configuration", "next step: ");
-        explained("large", "needs 5000 CPUs, ", "mure swarm join-token worker");
-        explained("picky", "not met: node.labels.disk==ssd", "mure node update --label-add disk=ssd ");
-        explained("missing", "exec: \"no-such-program\": executable file not found", "--entrypoint COMMAND missing");
-        explained("door4", "port 18080 is held by door", "published=18081");
+        awaitExplanation("wrong", "wrong.1: No such image: redis:9", "mure service update --image IMAGE wrong");
+        awaitExplanation("crash.1", "task: non-zero exit (1)", "  | bad configuration", "next step: ");
+        awaitExplanation("large", "needs 5000 CPUs, ", "mure swarm join-token worker");
+        awaitExplanation("picky", "not met: node.labels.disk==ssd", "mure node update --label-add disk=ssd ");
+        awaitExplanation("missing", "exec: \"no-such-program\": executable file not found", "--entrypoint COMMAND missing");
+        awaitExplanation("door4", "port 18080 is held by door", "published=18081");
         // Poll, because the crashing task runs briefly after each restart.
         CommandWaits.awaiting("all causes at once")
                 .untilAsserted(() -> assertThat(mure.run("explain", "--format", "{{.Cause}}").succeeded().lines())
@@ -70,7 +70,7 @@ class ExplainIT {
     }
 
     @Test
-    void aNodeThatIsEmptied() {
+    void drainWaitsUntilTheNodeIsEmpty() {
         cluster.control().create(Specs.service("web", IMAGE, 6));
         cluster.awaitComplete();
         assertThat(mure.run("explain").succeeded()).isEqualTo("no problems found\n");
@@ -86,13 +86,13 @@ class ExplainIT {
     }
 
     @Test
-    void managersThatAreGone() {
+    void explainsUnreachableManagers() {
         ManagerNode survivor = cluster.follower();
         List<ManagerNode> others = cluster.managers().stream().filter(manager -> !manager.equals(survivor)).toList();
         others.forEach(other -> other.process().kill());
-        MureCli left = cluster.cli(survivor.host());
+        MureCli survivorCli = cluster.cli(survivor.host());
         CommandWaits.awaiting("the survivor knows")
-                .untilAsserted(() -> assertThat(left.run("explain").succeeded())
+                .untilAsserted(() -> assertThat(survivorCli.run("explain").succeeded())
                         .startsWith("cluster: 2 of 3 managers are unreachable: ")
                         .contains("next step: start the missing managers again"));
     }

@@ -23,12 +23,12 @@ import java.util.stream.Stream;
 final class ExternalProject implements AutoCloseable {
 
     /** Generous, because compilers run and dependencies may have to be downloaded. */
-    static final Duration LIMIT = Duration.ofMinutes(5);
+    static final Duration TIMEOUT = Duration.ofMinutes(5);
 
     private static final Path ARCHIVE = Path.of("../archive/target/for-programs").toAbsolutePath().normalize();
 
     private final Path directory;
-    private final Path output;
+    private final Path outputFile;
     private final Map<String, String> environment = new HashMap<>();
     private final List<Process> started = new ArrayList<>();
 
@@ -39,7 +39,7 @@ final class ExternalProject implements AutoCloseable {
      */
     ExternalProject(Path home) throws IOException {
         directory = Files.createDirectories(home.resolve("src/update"));
-        output = home.resolve("output");
+        outputFile = home.resolve("output");
         environment.put("MURE_ARCHIVE", ARCHIVE.toString());
         environment.put("MAVEN_OPTS", System.getenv().getOrDefault("MAVEN_OPTS", "")
                 + " -XX:TieredStopAtLevel=1 -Dmaven.repo.local=" + repositoryWithoutMure(home.resolve("repository")));
@@ -55,10 +55,10 @@ final class ExternalProject implements AutoCloseable {
      */
     private static Path repositoryWithoutMure(Path repository) throws IOException {
         Files.createDirectory(repository);
-        Path usual = Path.of(System.getProperty("user.home"), ".m2/repository");
-        for (Path group : entries(usual)) {
+        Path userRepository = Path.of(System.getProperty("user.home"), ".m2/repository");
+        for (Path group : entries(userRepository)) {
             if (!group.endsWith("dev")) {
-                Files.createSymbolicLink(repository.resolve(usual.relativize(group)), group);
+                Files.createSymbolicLink(repository.resolve(userRepository.relativize(group)), group);
             }
         }
         return repository;
@@ -78,11 +78,11 @@ final class ExternalProject implements AutoCloseable {
     }
 
     /** Returns the code block with the given title from a page of the manual. */
-    static String block(String page, String title) throws IOException {
-        Matcher block = Pattern.compile("(?ms)^```\\w+ title=\"" + Pattern.quote(title) + "\"\n(.*?)^```$")
+    static String codeBlock(String page, String title) throws IOException {
+        Matcher matcher = Pattern.compile("(?ms)^```\\w+ title=\"" + Pattern.quote(title) + "\"\n(.*?)^```$")
                 .matcher(Files.readString(Path.of("../docs", page)));
-        assertThat(block.find()).as("%s has a block with the title %s", page, title).isTrue();
-        return block.group(1);
+        assertThat(matcher.find()).as("%s has a block with the title %s", page, title).isTrue();
+        return matcher.group(1);
     }
 
     Path directory() {
@@ -94,32 +94,32 @@ final class ExternalProject implements AutoCloseable {
     }
 
     /** Saves the code blocks with the given titles as files of the same names. */
-    void copy(String page, String... files) throws IOException {
+    void copyCodeBlocks(String page, String... files) throws IOException {
         for (String name : files) {
             Path file = directory.resolve(name);
             Files.createDirectories(Objects.requireNonNull(file.getParent()));
-            Files.writeString(file, block(page, name));
+            Files.writeString(file, codeBlock(page, name));
         }
     }
 
     /** Starts a shell that runs the script and exits at the first failing command. */
-    Process type(String lines) throws IOException {
-        ProcessBuilder shell = new ProcessBuilder("sh", "-ec", lines).directory(directory.toFile())
-                .redirectErrorStream(true).redirectOutput(output.toFile());
+    Process startShell(String script) throws IOException {
+        ProcessBuilder shell = new ProcessBuilder("sh", "-ec", script).directory(directory.toFile())
+                .redirectErrorStream(true).redirectOutput(outputFile.toFile());
         shell.environment().putAll(environment);
         started.add(shell.start());
         return started.getLast();
     }
 
     /** Waits for the process to exit and returns its exit code. */
-    int exitCode(Process process) throws IOException, InterruptedException {
-        assertThat(process.waitFor(LIMIT)).as("it has ended; it wrote: %s", written()).isTrue();
+    int awaitExit(Process process) throws IOException, InterruptedException {
+        assertThat(process.waitFor(TIMEOUT)).as("it has ended; it wrote: %s", output()).isTrue();
         return process.exitValue();
     }
 
     /** Returns the output of the most recently started script. */
-    String written() throws IOException {
-        return new String(Files.readAllBytes(output), StandardCharsets.UTF_8);
+    String output() throws IOException {
+        return new String(Files.readAllBytes(outputFile), StandardCharsets.UTF_8);
     }
 
     @Override

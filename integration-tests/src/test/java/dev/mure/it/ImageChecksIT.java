@@ -31,9 +31,9 @@ import org.junit.jupiter.api.io.TempDir;
 class ImageChecksIT {
 
     /** No emulator handles this architecture, so the test also works on a host with emulators installed. */
-    private static final String FOREIGN = "sparc64";
-    private static final String OWN = Architecture.normalize(Platform.architecture());
-    private static final int ELF_MACHINE = 18;
+    private static final String FOREIGN_ARCHITECTURE = "sparc64";
+    private static final String NATIVE_ARCHITECTURE = Architecture.normalize(Platform.architecture());
+    private static final int ELF_MACHINE_OFFSET = 18;
 
     @RegisterExtension
     @Order(1)
@@ -62,8 +62,8 @@ class ImageChecksIT {
     }
 
     @Test
-    void anImageForAnotherArchitectureStopsNothing() throws IOException {
-        load("foreign:1", FOREIGN);
+    void rejectsAForeignArchitectureImageWithoutStoppingTasks() throws IOException {
+        loadImage("foreign:1", FOREIGN_ARCHITECTURE);
         String pushed = registry.name() + "/team/foreign:1";
         registry.push(ENGINE.get(), "foreign:1", pushed);
         user().run("service", "create", "--name", "good", "redis:3.0.6").succeeded();
@@ -73,9 +73,9 @@ class ImageChecksIT {
         for (String command : List.of("mure service update --plan --image foreign:1 good",
                 "mure service update --with-registry-auth --image " + pushed + " good",
                 "docker service update --with-registry-auth --image " + pushed + " good")) {
-            CliResult refused = user().type(command);
-            assertThat(refused.exitCode()).as(refused.toString()).isEqualTo(1);
-            assertThat(refused.err()).contains("is for linux/" + FOREIGN + ", but the nodes are linux/" + OWN);
+            CliResult rejected = user().type(command);
+            assertThat(rejected.exitCode()).as(rejected.toString()).isEqualTo(1);
+            assertThat(rejected.err()).contains("is for linux/" + FOREIGN_ARCHITECTURE + ", but the nodes are linux/" + NATIVE_ARCHITECTURE);
         }
         assertThat(good.tasks()).isEqualTo(before);
 
@@ -84,14 +84,14 @@ class ImageChecksIT {
         new ObservedService(SHARED.get(), "bad").awaitTask("one has failed",
                 task -> task.getStatus().getLastOutputCount() > 0);
         assertThat(user().run("explain", "bad").out())
-                .contains("exec format error: the image is for linux/" + FOREIGN + ", the node is linux/" + OWN)
-                .contains("build the image and its programs for linux/" + OWN);
+                .contains("exec format error: the image is for linux/" + FOREIGN_ARCHITECTURE + ", the node is linux/" + NATIVE_ARCHITECTURE)
+                .contains("build the image and its programs for linux/" + NATIVE_ARCHITECTURE);
         user().run("service", "rm", "good", "bad").succeeded();
     }
 
     @Test
-    void aVolumeWithoutAMountIsWarnedOfUntilTheAdviceIsFollowed() throws IOException {
-        load("store:1", OWN);
+    void warnsAboutAnUnmountedVolumeUntilTheAdviceIsFollowed() throws IOException {
+        loadImage("store:1", NATIVE_ARCHITECTURE);
         String pushed = registry.name() + "/team/store:1";
         registry.push(ENGINE.get(), "store:1", pushed);
         CliResult created = user().run("service", "create", "--name", "local", "--mount", "source=dat,target=/date",
@@ -117,7 +117,7 @@ class ImageChecksIT {
     }
 
     private static MureCli user() {
-        return SHARED.get().cli().with("DOCKER_CONFIG", registry.userDirectory())
+        return SHARED.get().cli().with("DOCKER_CONFIG", registry.dockerConfigDirectory())
                 .with("DOCKER_HOST", "unix://" + SHARED.get().awaitLeader().dataDir().resolve("mure.sock"));
     }
 
@@ -125,12 +125,12 @@ class ImageChecksIT {
      * Loads an image with a sleeping busybox that declares the volume /data. For the foreign architecture, also patches
      * the ELF header.
      */
-    private void load(String name, String architecture) throws IOException {
-        byte[] program = Files.readAllBytes(Path.of("/bin/busybox"));
-        if (architecture.equals(FOREIGN)) {
-            program[ELF_MACHINE] = (byte) 0xfe;
+    private void loadImage(String name, String architecture) throws IOException {
+        byte[] executable = Files.readAllBytes(Path.of("/bin/busybox"));
+        if (architecture.equals(FOREIGN_ARCHITECTURE)) {
+            executable[ELF_MACHINE_OFFSET] = (byte) 0xfe;
         }
-        Files.write(directory.resolve("sleep"), program);
+        Files.write(directory.resolve("sleep"), executable);
         Files.writeString(directory.resolve("manifest.json"), """
                 [{"Config":"config.json","RepoTags":["%s"],"Layers":["layer.tar"]}]""".formatted(name));
         Files.writeString(directory.resolve("config.json"), """

@@ -32,17 +32,17 @@ class JdkReplacedIT {
 
     /** The agent has no token and therefore exits, but only after it has tested its way of spawning processes. */
     @Test
-    void anAgentStartsProgramsWithoutTheHelperOfItsJdk() throws Exception {
+    void agentSpawnsProcessesWithoutJspawnhelper() throws Exception {
         Path jdk = copyOfJdk();
         Path helper = jdk.resolve("lib/jspawnhelper");
         Files.delete(helper);
         Files.writeString(helper, "#!/bin/sh\nexit 1\n");
         Files.setAttribute(helper, "unix:mode", 0755);
         Path output = directory.path().resolve("output");
-        try (ServerSocket nobody = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+        try (ServerSocket unusedSocket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             ProcessBuilder agent = new ProcessBuilder(LAUNCHER.toString(), "agent",
                     "--runtime", "process", "--data-dir", directory.folder("data").toString(), "--join",
-                    "127.0.0.1:" + nobody.getLocalPort()).redirectErrorStream(true).redirectOutput(output.toFile());
+                    "127.0.0.1:" + unusedSocket.getLocalPort()).redirectErrorStream(true).redirectOutput(output.toFile());
             agent.environment().put("MURE_JAVA_HOME", jdk.toString());
             agent.environment().remove("MURE_JOIN_TOKEN");
 
@@ -60,9 +60,9 @@ class JdkReplacedIT {
     private Path copyOfJdk() throws IOException {
         Path original = Path.of(System.getProperty("java.home"));
         Path copy = directory.folder("jdk");
-        for (Path part : List.of(Path.of(""), Path.of("bin"), Path.of("lib"), Path.of("lib/server"))) {
-            Files.createDirectories(copy.resolve(part));
-            try (DirectoryStream<Path> files = Files.newDirectoryStream(original.resolve(part))) {
+        for (Path subdirectory : List.of(Path.of(""), Path.of("bin"), Path.of("lib"), Path.of("lib/server"))) {
+            Files.createDirectories(copy.resolve(subdirectory));
+            try (DirectoryStream<Path> files = Files.newDirectoryStream(original.resolve(subdirectory))) {
                 for (Path file : files) {
                     Path target = copy.resolve(original.relativize(file));
                     if (List.of("java", "libjvm.so").contains(file.getFileName().toString())) {

@@ -24,26 +24,26 @@ class JobIT {
     private static final int COMPLETIONS = 5;
 
     @RegisterExtension
-    static final SharedCluster SHARED = SharedCluster.handedOn();
+    static final SharedCluster SHARED = SharedCluster.pooled();
 
     @Test
-    void getsDoneOnceThoughTheLeaderIsKilled() {
+    void completesEachRunOnceDespiteALeaderFailure() {
         LocalCluster cluster = SHARED.get();
         MureCli mure = cluster.cli();
         mure.run("service", "create", "--detach", "--name", "import", "--mode", "replicated-job", "--replicas",
                 String.valueOf(COMPLETIONS), "--max-concurrent", "2", "ending:1").succeeded();
         ObservedService job = new ObservedService(cluster, "import");
-        Set<String> ended = new HashSet<>();
+        Set<String> completed = new HashSet<>();
 
-        endNext(job, ended);
+        completeNextTask(job, completed);
         ManagerNode leader = cluster.awaitLeader();
         leader.process().kill();
-        while (ended.size() < COMPLETIONS) {
-            endNext(job, ended);
+        while (completed.size() < COMPLETIONS) {
+            completeNextTask(job, completed);
         }
         job.awaitCompleted(COMPLETIONS);
 
-        assertThat(job.tasks()).extracting(Task::getId).containsExactlyInAnyOrderElementsOf(ended);
+        assertThat(job.tasks()).extracting(Task::getId).containsExactlyInAnyOrderElementsOf(completed);
         assertThat(mure.run("service", "ls").succeeded()).contains("replicated job   0/2 (5/5 completed)");
         leader.process().start();
         cluster.awaitComplete();
@@ -51,13 +51,13 @@ class JobIT {
     }
 
     @Test
-    void finishesOnADrainedNodeAndIsNotRepeatedByANewPlacement() {
+    void finishesOnADrainedNodeAndIsNotRerunByAPlacementChange() {
         LocalCluster cluster = SHARED.get();
         MureCli mure = cluster.cli();
         mure.run("service", "create", "--detach", "--name", "migrate", "--mode", "replicated-job",
                 "--restart-condition", "none", "ending:1").succeeded();
         ObservedService job = new ObservedService(cluster, "migrate");
-        Task task = job.awaitTask("the job runs", ObservedService::runs);
+        Task task = job.awaitTask("the job runs", ObservedService::isRunning);
         String node = task.getNodeId();
         try {
             assertThat(mure.run("node", "update", "--availability", "drain", "--plan", node).succeeded())
@@ -75,14 +75,14 @@ class JobIT {
                 .contains("1 out of 1 complete");
         assertThat(job.tasks()).extracting(Task::getId).containsExactly(task.getId());
         mure.run("service", "update", "--detach", "--force", "migrate").succeeded();
-        assertThat(job.awaitTask("another run", ObservedService::runs).getNodeId()).isNotEqualTo(node);
+        assertThat(job.awaitTask("another run", ObservedService::isRunning).getNodeId()).isNotEqualTo(node);
     }
 
-    private static void endNext(ObservedService job, Set<String> ended) {
+    private static void completeNextTask(ObservedService job, Set<String> completed) {
         Task next = job.awaitTask("another run of the job",
-                task -> ObservedService.runs(task) && !ended.contains(task.getId()));
-        assertThat(job.running(1)).hasSizeLessThanOrEqualTo(2);
+                task -> ObservedService.isRunning(task) && !completed.contains(task.getId()));
+        assertThat(job.runningTasks(1)).hasSizeLessThanOrEqualTo(2);
         job.cluster().steering().end(next.getId(), 0);
-        ended.add(next.getId());
+        completed.add(next.getId());
     }
 }

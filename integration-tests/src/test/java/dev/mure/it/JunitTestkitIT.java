@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 @Tag("long-2")
 class JunitTestkitIT {
 
-    private static final String FAILING = """
+    private static final String FAILING_TEST = """
             class FailingTest {
                 @org.junit.jupiter.api.Test
                 @dev.mure.testkit.MureCluster(managers = 1, agents = 0)
@@ -33,25 +33,25 @@ class JunitTestkitIT {
             """;
 
     @Test
-    void killsCutsAndHealsAndLeavesOnlyTheLogsOfAFailure() throws Exception {
-        String mark = UUID.randomUUID().toString();
+    void runsTheDocumentedTestAndRetainsLogsOnlyForFailures() throws Exception {
+        String marker = UUID.randomUUID().toString();
         try (TestFolder home = TestFolder.create(); ExternalProject project = new ExternalProject(home.path())) {
-            project.copy("fault-testing.md", "pom.xml", "src/test/java/DyingLeaderTest.java");
-            Files.writeString(project.directory().resolve("src/test/java/FailingTest.java"), FAILING);
-            project.export("MURE_IT_MARK", mark);
+            project.copyCodeBlocks("fault-testing.md", "pom.xml", "src/test/java/DyingLeaderTest.java");
+            Files.writeString(project.directory().resolve("src/test/java/FailingTest.java"), FAILING_TEST);
+            project.export("MURE_IT_MARK", marker);
             project.export("MURE_JAVA_HOME", System.getProperty("java.home"));
 
-            assertThat(project.exitCode(project.type("mvn -B -ntp test"))).isOne();
+            assertThat(project.awaitExit(project.startShell("mvn -B -ntp test"))).isOne();
 
             Path logs = project.directory().resolve("target/mure-logs");
-            assertThat(project.written()).contains("Tests run: 3, Failures: 1, Errors: 0, Skipped: 0", "on purpose",
+            assertThat(project.output()).contains("Tests run: 3, Failures: 1, Errors: 0, Skipped: 0", "on purpose",
                     logs.toString());
             assertThat(logs.resolve("FailingTest/fails/m1.log")).isNotEmptyFile();
             assertThat(logs.resolve("DyingLeaderTest")).doesNotExist();
             await("no process is left").atMost(LocalCluster.SETTLE_LIMIT)
-                    .until(() -> SystemProcess.all().stream().noneMatch(process -> process.mentions(mark)));
-            assertThat(Pattern.compile("uses (/\\S+)").matcher(project.written()).results()).hasSize(2)
-                    .allSatisfy(used -> assertThat(Path.of(used.group(1))).doesNotExist());
+                    .until(() -> SystemProcess.all().stream().noneMatch(process -> process.mentions(marker)));
+            assertThat(Pattern.compile("uses (/\\S+)").matcher(project.output()).results()).hasSize(2)
+                    .allSatisfy(match -> assertThat(Path.of(match.group(1))).doesNotExist());
         }
     }
 }

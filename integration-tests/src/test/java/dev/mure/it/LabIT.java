@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 @Tag("long-3")
 class LabIT {
 
-    private static final Duration LIMIT = Duration.ofMinutes(6);
+    private static final Duration TIMEOUT = Duration.ofMinutes(6);
     private static final List<String> AS_NOBODY =
             List.of("setpriv", "--reuid=65534", "--regid=65534", "--clear-groups");
 
@@ -44,7 +44,7 @@ class LabIT {
     }
 
     @Test
-    void withoutRootEachFaultShowsWhatItSaysAndSigkillLeavesNothing() {
+    void faultsWorkWithoutRootAndSigkillLeavesNothingBehind() {
         // Drop privileges, unless the current user is not root or the build is unreadable for other users.
         if (mure.behind(AS_NOBODY).run("--version").exitCode() == 0) {
             mure = mure.behind(AS_NOBODY);
@@ -56,7 +56,7 @@ class LabIT {
         assertThat(script("! mure node ls").err()).contains("line 1: the command succeeded");
         assertThat(script("! mure node ls --no-such-flag").exitCode()).isEqualTo(125);
         assertThat(script("load " + FreePorts.next()).succeeded()).contains("were not (Connection refused)");
-        String story = script("""
+        String transcript = script("""
                 mure service create --name web --replicas 2 steered:1
                 kill leader
                 status --wait
@@ -73,7 +73,7 @@ class LabIT {
                 status --wait
                 """).succeeded();
 
-        assertThat(story).containsSubsequence("killed", "Leader:  none", "a2 is down", "clock +1h")
+        assertThat(transcript).containsSubsequence("killed", "Leader:  none", "a2 is down", "clock +1h")
                 .doesNotContain("\nno ");
         MureCli user = mure.with("MURE_HOST", started.get("host").getAsString());
         user.run("service", "create", "--detach", "--name", "later", "steered:1").succeeded();
@@ -84,11 +84,11 @@ class LabIT {
 
         lab("pause a1").succeeded();
         ProcessSignals.send("KILL", started.get("pid").getAsLong());
-        awaitNothingLeft(started);
+        awaitCleanup(started);
     }
 
     @Test
-    void aManagerEndsOnAFullDiskAndComesBack() {
+    void managerExitsOnAFullDiskAndRecovers() {
         assumeTrue(SmallDisk.isPossible(), "small disks need root");
         JsonObject started = json("start --agents 0");
 
@@ -98,10 +98,10 @@ class LabIT {
                 .contains("m1,m2,m3 are reachable").doesNotContain("ballast");
 
         lab("stop").succeeded();
-        awaitNothingLeft(started);
+        awaitCleanup(started);
     }
 
-    private void awaitNothingLeft(JsonObject started) {
+    private void awaitCleanup(JsonObject started) {
         await().atMost(LocalCluster.SETTLE_LIMIT).untilAsserted(() -> assertThat(SystemProcess.all())
                 .filteredOn(process -> process.mentions(name)).extracting(SystemProcess::commandLine).isEmpty());
         assertThat(Path.of(started.get("logs").getAsString()).getParent()).doesNotExist();
@@ -109,7 +109,7 @@ class LabIT {
     }
 
     private CliResult lab(String arguments) {
-        return mure.start(("lab " + arguments).split(" ")).await(LIMIT);
+        return mure.start(("lab " + arguments).split(" ")).await(TIMEOUT);
     }
 
     private JsonObject json(String arguments) {
@@ -117,6 +117,6 @@ class LabIT {
     }
 
     private CliResult script(String text) {
-        return mure.piping(text).start("lab", "run", "-").await(LIMIT);
+        return mure.piping(text).start("lab", "run", "-").await(TIMEOUT);
     }
 }

@@ -28,14 +28,14 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class LeaderKilledDuringUpdateIT {
 
     private static final int REPLICAS = 3;
-    private static final String OLD = "steered:1";
-    private static final String NEW = "steered:2";
+    private static final String OLD_IMAGE = "steered:1";
+    private static final String NEW_IMAGE = "steered:2";
 
     @RegisterExtension
-    static final SharedCluster SHARED = SharedCluster.handedOn();
+    static final SharedCluster SHARED = SharedCluster.pooled();
 
     /** Defines what happens between the update's response and the kill, and what happens after the kill. */
-    private interface Point {
+    private interface KillPoint {
 
         void reach(ObservedService service);
 
@@ -43,21 +43,21 @@ class LeaderKilledDuringUpdateIT {
     }
 
     @BeforeAll
-    static void runABystander() {
-        SHARED.get().control().create(Specs.service("bystander", OLD, REPLICAS));
+    static void createBystander() {
+        SHARED.get().control().create(Specs.service("bystander", OLD_IMAGE, REPLICAS));
         bystander().awaitRunning(1, REPLICAS);
     }
 
     @Test
     void beforeTheFirstSlot() {
-        killLeaderAt(Specs.service("before", OLD, REPLICAS), _ -> {});
+        killLeaderAt(Specs.service("before", OLD_IMAGE, REPLICAS), _ -> {});
     }
 
     @Test
     void whileTheOldTaskStops() {
         LocalCluster cluster = SHARED.get();
         cluster.steering().holdStopping();
-        killLeaderAt(Specs.service("stopping", OLD, REPLICAS), new Point() {
+        killLeaderAt(Specs.service("stopping", OLD_IMAGE, REPLICAS), new KillPoint() {
             @Override
             public void reach(ObservedService service) {
                 List<String> ids = service.tasks().stream().map(Task::getId).toList();
@@ -74,11 +74,11 @@ class LeaderKilledDuringUpdateIT {
     }
 
     @Test
-    void whileTheNewTaskIsOnItsWay() {
+    void whileTheNewTaskStarts() {
         // Pausing the agents holds the new task between ASSIGNED and RUNNING.
         List<MureProcess> agents = SHARED.get().agents();
-        ServiceSpec spec = Specs.service("starting", OLD, REPLICAS);
-        killLeaderAt(spec, new Point() {
+        ServiceSpec spec = Specs.service("starting", OLD_IMAGE, REPLICAS);
+        killLeaderAt(spec, new KillPoint() {
             @Override
             public void reach(ObservedService service) {
                 service.awaitTask("a new task that does not run yet", task -> task.getRevision() == 2
@@ -94,29 +94,29 @@ class LeaderKilledDuringUpdateIT {
     }
 
     @Test
-    void inTheDelay() {
-        ServiceSpec spec = Specs.withDelay(Specs.service("delay", OLD, REPLICAS), 2000);
+    void duringTheUpdateDelay() {
+        ServiceSpec spec = Specs.withDelay(Specs.service("delay", OLD_IMAGE, REPLICAS), 2000);
         killLeaderAt(spec, service -> {
             service.awaitTask("the first new task runs",
-                    task -> task.getRevision() == 2 && ObservedService.runs(task));
-            assertThat(service.running(1)).as("old tasks in the delay").hasSize(REPLICAS - 1);
+                    task -> task.getRevision() == 2 && ObservedService.isRunning(task));
+            assertThat(service.runningTasks(1)).as("old tasks in the delay").hasSize(REPLICAS - 1);
         });
     }
 
     @Test
-    void inTheMonitorTime() {
-        ServiceSpec spec = Specs.withMonitor(Specs.service("monitor", OLD, REPLICAS), 3000);
+    void duringTheMonitorPeriod() {
+        ServiceSpec spec = Specs.withMonitor(Specs.service("monitor", OLD_IMAGE, REPLICAS), 3000);
         killLeaderAt(spec, service -> {
             service.awaitRunning(2, REPLICAS);
             assertThat(service.rolloutState()).isEqualTo(RolloutState.ROLLOUT_STATE_UPDATING);
         });
     }
 
-    private static void killLeaderAt(ServiceSpec spec, Point point) {
+    private static void killLeaderAt(ServiceSpec spec, KillPoint point) {
         killLeaderAt(spec, point, () -> {});
     }
 
-    private static void killLeaderAt(ServiceSpec spec, Point point, Runnable beforeUpdate) {
+    private static void killLeaderAt(ServiceSpec spec, KillPoint point, Runnable beforeUpdate) {
         LocalCluster cluster = SHARED.get();
         String name = spec.getName();
         ObservedService service = new ObservedService(cluster, name);
@@ -128,17 +128,17 @@ class LeaderKilledDuringUpdateIT {
 
         try (AcknowledgedWrites writes = AcknowledgedWrites.start(cluster, "written-" + name)) {
             beforeUpdate.run();
-            leader.control().update(name, current -> Specs.withImage(current, NEW));
+            leader.control().update(name, current -> Specs.withImage(current, NEW_IMAGE));
             point.reach(service);
             leader.process().kill();
             point.afterKill();
             service.awaitRollout(RolloutState.ROLLOUT_STATE_COMPLETED);
-            writes.assertAllThere();
+            writes.assertNoneLost();
         }
 
         service.assertEachSlotReplacedOnce(before, 2);
         assertThat(bystander().processes()).as("processes of a service that nobody touched").isEqualTo(untouched);
-        ObservedService.assertMachineMatchesState(cluster);
+        ObservedService.assertProcessesMatchState(cluster);
         leader.process().start();
         cluster.awaitComplete();
         cluster.control().remove(name);

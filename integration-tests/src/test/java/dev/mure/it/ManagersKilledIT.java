@@ -26,10 +26,10 @@ class ManagersKilledIT {
     private static final int REPLICAS = 3;
 
     @RegisterExtension
-    static final SharedCluster SHARED = SharedCluster.handedOn();
+    static final SharedCluster SHARED = SharedCluster.pooled();
 
     @Test
-    void allAtOnceInTheMiddleOfAnUpdate() {
+    void recoversWhenAllAreKilledDuringAnUpdate() {
         LocalCluster cluster = SHARED.get();
         ObservedService bystander = new ObservedService(cluster, "bystander");
         cluster.control().create(Specs.service("bystander", "steered:1", REPLICAS));
@@ -41,23 +41,23 @@ class ManagersKilledIT {
         Map<String, SortedSet<Long>> untouched = bystander.processes();
 
         cluster.control().update("updated", current -> Specs.withImage(current, "steered:2"));
-        service.awaitTask("the first new task runs", task -> task.getRevision() == 2 && ObservedService.runs(task));
-        List<ServiceView> known = specsOnly(cluster.control().services());
+        service.awaitTask("the first new task runs", task -> task.getRevision() == 2 && ObservedService.isRunning(task));
+        List<ServiceView> specsBefore = specsOnly(cluster.control().services());
         Map<String, SortedSet<Long>> running = cluster.taskProcesses();
         cluster.managers().forEach(manager -> manager.process().kill());
 
         assertThat(cluster.taskProcesses()).as("what runs without managers").isEqualTo(running);
         cluster.managers().forEach(manager -> manager.process().start());
-        assertThat(specsOnly(cluster.control().services())).isEqualTo(known);
+        assertThat(specsOnly(cluster.control().services())).isEqualTo(specsBefore);
         service.awaitRollout(RolloutState.ROLLOUT_STATE_COMPLETED);
         service.assertEachSlotReplacedOnce(before, 2);
         assertThat(bystander.processes()).as("processes of a service that nobody touched").isEqualTo(untouched);
-        ObservedService.assertMachineMatchesState(cluster);
+        ObservedService.assertProcessesMatchState(cluster);
         cluster.awaitComplete();
     }
 
     @Test
-    void oneCatchesUp() throws Exception {
+    void restartedFollowerCatchesUp() throws Exception {
         LocalCluster cluster = SHARED.get();
         ManagerNode follower = cluster.follower();
         follower.process().kill();
@@ -70,7 +70,7 @@ class ManagersKilledIT {
         follower.process().start();
         await(follower.name() + " knows what it missed").atMost(LocalCluster.SETTLE_LIMIT)
                 .pollInterval(Duration.ofMillis(100)).ignoreExceptions()
-                .untilAsserted(() -> assertThat(appliedBy(follower)).containsAll(written));
+                .untilAsserted(() -> assertThat(servicesAppliedBy(follower)).containsAll(written));
         cluster.awaitComplete();
     }
 
@@ -82,7 +82,7 @@ class ManagersKilledIT {
                 .toList();
     }
 
-    private static List<String> appliedBy(ManagerNode manager) {
+    private static List<String> servicesAppliedBy(ManagerNode manager) {
         ListServicesRequest request =
                 ListServicesRequest.newBuilder().setConsistency(Consistency.CONSISTENCY_STALE).build();
         return manager.control().withoutRetries().withTimeout(Duration.ofSeconds(5)).control().listServices(request)

@@ -26,21 +26,21 @@ class ManagersReplacedIT {
     static final SharedCluster SHARED = SharedCluster.ofProcesses(ClusterShape.of(3, 1));
 
     @Test
-    void aDeadManagerIsReplacedByTwoCommandsAndDoesNotComeBack() {
+    void replacesADeadManagerWhichThenCannotRejoin() {
         LocalCluster cluster = SHARED.get();
         ObservedService service = new ObservedService(cluster, "stays");
         cluster.control().create(Specs.service("stays", "redis:3.0.6", 2));
         service.awaitRunning(1, 2);
         Map<String, SortedSet<Long>> running = service.processes();
         ManagerNode dead = cluster.awaitLeader();
-        String there = cluster.follower().address();
+        String joinAddress = cluster.follower().address();
         dead.process().kill();
 
         CommandWaits.awaiting("the others miss it").untilAsserted(
                 () -> assertThat(cluster.cli().run("node", "rm", "--force", dead.name()).succeeded())
                         .isEqualTo(dead.name() + "\n"));
         cluster.forget(dead);
-        cluster.addManager("--join", there).process().start();
+        cluster.addManager("--join", joinAddress).process().start();
 
         cluster.awaitComplete();
         assertThat(cluster.control().nodes()).extracting(node -> node.getNode().getName()).doesNotContain(dead.name());
@@ -54,27 +54,27 @@ class ManagersReplacedIT {
     }
 
     @Test
-    void theLeaderLeavesAndComesBackAsANewManager() {
+    void leaderLeavesAndRejoinsAsANewManager() {
         LocalCluster cluster = SHARED.get();
         ManagerNode leader = cluster.awaitLeader();
         ManagerNode other = cluster.follower();
-        String oldPeer = peerOf(cluster, leader);
+        String oldPeerId = peerIdOf(cluster, leader);
         try (AcknowledgedWrites writes = AcknowledgedWrites.start(cluster, "while-leaving")) {
             assertThat(cluster.cli(leader.host()).run("swarm", "leave").succeeded())
                     .isEqualTo("Node left the swarm.\n");
             assertThat(leader.process().awaitExit()).as("exit code").isZero();
-            writes.assertAllThere();
+            writes.assertNoneLost();
         }
         assertThat(cluster.control().nodes()).filteredOn(node -> node.getNode().hasManager()).hasSize(2);
 
-        ManagerNode again = cluster.withFlags(leader, "--join", other.address());
-        again.process().start();
+        ManagerNode rejoined = cluster.withFlags(leader, "--join", other.address());
+        rejoined.process().start();
         cluster.awaitComplete();
-        assertThat(peerOf(cluster, again)).isNotEqualTo(oldPeer);
+        assertThat(peerIdOf(cluster, rejoined)).isNotEqualTo(oldPeerId);
     }
 
     @Test
-    void aManagerThatIsNeededMayNotLeaveNorBeRemoved() {
+    void managerNeededForQuorumCannotLeaveOrBeRemoved() {
         LocalCluster cluster = SHARED.get();
         ManagerNode leader = cluster.awaitLeader();
         ManagerNode alive = cluster.follower();
@@ -90,16 +90,16 @@ class ManagersReplacedIT {
                 .until(() -> cluster.control().nodes().stream().anyMatch(
                         node -> node.getNode().hasManager() && !node.getReachable()));
         for (ManagerNode manager : new ManagerNode[]{alive, leader}) {
-            CliResult leaving = cluster.cli(manager.host()).run("swarm", "leave");
-            assertThat(leaving.exitCode()).as("%s", leaving).isEqualTo(FAILURE);
-            assertThat(leaving.err()).contains("this would result in a loss of quorum", "--force");
+            CliResult leaveResult = cluster.cli(manager.host()).run("swarm", "leave");
+            assertThat(leaveResult.exitCode()).as("%s", leaveResult).isEqualTo(FAILURE);
+            assertThat(leaveResult.err()).contains("this would result in a loss of quorum", "--force");
         }
-        CliResult agent = cluster.cli().run("node", "rm", "a1");
-        assertThat(agent.exitCode()).isEqualTo(FAILURE);
-        assertThat(agent.err()).contains("is not down and can't be removed");
+        CliResult agentRemoval = cluster.cli().run("node", "rm", "a1");
+        assertThat(agentRemoval.exitCode()).isEqualTo(FAILURE);
+        assertThat(agentRemoval.err()).contains("is not down and can't be removed");
     }
 
-    private static String peerOf(LocalCluster cluster, ManagerNode manager) {
+    private static String peerIdOf(LocalCluster cluster, ManagerNode manager) {
         return cluster.control().nodes().stream().map(NodeView::getNode)
                 .filter(node -> node.getName().equals(manager.name()))
                 .map(node -> node.getManager().getRaftPeerId()).findAny().orElseThrow();

@@ -20,7 +20,7 @@ class MembershipIT {
     static final SharedCluster SHARED = SharedCluster.ofProcesses(ClusterShape.of(2, 0));
 
     @Test
-    void joinsThroughAFollowerAndIgnoresLaterFlags() {
+    void joinsThroughAFollowerAndIgnoresBootstrapFlagsOnRestart() {
         LocalCluster cluster = SHARED.get();
         String clusterId = cluster.reader().cluster().getCluster().getId();
         ManagerNode third = cluster.addManager("--join", cluster.follower().address());
@@ -36,16 +36,16 @@ class MembershipIT {
     private static ManagerNode restartWith(ManagerNode manager, String... flags) {
         LocalCluster cluster = SHARED.get();
         manager.process().terminate();
-        int earlier = manager.process().log().length();
-        ManagerNode again = cluster.withFlags(manager, flags);
-        again.process().start();
+        int logOffset = manager.process().log().length();
+        ManagerNode restarted = cluster.withFlags(manager, flags);
+        restarted.process().start();
         await("one line about " + flags[0]).atMost(LocalCluster.SETTLE_LIMIT).pollInterval(Duration.ofMillis(100))
                 .untilAsserted(() -> {
-                    List<String> lines = again.process().log().substring(earlier).lines()
+                    List<String> lines = restarted.process().log().substring(logOffset).lines()
                             .filter(line -> line.contains(flags[0])).toList();
                     assertThat(lines).singleElement().asString().contains("ignored");
                 });
         cluster.awaitComplete();
-        return again;
+        return restarted;
     }
 }

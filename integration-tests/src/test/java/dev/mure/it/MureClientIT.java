@@ -35,15 +35,15 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("long-2")
 class MureClientIT {
 
-    private static final Duration LIMIT = Duration.ofSeconds(90);
+    private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
     @RegisterExtension
-    static final SharedCluster SHARED = SharedCluster.handedOn();
+    static final SharedCluster SHARED = SharedCluster.pooled();
 
     @TempDir
     Path directory;
 
-    private Path certificate() {
+    private Path issueCertificate() {
         Path file = directory.resolve("deploy.pem");
         SHARED.get().cli().run("swarm", "client-certificate", "--role", "admin", "-o", file.toString(), "deploy")
                 .succeeded();
@@ -51,53 +51,53 @@ class MureClientIT {
     }
 
     /** Returns a client that tries the given manager first. */
-    private MureClient client(String way, ManagerNode first) {
+    private MureClient client(String transport, ManagerNode first) {
         Stream<ManagerNode> managers = Stream.concat(Stream.of(first), SHARED.get().managers().stream()).distinct();
-        return way.equals("ports")
-                ? MureClient.connect(certificate(), managers.map(ManagerNode::address).toList())
+        return transport.equals("ports")
+                ? MureClient.connect(issueCertificate(), managers.map(ManagerNode::address).toList())
                 : MureClient.local(managers.map(manager -> manager.dataDir().resolve("mure.sock")).toList());
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"ports", "sockets"})
-    void followsAnUpdateAndItsEventsThroughAKilledLeader(String way) {
+    void followsAnUpdateAndItsEventsAcrossALeaderFailure(String transport) {
         ManagerNode leader = SHARED.get().awaitLeader();
-        try (MureClient mure = client(way, leader)) {
-            String id = mure.create(Specs.service(way, "redis:3.0.6", 2));
+        try (MureClient mure = client(transport, leader)) {
+            String id = mure.create(Specs.service(transport, "redis:3.0.6", 2));
             ServiceProgress running =
-                    mure.followService(way, LIMIT, progress -> progress.getService().getRunningTasks() == 2);
-            WatchEventsRequest ofService = WatchEventsRequest.newBuilder().setAfterIndex(running.getIndex())
+                    mure.followService(transport, TIMEOUT, progress -> progress.getService().getRunningTasks() == 2);
+            WatchEventsRequest request = WatchEventsRequest.newBuilder().setAfterIndex(running.getIndex())
                     .addFilters(Label.newBuilder().setKey("service").setValue(id)).build();
-            Iterator<WatchEventsResponse> followed = mure.control().withDeadlineAfter(LIMIT).watchEvents(ofService);
-            List<Event> events = new ArrayList<>(followed.next().getEventsList());
+            Iterator<WatchEventsResponse> stream = mure.control().withDeadlineAfter(TIMEOUT).watchEvents(request);
+            List<Event> events = new ArrayList<>(stream.next().getEventsList());
 
-            RolloutEnd end =
-                    mure.awaitRollout(mure.updateImage(way, "redis:3.0.7"), LIMIT, _ -> leader.process().kill());
-            mure.remove(way);
+            RolloutEnd outcome =
+                    mure.awaitRollout(mure.updateImage(transport, "redis:3.0.7"), TIMEOUT, _ -> leader.process().kill());
+            mure.remove(transport);
 
-            assertThat(end).hasToString("update completed").matches(RolloutEnd::completed);
-            assertThatThrownBy(() -> mure.service(way)).hasMessageStartingWith("NOT_FOUND: service " + way);
-            assertThatThrownBy(() -> mure.followService(way, LIMIT, _ -> true)).hasMessageStartingWith("NOT_FOUND");
+            assertThat(outcome).hasToString("update completed").matches(RolloutEnd::completed);
+            assertThatThrownBy(() -> mure.service(transport)).hasMessageStartingWith("NOT_FOUND: service " + transport);
+            assertThatThrownBy(() -> mure.followService(transport, TIMEOUT, _ -> true)).hasMessageStartingWith("NOT_FOUND");
             while (events.stream().noneMatch(event -> event.getAction().equals("remove"))) {
-                events.addAll(followed.next().getEventsList());
+                events.addAll(stream.next().getEventsList());
             }
-            List<Event> kept = new ArrayList<>();
-            mure.followEvents(ofService.toBuilder().setUntil(events.getLast().getAt()).build(), kept::add);
-            assertThat(events).hasSizeGreaterThan(2).isEqualTo(kept);
+            List<Event> replayed = new ArrayList<>();
+            mure.followEvents(request.toBuilder().setUntil(events.getLast().getAt()).build(), replayed::add);
+            assertThat(events).hasSizeGreaterThan(2).isEqualTo(replayed);
         }
     }
 
     @Test
-    void followsTheClusterThroughAKilledLeader() {
+    void followsTheClusterAcrossALeaderFailure() {
         ManagerNode leader = SHARED.get().awaitLeader();
         try (MureClient mure = client("ports", leader)) {
             String id = mure.create(Specs.service("glance", "redis:3.0.6", 2));
-            Predicate<WatchClusterResponse> runs = cluster -> cluster.getServicesList().stream()
+            Predicate<WatchClusterResponse> allRunning = cluster -> cluster.getServicesList().stream()
                     .anyMatch(service -> service.getId().equals(id) && service.getCells().getRuns() == 2);
-            assertThat(mure.followCluster(LIMIT, runs).getCluster().getManagersList())
+            assertThat(mure.followCluster(TIMEOUT, allRunning).getCluster().getManagersList())
                     .allMatch(manager -> manager.getLeader() == manager.getSelf());
 
-            WatchClusterResponse after = mure.followCluster(LIMIT, cluster -> {
+            WatchClusterResponse after = mure.followCluster(TIMEOUT, cluster -> {
                 leader.process().kill();
                 List<ManagerSummary> managers = cluster.getCluster().getManagersList();
                 return !cluster.getStale() && managers.stream().anyMatch(manager -> !manager.getReachable())
@@ -112,9 +112,9 @@ class MureClientIT {
 
     @ParameterizedTest
     @ValueSource(strings = {"ports", "sockets"})
-    void takesAnswersBeyondWhatGrpcTakesByItself(String way) {
-        try (MureClient mure = client(way, SHARED.get().follower())) {
-            ServiceSpec.Builder spec = Specs.service(way, "redis:3.0.6", 0).toBuilder();
+    void acceptsResponsesAboveGrpcsDefaultSizeLimit(String transport) {
+        try (MureClient mure = client(transport, SHARED.get().follower())) {
+            ServiceSpec.Builder spec = Specs.service(transport, "redis:3.0.6", 0).toBuilder();
             for (int i = 0; i < 220; i++) {
                 spec.addLabelsBuilder().setKey("label" + i).setValue("x".repeat(4000));
             }

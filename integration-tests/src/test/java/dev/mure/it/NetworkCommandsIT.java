@@ -18,19 +18,19 @@ class NetworkCommandsIT {
 
     private final MureCli mure = SHARED.get().cli();
 
-    private String show(String service, String template) {
+    private String inspect(String service, String template) {
         return mure.run("service", "inspect", service, "--format", template).succeeded().strip();
     }
 
     @Test
-    void aServiceIsInNetworksUntilItLeavesThem() {
+    void attachesAndDetachesAService() {
         String shop = mure.run("network", "create", "-d", "overlay", "--attachable", "shop").succeeded().strip();
         String back = mure.run("network", "create", "--subnet", "10.80.0.0/24", "back").succeeded().strip();
         mure.run("service", "create", "-d", "--name", "db", "--network", "name=shop,alias=sql", "redis:3.0.6")
                 .succeeded();
-        assertThat(show("db", "{{json .Spec.TaskTemplate.Networks}}"))
+        assertThat(inspect("db", "{{json .Spec.TaskTemplate.Networks}}"))
                 .isEqualTo("[{\"Target\":\"" + shop + "\",\"Aliases\":[\"sql\"]}]");
-        assertThat(show("db", "{{json .Endpoint.VirtualIPs}}"))
+        assertThat(inspect("db", "{{json .Endpoint.VirtualIPs}}"))
                 .matches("\\[\\{\"NetworkID\":\"" + shop + "\",\"Addr\":\"10\\.64\\.[0-9]+\\.[0-9]+/16\"}]");
         assertThat(mure.run("network", "inspect", "-v", "-f", "{{json .Services}}", "shop").succeeded())
                 .startsWith("{\"db\":{\"VIP\":\"10.64.");
@@ -41,7 +41,7 @@ class NetworkCommandsIT {
 
         mure.run("service", "update", "-d", "--network-rm", "SHOP", "--network-add", "back", "--endpoint-mode", "dnsrr",
                 "db").succeeded();
-        assertThat(show("db", "{{json .Spec.TaskTemplate.Networks}} {{.Spec.EndpointSpec.Mode}}"))
+        assertThat(inspect("db", "{{json .Spec.TaskTemplate.Networks}} {{.Spec.EndpointSpec.Mode}}"))
                 .isEqualTo("[{\"Target\":\"" + back + "\"}] dnsrr");
         assertThat(mure.run("service", "inspect", "--pretty", "db").succeeded())
                 .contains("\nNetworks: back \nEndpoint Mode:\tdnsrr\n");

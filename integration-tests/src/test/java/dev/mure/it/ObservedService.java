@@ -24,7 +24,7 @@ import java.util.stream.Collectors;
  */
 public record ObservedService(LocalCluster cluster, String name) {
 
-    private static final Duration LOOK = Duration.ofMillis(20);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
 
     /** Returns all tasks, including history, ordered by slot and then oldest first. */
     public List<Task> tasks() {
@@ -34,41 +34,41 @@ public record ObservedService(LocalCluster cluster, String name) {
                 .toList();
     }
 
-    List<Task> running(long revision) {
-        return tasks().stream().filter(task -> task.getRevision() == revision && runs(task)).toList();
+    List<Task> runningTasks(long revision) {
+        return tasks().stream().filter(task -> task.getRevision() == revision && isRunning(task)).toList();
     }
 
     /** Waits until {@code count} tasks of the revision are running and no other task is desired. */
     public void awaitRunning(long revision, int count) {
         await(name + " runs " + count + " tasks of revision " + revision).atMost(LocalCluster.SETTLE_LIMIT)
-                .pollDelay(Duration.ZERO).pollInterval(LOOK)
+                .pollDelay(Duration.ZERO).pollInterval(POLL_INTERVAL)
                 .untilAsserted(() -> {
-                    List<Task> live = tasks().stream().filter(ObservedService::isWanted).toList();
+                    List<Task> live = tasks().stream().filter(ObservedService::isDesired).toList();
                     assertThat(live).hasSize(count)
-                            .allMatch(task -> task.getRevision() == revision && runs(task), "runs the revision");
+                            .allMatch(task -> task.getRevision() == revision && isRunning(task), "runs the revision");
                 });
     }
 
     /** Waits until {@code count} tasks of a job have completed. */
     void awaitCompleted(int count) {
         await(name + " has done its work " + count + " times").atMost(LocalCluster.SETTLE_LIMIT)
-                .pollDelay(Duration.ZERO).pollInterval(LOOK)
+                .pollDelay(Duration.ZERO).pollInterval(POLL_INTERVAL)
                 .untilAsserted(() -> assertThat(tasks())
                         .filteredOn(task -> task.getStatus().getState() == TaskState.TASK_STATE_COMPLETE)
                         .hasSize(count));
     }
 
     /** Waits until every task that was asked to stop has reached a terminal state. */
-    public void awaitStops() {
+    public void awaitStoppedTasksExited() {
         await(name + " has stopped what it replaced").atMost(LocalCluster.SETTLE_LIMIT)
-                .pollDelay(Duration.ZERO).pollInterval(LOOK)
-                .untilAsserted(() -> assertThat(tasks()).filteredOn(task -> !isWanted(task))
+                .pollDelay(Duration.ZERO).pollInterval(POLL_INTERVAL)
+                .untilAsserted(() -> assertThat(tasks()).filteredOn(task -> !isDesired(task))
                         .allMatch(task -> task.getStatus().getState().compareTo(TaskState.TASK_STATE_RUNNING) > 0));
     }
 
     /** Waits until a task matches the condition, and returns the first match. */
-    public Task awaitTask(String what, Predicate<Task> condition) {
-        return await(what).atMost(LocalCluster.SETTLE_LIMIT).pollDelay(Duration.ZERO).pollInterval(LOOK)
+    public Task awaitTask(String description, Predicate<Task> condition) {
+        return await(description).atMost(LocalCluster.SETTLE_LIMIT).pollDelay(Duration.ZERO).pollInterval(POLL_INTERVAL)
                 .until(() -> tasks().stream().filter(condition).findFirst(), java.util.Optional::isPresent)
                 .orElseThrow();
     }
@@ -76,7 +76,7 @@ public record ObservedService(LocalCluster cluster, String name) {
     /** Waits until the rollout reaches the given state. */
     public void awaitRollout(RolloutState state) {
         await("rollout of " + name + " is " + state).atMost(LocalCluster.SETTLE_LIMIT)
-                .pollDelay(Duration.ZERO).pollInterval(LOOK)
+                .pollDelay(Duration.ZERO).pollInterval(POLL_INTERVAL)
                 .untilAsserted(() -> assertThat(rolloutState()).isEqualTo(state));
     }
 
@@ -89,15 +89,15 @@ public record ObservedService(LocalCluster cluster, String name) {
      * a task has no process.
      */
     public Map<String, SortedSet<Long>> processes() {
-        Map<String, SortedSet<Long>> all = cluster.taskProcesses();
-        Map<String, SortedSet<Long>> own = new TreeMap<>();
+        Map<String, SortedSet<Long>> allProcesses = cluster.taskProcesses();
+        Map<String, SortedSet<Long>> result = new TreeMap<>();
         for (Task task : tasks()) {
-            if (runs(task)) {
-                assertThat(all).as("processes by task").containsKey(task.getId());
-                own.put(task.getId(), all.get(task.getId()));
+            if (isRunning(task)) {
+                assertThat(allProcesses).as("processes by task").containsKey(task.getId());
+                result.put(task.getId(), allProcesses.get(task.getId()));
             }
         }
-        return own;
+        return result;
     }
 
     /**
@@ -116,25 +116,25 @@ public record ObservedService(LocalCluster cluster, String name) {
             assertThat(slot.getFirst().getStatus().getState()).as("state of the old task of slot %s", old.getSlot())
                     .isEqualTo(TaskState.TASK_STATE_SHUTDOWN);
             assertThat(slot.getLast().getRevision()).isEqualTo(newRevision);
-            assertThat(runs(slot.getLast())).as("new task of slot %s runs: %s", old.getSlot(), slot.getLast()).isTrue();
+            assertThat(isRunning(slot.getLast())).as("new task of slot %s runs: %s", old.getSlot(), slot.getLast()).isTrue();
         }
     }
 
     /** Waits until the host runs exactly the tasks that are running according to the state. */
-    public static void assertMachineMatchesState(LocalCluster cluster) {
+    public static void assertProcessesMatchState(LocalCluster cluster) {
         await("the machine runs what the state says").atMost(LocalCluster.SETTLE_LIMIT).pollDelay(Duration.ZERO)
-                .pollInterval(LOOK).untilAsserted(() -> {
+                .pollInterval(POLL_INTERVAL).untilAsserted(() -> {
                     List<String> running = cluster.control().tasks().stream().map(TaskView::getTask)
-                            .filter(ObservedService::runs).map(Task::getId).toList();
+                            .filter(ObservedService::isRunning).map(Task::getId).toList();
                     assertThat(cluster.taskProcesses().keySet()).containsExactlyInAnyOrderElementsOf(running);
                 });
     }
 
-    public static boolean runs(Task task) {
-        return isWanted(task) && task.getStatus().getState() == TaskState.TASK_STATE_RUNNING;
+    public static boolean isRunning(Task task) {
+        return isDesired(task) && task.getStatus().getState() == TaskState.TASK_STATE_RUNNING;
     }
 
-    private static boolean isWanted(Task task) {
+    private static boolean isDesired(Task task) {
         return task.getDesired().getState().getNumber() <= TaskState.TASK_STATE_RUNNING_VALUE;
     }
 }

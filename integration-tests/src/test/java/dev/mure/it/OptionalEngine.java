@@ -17,13 +17,13 @@ final class OptionalEngine implements BeforeAllCallback, AfterAllCallback {
     private Optional<DockerEngine> engine = Optional.empty();
 
     AgentRuntime runtime() {
-        return engine.<AgentRuntime>map(found -> new AgentRuntime.Docker(found.socket()))
+        return engine.<AgentRuntime>map(docker -> new AgentRuntime.Docker(docker.socket()))
                 .orElseGet(AgentRuntime.Processes::new);
     }
 
     @Override
     public void beforeAll(ExtensionContext context) {
-        Optional<String> missing = DockerEngine.missing();
+        Optional<String> missing = DockerEngine.unavailableReason();
         if (missing.isEmpty() || DockerEngine.isRequired()) {
             engine = Optional.of(DockerEngine.start());
         } else {

@@ -57,19 +57,19 @@ class PrivateImageIT {
     }
 
     @Test
-    void runsItAndFollowsItsTagThroughTheDeathOfALeader(@TempDir Path stranger) throws IOException {
+    void pullsWithALoginAndFollowsARepushedTagAcrossALeaderFailure(@TempDir Path otherConfig) throws IOException {
         LocalCluster cluster = SHARED.get();
         String image = registry.name() + "/team/app:1";
         registry.push(ENGINE.get(), "redis:3.0.6", image);
-        MureCli user = cluster.cli().with("DOCKER_CONFIG", registry.userDirectory());
-        MureCli other = cluster.cli().with("DOCKER_CONFIG", stranger.toString());
+        MureCli user = cluster.cli().with("DOCKER_CONFIG", registry.dockerConfigDirectory());
+        MureCli other = cluster.cli().with("DOCKER_CONFIG", otherConfig.toString());
         String[] create = {"service", "create", "--name", "app", "--replicas", Integer.toString(REPLICAS),
             "--update-monitor", "1s", "--with-registry-auth", image};
 
-        assertRefused(other.run(create), "no login for registry " + registry.name() + ": run 'docker login "
+        assertRejected(other.run(create), "no login for registry " + registry.name() + ": run 'docker login "
                 + registry.name() + "' first");
-        Files.writeString(stranger.resolve("config.json"), registry.config("wrong"));
-        assertRefused(other.run(create), "registry " + registry.name() + " refuses " + image + " to the login of me");
+        Files.writeString(otherConfig.resolve("config.json"), registry.config("wrong"));
+        assertRejected(other.run(create), "registry " + registry.name() + " refuses " + image + " to the login of me");
         assertThat(cluster.control().services()).extracting(service -> service.getSpec().getName())
                 .doesNotContain("app");
 
@@ -79,8 +79,8 @@ class PrivateImageIT {
         ObservedService app = new ObservedService(cluster, "app");
         app.awaitRunning(1, REPLICAS);
         List<Task> before = app.tasks();
-        String first = onlyDigest(before);
-        assertRefused(other.run("service", "update", "--image", registry.name() + "/team/app:2", "app"),
+        String firstDigest = onlyDigest(before);
+        assertRejected(other.run("service", "update", "--image", registry.name() + "/team/app:2", "app"),
                 "No such image: " + registry.name() + "/team/app:2");
         assertThat(other.run("service", "update", "--image", image, "app").succeeded()).startsWith("app\n");
         assertThat(app.tasks()).as("after an update to the same image").hasSize(REPLICAS);
@@ -92,7 +92,7 @@ class PrivateImageIT {
 
         app.awaitRollout(RolloutState.ROLLOUT_STATE_COMPLETED);
         app.assertEachSlotReplacedOnce(before, 2);
-        assertThat(onlyDigest(app.running(2))).isNotEqualTo(first);
+        assertThat(onlyDigest(app.runningTasks(2))).isNotEqualTo(firstDigest);
         assertThat(user.run("service", "inspect", "app").succeeded()).doesNotContain(PrivateRegistry.PASSWORD);
         for (MureProcess agent : cluster.agents()) {
             assertThat(agent.log()).doesNotContain(PrivateRegistry.PASSWORD);
@@ -100,11 +100,11 @@ class PrivateImageIT {
     }
 
     @Test
-    void dockersClientSeesThatATagWasPushedAnew() throws IOException {
+    void dockerCliDetectsARepushedTag() throws IOException {
         LocalCluster cluster = SHARED.get();
         String image = registry.name() + "/team/seen:1";
         registry.push(ENGINE.get(), "redis:3.0.6", image);
-        MureCli docker = cluster.cli().with("DOCKER_CONFIG", registry.userDirectory())
+        MureCli docker = cluster.cli().with("DOCKER_CONFIG", registry.dockerConfigDirectory())
                 .with("DOCKER_HOST", "unix://" + cluster.follower().dataDir().resolve("mure.sock"));
         CliResult created = docker.type("docker service create --name seen --replicas 2 --update-monitor 1s"
                 + " --with-registry-auth " + image);
@@ -119,47 +119,47 @@ class PrivateImageIT {
         registry.push(ENGINE.get(), "redis:3.0.7", image);
         docker.type(update).succeeded();
         seen.assertEachSlotReplacedOnce(before, 2);
-        assertThat(onlyDigest(seen.running(2))).isNotEqualTo(onlyDigest(before));
+        assertThat(onlyDigest(seen.runningTasks(2))).isNotEqualTo(onlyDigest(before));
 
-        registry.halt();
+        registry.stop();
         try {
-            CliResult blind = docker.type("docker service update --detach --with-registry-auth --image "
+            CliResult withoutRegistry = docker.type("docker service update --detach --with-registry-auth --image "
                     + image.replace(":1", ":2") + " seen");
-            blind.succeeded();
-            assertThat(blind.err()).containsOnlyOnce("could not be accessed on a registry to record");
+            withoutRegistry.succeeded();
+            assertThat(withoutRegistry.err()).containsOnlyOnce("could not be accessed on a registry to record");
         } finally {
-            registry.resume();
+            registry.restart();
         }
         docker.type("docker service rm seen").succeeded();
     }
 
     @Test
-    void aBareTagThroughDockersApiIsLookedUpWhenTasksAreReplaced() {
+    void resolvesABareTagFromTheDockerApiWhenTasksAreReplaced() {
         LocalCluster cluster = SHARED.get();
         String image = registry.name() + "/team/bare:1";
         registry.push(ENGINE.get(), "redis:3.0.6", image);
-        MureCli user = cluster.cli().with("DOCKER_CONFIG", registry.userDirectory())
+        MureCli user = cluster.cli().with("DOCKER_CONFIG", registry.dockerConfigDirectory())
                 .with("DOCKER_HOST", "unix://" + cluster.follower().dataDir().resolve("mure.sock"));
         user.run("service", "create", "--name", "bare", "--with-registry-auth", image).succeeded();
         ObservedService bare = new ObservedService(cluster, "bare");
-        String first = onlyDigest(bare.tasks());
-        String shown = "docker service inspect -f '{{.Spec.TaskTemplate.ContainerSpec.Image}}' bare";
-        assertThat(user.type(shown).succeeded().strip()).isEqualTo(image + '@' + first);
+        String firstDigest = onlyDigest(bare.tasks());
+        String inspectImage = "docker service inspect -f '{{.Spec.TaskTemplate.ContainerSpec.Image}}' bare";
+        assertThat(user.type(inspectImage).succeeded().strip()).isEqualTo(image + '@' + firstDigest);
 
         registry.push(ENGINE.get(), "redis:3.0.7", image);
         user.type("docker service update --detach --force bare").succeeded();
         bare.awaitRunning(2, 1);
-        assertThat(onlyDigest(bare.running(2))).as("sent back with its digest").isEqualTo(first);
+        assertThat(onlyDigest(bare.runningTasks(2))).as("sent back with its digest").isEqualTo(firstDigest);
 
         user.type("docker service update --detach --no-resolve-image --image " + image + " bare").succeeded();
         user.type("docker service scale --detach bare=2").succeeded();
         bare.awaitRunning(2, 2);
-        assertThat(onlyDigest(bare.running(2))).as("scaled with the bare tag").isEqualTo(first);
+        assertThat(onlyDigest(bare.runningTasks(2))).as("scaled with the bare tag").isEqualTo(firstDigest);
 
         user.type("docker service update --detach --force bare").succeeded();
         bare.awaitRunning(3, 2);
-        assertThat(onlyDigest(bare.running(3))).isNotEqualTo(first);
-        assertThat(user.type(shown).succeeded().strip()).isEqualTo(image);
+        assertThat(onlyDigest(bare.runningTasks(3))).isNotEqualTo(firstDigest);
+        assertThat(user.type(inspectImage).succeeded().strip()).isEqualTo(image);
 
         user.type("docker service update --detach --no-resolve-image --image redis:3.0.6 bare").succeeded();
         bare.awaitRunning(4, 2);
@@ -167,10 +167,10 @@ class PrivateImageIT {
     }
 
     @Test
-    void aStackLooksItsTagsUpAnew() throws IOException {
+    void stackDeployResolvesTagsAgain() throws IOException {
         String image = registry.name() + "/team/store:latest";
         registry.push(ENGINE.get(), "redis:3.0.6", image);
-        MureCli user = SHARED.get().cli().with("DOCKER_CONFIG", registry.userDirectory()).piping("""
+        MureCli user = SHARED.get().cli().with("DOCKER_CONFIG", registry.dockerConfigDirectory()).piping("""
                 services:
                   store:
                     image: %s
@@ -181,7 +181,7 @@ class PrivateImageIT {
         String[] deploy = {"stack", "deploy", "--with-registry-auth", "-c", "-", "shop"};
         user.run(deploy).succeeded();
         ObservedService store = new ObservedService(SHARED.get(), "shop_store");
-        String first = onlyDigest(store.tasks());
+        String firstDigest = onlyDigest(store.tasks());
         assertThat(user.run(deploy).succeeded()).isEqualTo("Stack shop is up to date\n");
 
         registry.push(ENGINE.get(), "redis:3.0.7", image);
@@ -189,23 +189,23 @@ class PrivateImageIT {
                 .isEqualTo("Stack shop is up to date\n");
         user.run(deploy).succeeded();
 
-        assertThat(onlyDigest(store.running(2))).isNotEqualTo(first);
+        assertThat(onlyDigest(store.runningTasks(2))).isNotEqualTo(firstDigest);
         user.run("stack", "rm", "shop").succeeded();
     }
 
     @Test
-    void anUpdateWaitsForARegistryThatIsAway() throws IOException {
+    void updateWaitsForAnUnreachableRegistry() throws IOException {
         LocalCluster cluster = SHARED.get();
         String image = registry.name() + "/team/calm:";
         registry.push(ENGINE.get(), "redis:3.0.6", image + 1);
         registry.push(ENGINE.get(), "redis:3.0.7", image + 2);
-        MureCli user = cluster.cli().with("DOCKER_CONFIG", registry.userDirectory());
+        MureCli user = cluster.cli().with("DOCKER_CONFIG", registry.dockerConfigDirectory());
         user.run("service", "create", "--name", "calm", "--replicas", "2", "--stop-grace-period", "1s",
                 "--update-monitor", "1s", "--with-registry-auth", image + 1).succeeded();
         ObservedService calm = new ObservedService(cluster, "calm");
         List<Task> before = calm.tasks();
 
-        registry.halt();
+        registry.stop();
         try {
             user.run("service", "update", "--detach", "--no-resolve-image", "--image", image + 2,
                     "--update-failure-action", "rollback", "--update-start-deadline", "2s", "calm").succeeded();
@@ -216,19 +216,19 @@ class PrivateImageIT {
             assertThat(cluster.cli().run("explain", "calm").out())
                     .contains(": registry " + registry.name() + " is out of reach (");
         } finally {
-            registry.resume();
+            registry.restart();
         }
         calm.awaitRollout(RolloutState.ROLLOUT_STATE_COMPLETED);
         calm.assertEachSlotReplacedOnce(before, 2);
     }
 
     @Test
-    void aNewLoginStartsWhatWasRefusedAndReplacesNothing(@TempDir Path before) throws IOException {
+    void newLoginStartsRejectedTasksWithoutReplacingRunningOnes(@TempDir Path before) throws IOException {
         LocalCluster cluster = SHARED.get();
         String image = registry.name() + "/team/late:1";
         registry.push(ENGINE.get(), "redis:3.0.6", image);
         Files.writeString(before.resolve("config.json"), registry.config(PrivateRegistry.PASSWORD));
-        registry.admitOnly("you");
+        registry.replaceUser("you");
         try {
             cluster.cli().with("DOCKER_CONFIG", before.toString())
                     .run("service", "create", "--detach", "--name", "late",
@@ -237,14 +237,14 @@ class PrivateImageIT {
                     .succeeded();
             ObservedService late = new ObservedService(cluster, "late");
             late.awaitTask("one was refused", task -> task.getStatus().getError().contains("to the login of me"));
-            MureCli renewed = cluster.cli().with("DOCKER_CONFIG", registry.userDirectory());
+            MureCli renewed = cluster.cli().with("DOCKER_CONFIG", registry.dockerConfigDirectory());
             renewed.run("service", "update", "--detach", "--with-registry-auth", "late").succeeded();
             late.awaitRunning(1, 2);
-            List<Task> running = late.running(1);
+            List<Task> running = late.runningTasks(1);
             renewed.run("service", "update", "--with-registry-auth", "late").succeeded();
-            assertThat(late.running(1)).isEqualTo(running);
+            assertThat(late.runningTasks(1)).isEqualTo(running);
         } finally {
-            registry.admitOnly(PrivateRegistry.USER);
+            registry.replaceUser(PrivateRegistry.USER);
         }
     }
 
@@ -255,7 +255,7 @@ class PrivateImageIT {
         return digests.getFirst();
     }
 
-    private static void assertRefused(CliResult result, String message) {
+    private static void assertRejected(CliResult result, String message) {
         assertThat(result.exitCode()).as(result.toString()).isEqualTo(1);
         assertThat(result.err()).startsWith("mure: ").contains(message).hasLineCount(1);
     }

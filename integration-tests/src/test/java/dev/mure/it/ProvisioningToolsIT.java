@@ -2,7 +2,7 @@ package dev.mure.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mure.it.cluster.ThirdParty;
+import dev.mure.it.cluster.ThirdPartyTools;
 import dev.mure.it.docker.HostImages;
 import dev.mure.it.traffic.EngineHosts;
 import dev.mure.lab.ClusterShape;
@@ -25,36 +25,36 @@ class ProvisioningToolsIT {
     private static final EngineHosts HOSTS = new EngineHosts("m1");
 
     @RegisterExtension
-    static final SharedCluster SHARED = SharedCluster.of(ClusterShape.of(1, 0), HOSTS::runtime, HOSTS::network);
+    static final SharedCluster SHARED = SharedCluster.of(ClusterShape.of(1, 0), HOSTS::start, HOSTS::network);
 
     @TempDir
     Path directory;
 
     @BeforeAll
     static void startAgent() {
-        HostImages.makeBusybox(HOSTS.engine("m1").api());
+        HostImages.createBusybox(HOSTS.engine("m1").api());
         HOSTS.shareMounts("m1");
         SHARED.get().join("m1");
     }
 
     @Test
-    void openTofuPlansNothingAfterAnApply() throws IOException {
-        String tofu = ThirdParty.program("tofu") + " -chdir=" + directory;
+    void openTofuPlansNoChangesAfterAnApply() throws IOException {
+        String tofu = ThirdPartyTools.program("tofu") + " -chdir=" + directory;
         // With a filesystem mirror as the only installation method, no registry is contacted.
         Path settings = Files.writeString(directory.resolve("tofurc"), """
                 provider_installation {
                   filesystem_mirror { path = "%s" }
                 }
-                """.formatted(ThirdParty.file("plugins")));
+                """.formatted(ThirdPartyTools.file("plugins")));
         MureCli shell = shell().with("TF_CLI_CONFIG_FILE", settings.toString()).with("CHECKPOINT_DISABLE", "1")
                 .with("TF_CLI_ARGS", "-no-color");
-        copy("main.tf");
+        copyResource("main.tf");
         shell.type(tofu + " init").succeeded();
 
         for (String release : new String[]{"1", "2"}) {
-            MureCli releasing = shell.with("TF_VAR_release", release);
-            releasing.type(tofu + " apply -auto-approve").succeeded();
-            assertThat(releasing.type(tofu + " plan -detailed-exitcode").succeeded()).contains("No changes.");
+            MureCli releaseShell = shell.with("TF_VAR_release", release);
+            releaseShell.type(tofu + " apply -auto-approve").succeeded();
+            assertThat(releaseShell.type(tofu + " plan -detailed-exitcode").succeeded()).contains("No changes.");
         }
 
         assertThat(shell.type(tofu + " destroy -auto-approve").succeeded()).contains("5 destroyed");
@@ -62,8 +62,8 @@ class ProvisioningToolsIT {
 
     @Test
     void ansibleChangesNothingOnItsSecondRun() throws IOException {
-        String play = ThirdParty.program("ansible-playbook") + " --diff -i localhost, -e ansible_python_interpreter="
-                + ThirdParty.program("python") + " " + copy("playbook.yml");
+        String play = ThirdPartyTools.program("ansible-playbook") + " --diff -i localhost, -e ansible_python_interpreter="
+                + ThirdPartyTools.program("python") + " " + copyResource("playbook.yml");
         MureCli shell = shell().with("ANSIBLE_HOME", directory.toString())
                 .with("ANSIBLE_REMOTE_TEMP", directory.toString()).with("LC_ALL", "C.UTF-8");
 
@@ -76,7 +76,7 @@ class ProvisioningToolsIT {
                 .with("DOCKER_HOST", "unix://" + SHARED.get().manager("m1").dataDir().resolve("docker.sock"));
     }
 
-    private Path copy(String name) throws IOException {
+    private Path copyResource(String name) throws IOException {
         Path file = directory.resolve(name);
         try (InputStream in = Objects.requireNonNull(getClass().getResourceAsStream("tools/" + name))) {
             Files.copy(in, file);

@@ -24,14 +24,14 @@ class QuorumLostIT {
 
     private static final int UNREACHABLE = 3;
     /** A client that kept retrying for a leader would take ten seconds. */
-    private static final Duration AT_ONCE = Duration.ofSeconds(9);
+    private static final Duration FAIL_FAST_THRESHOLD = Duration.ofSeconds(9);
 
     @RegisterExtension
-    static final SharedCluster SHARED = SharedCluster.handedOn();
+    static final SharedCluster SHARED = SharedCluster.pooled();
 
     @ParameterizedTest
     @ValueSource(strings = {"killed", "stopped"})
-    void everyCommandIsAnsweredAtOnceAndStaleReadsGoOn(String fault) {
+    void commandsFailFastAndStaleReadsStillWork(String fault) {
         LocalCluster cluster = SHARED.get();
         String service = "known-" + fault;
         cluster.control().create(Specs.service(service, "redis:3.0.6", 0));
@@ -53,19 +53,19 @@ class QuorumLostIT {
                 List.of("service", "create", "--name", "new", "redis:3.0.6"), List.of("node", "ls"),
                 List.of("service", "ps", service), List.of("service", "scale", service + "=2"),
                 List.of("node", "update", "--availability", "drain", survivor.name()))) {
-            CliResult refused = cli.run(command.toArray(String[]::new));
-            assertThat(refused.exitCode()).as("exit code of %s", refused).isEqualTo(UNREACHABLE);
-            assertThat(refused.err().lines()).as("%s", refused).singleElement().asString()
+            CliResult rejected = cli.run(command.toArray(String[]::new));
+            assertThat(rejected.exitCode()).as("exit code of %s", rejected).isEqualTo(UNREACHABLE);
+            assertThat(rejected.err().lines()).as("%s", rejected).singleElement().asString()
                     .startsWith("mure: 2 of 3 managers are unreachable: ")
                     .contains(others.stream().map(other -> other.name() + " (" + other.address() + ") since ").toList())
                     .contains("; more than half must be online");
-            assertThat(refused.took()).as("%s", refused).isLessThan(AT_ONCE);
+            assertThat(rejected.took()).as("%s", rejected).isLessThan(FAIL_FAST_THRESHOLD);
         }
         Stream.of(List.of("service", "ls", "--stale"), List.of("service", "inspect", "--stale", service),
                 List.of("service", "history", "--stale", service), List.of("node", "ls", "--stale"))
-                .map(command -> cli.run(command.toArray(String[]::new))).forEach(answer -> {
-                    answer.succeeded();
-                    assertThat(answer.err()).contains("mure: stale: local state of this manager, at index ")
+                .map(command -> cli.run(command.toArray(String[]::new))).forEach(result -> {
+                    result.succeeded();
+                    assertThat(result.err()).contains("mure: stale: local state of this manager, at index ")
                             .contains("no known leader since ");
                 });
         assertThat(cli.run("service", "ls", "--stale").out()).contains(service);

@@ -29,7 +29,7 @@ class RecoverIT {
     static final SharedCluster SHARED = SharedCluster.ofProcesses(ClusterShape.of(3, 1));
 
     @Test
-    void aNewClusterIsMadeOfOneManagerWithTheWholeState() {
+    void forcesANewClusterFromOneManagerWithTheFullState() {
         LocalCluster cluster = SHARED.get();
         ObservedService service = new ObservedService(cluster, "kept");
         cluster.control().create(Specs.service("kept", "redis:3.0.6", 2));
@@ -38,14 +38,14 @@ class RecoverIT {
         Map<String, SortedSet<Long>> running = service.processes();
         Cluster before = cluster.reader().cluster().getCluster();
         ManagerNode survivor = cluster.follower();
-        List<ManagerNode> gone = cluster.managers().stream().filter(manager -> !manager.equals(survivor)).toList();
+        List<ManagerNode> lost = cluster.managers().stream().filter(manager -> !manager.equals(survivor)).toList();
 
-        CliResult early = recover(cluster, survivor, "--force-new-cluster");
-        assertThat(early.exitCode()).as("%s", early).isEqualTo(FAILURE);
-        assertThat(early.err()).contains("a manager is running on").contains("stop it first");
+        CliResult whileRunning = recover(cluster, survivor, "--force-new-cluster");
+        assertThat(whileRunning.exitCode()).as("%s", whileRunning).isEqualTo(FAILURE);
+        assertThat(whileRunning.err()).contains("a manager is running on").contains("stop it first");
 
         cluster.managers().forEach(manager -> manager.process().kill());
-        gone.forEach(cluster::forget);
+        lost.forEach(cluster::forget);
         assertThat(recover(cluster, survivor).succeeded()).contains("Cluster:    " + before.getId(),
                 "Last entry: term ",
                 "Nothing was changed.");

@@ -37,8 +37,8 @@ class RecreatedServiceIT {
             SharedCluster.ofDocker(new ClusterShape(1, 0, true), () -> ENGINE.get().socket());
 
     @Test
-    void theNewTaskStartsOnlyWhenTheOldOneHasLeftTheData() throws IOException {
-        HostImages.makeBusybox(ENGINE.get().api());
+    void newTaskStartsOnlyAfterTheOldOneHasReleasedItsData() throws IOException {
+        HostImages.createBusybox(ENGINE.get().api());
         LocalCluster cluster = SHARED.get();
         MureCli cli = cluster.cli()
                 .with("DOCKER_HOST", "unix://" + cluster.awaitLeader().dataDir().resolve("docker.sock"));

@@ -25,27 +25,27 @@ class ReferenceIT {
     private final MureCli mure = MureCli.withoutCluster(home);
 
     @AfterEach
-    void clear() {
+    void cleanUp() {
         home.close();
     }
 
     @Test
-    void referenceIsWhatTheCommandsSay() throws IOException {
-        Path made = home.folder("reference");
-        mure.run("reference", made.toString()).succeeded();
+    void checkedInReferenceIsUpToDate() throws IOException {
+        Path generated = home.folder("reference");
+        mure.run("reference", generated.toString()).succeeded();
 
-        String cure = "docs/reference is out of date. This writes it anew: ./mure reference docs/reference";
-        for (String page : names(made)) {
-            assertThat(REFERENCE.resolve(page)).as(cure).hasSameTextualContentAs(made.resolve(page));
+        String advice = "docs/reference is out of date. This writes it anew: ./mure reference docs/reference";
+        for (String page : fileNames(generated)) {
+            assertThat(REFERENCE.resolve(page)).as(advice).hasSameTextualContentAs(generated.resolve(page));
         }
-        assertThat(names(REFERENCE)).as("delete the pages of commands that are gone").isEqualTo(names(made));
-        assertThat(made.resolve("manager.md")).content().contains("| `--election-timeout MILLIS` | 150 |",
+        assertThat(fileNames(REFERENCE)).as("delete the pages of commands that are gone").isEqualTo(fileNames(generated));
+        assertThat(generated.resolve("manager.md")).content().contains("| `--election-timeout MILLIS` | 150 |",
                 "## mure manager restore", "--wait-for-agents");
-        assertThat(made.resolve("exit-codes.md")).content().contains("| `11` |", "| `71` |", "## mure agent");
+        assertThat(generated.resolve("exit-codes.md")).content().contains("| `11` |", "| `71` |", "## mure agent");
     }
 
     @Test
-    void manPagesAndCompletionKnowManagerAndAgent() {
+    void manPagesAndCompletionCoverManagerAndAgent() {
         Path man = home.folder("man");
         mure.run("reference", "--man", man.toString()).succeeded();
 
@@ -69,12 +69,12 @@ class ReferenceIT {
     }
 
     @Test
-    void pageGoesBeforeACommandOfItsName() {
+    void helpPrefersAPageToACommandOfTheSameName() {
         assertThat(mure.run("help", "ui").succeeded()).doesNotStartWith("Usage:");
         assertThat(mure.run("help", "service", "create").succeeded()).startsWith("Usage: mure service create");
     }
 
-    private static List<String> names(Path directory) throws IOException {
+    private static List<String> fileNames(Path directory) throws IOException {
         try (Stream<Path> files = Files.list(directory)) {
             return files.map(file -> file.getFileName().toString()).sorted().toList();
         }

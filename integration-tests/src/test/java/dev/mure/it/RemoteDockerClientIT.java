@@ -29,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("long-2")
 class RemoteDockerClientIT {
 
-    private static final String ANOTHER_NAME = "manager1.example.org";
+    private static final String ADDITIONAL_NAME = "manager1.example.org";
 
     @RegisterExtension
     static final SharedCluster SHARED = SharedCluster.ofProcesses(ClusterShape.of(3, 1));
@@ -42,14 +42,14 @@ class RemoteDockerClientIT {
 
     /** The manager's certificate was issued before the additional name was configured. */
     @BeforeAll
-    static void openATcpDoorAtOneThatFollows() {
+    static void openATcpPortOnAFollower() {
         assumeTrue(DockerEngine.isRequired() || DockerEngine.hasClient(), "docker is not installed");
         LocalCluster cluster = SHARED.get();
         port = FreePorts.next();
         ManagerNode follower = cluster.follower();
         follower.process().terminate();
         manager = cluster.withFlags(follower, "--http-port", Integer.toString(port), "--certificate-name",
-                ANOTHER_NAME);
+                ADDITIONAL_NAME);
         manager.process().start();
         cluster.awaitComplete();
     }
@@ -57,18 +57,18 @@ class RemoteDockerClientIT {
     /** Returns all Docker CLI executables on the PATH. */
     private static List<Path> clients() {
         return Stream.of(System.getenv("PATH").split(File.pathSeparator, -1))
-                .map(place -> Path.of(place, "docker"))
+                .map(pathEntry -> Path.of(pathEntry, "docker"))
                 .filter(Files::isExecutable)
                 .toList();
     }
 
     /** Issues a certificate into a directory of its own, and returns the setup commands that were printed. */
-    private List<String> certificate(String name, String role) {
-        String said = SHARED.get().cli(manager.host())
+    private List<String> issueCertificate(String name, String role) {
+        String output = SHARED.get().cli(manager.host())
                 .run("swarm", "client-certificate", "--role", role, "--docker", directory.resolve(name).toString(),
                         name)
                 .succeeded();
-        return said.lines().filter(line -> line.startsWith("    ")).map(String::strip).toList();
+        return output.lines().filter(line -> line.startsWith("    ")).map(String::strip).toList();
     }
 
     private MureCli shell() {
@@ -76,8 +76,8 @@ class RemoteDockerClientIT {
     }
 
     @Test
-    void everyClientWorksWithTheVariablesAsPrinted() {
-        String export = certificate("alice", "admin").getFirst();
+    void everyClientWorksWithThePrintedVariables() {
+        String export = issueCertificate("alice", "admin").getFirst();
         assertThat(export).startsWith("export DOCKER_HOST=tcp://127.0.0.1:" + port + " DOCKER_TLS_VERIFY=1 ");
         for (Path docker : clients()) {
             assertThat(shell().type(export + "; " + docker + " service create --name web --replicas 2 steered:1")
@@ -89,29 +89,29 @@ class RemoteDockerClientIT {
     }
 
     @Test
-    void theContextWorksAsPrinted() {
-        String lines = certificate("carol", "admin").stream().skip(1).collect(Collectors.joining(" && "));
-        shell().type(lines).succeeded();
+    void printedContextCommandsWork() {
+        String commands = issueCertificate("carol", "admin").stream().skip(1).collect(Collectors.joining(" && "));
+        shell().type(commands).succeeded();
         assertThat(shell().type("docker node ls").succeeded()).contains("Leader");
     }
 
     @Test
-    void aReaderIsRefusedInDockersWords() {
-        String export = certificate("bob", "read-only").getFirst();
+    void rejectsAReadOnlyOperatorInDockersErrorFormat() {
+        String export = issueCertificate("bob", "read-only").getFirst();
         shell().type(export + "; docker service ls").succeeded();
-        CliResult refused = shell().type(export + "; docker service create --name mine steered:1");
-        assertThat(refused.exitCode()).isEqualTo(1);
-        assertThat(refused.err()).contains("Error response from daemon: rpc error: code = PermissionDenied desc = ",
+        CliResult rejected = shell().type(export + "; docker service create --name mine steered:1");
+        assertThat(rejected.exitCode()).isEqualTo(1);
+        assertThat(rejected.err()).contains("Error response from daemon: rpc error: code = PermissionDenied desc = ",
                 "read-only operator bob");
     }
 
     @Test
-    void isFoundAtTheNameThatItWasToldLater() {
-        certificate("dave", "read-only");
+    void certificateCoversANameAddedLater() {
+        issueCertificate("dave", "read-only");
         String files = directory.resolve("dave").toString();
         assertThat(shell().type("curl -sS --retry 20 --retry-delay 1 --retry-all-errors --cacert " + files
-                + "/ca.pem --cert " + files + "/cert.pem --key " + files + "/key.pem --connect-to " + ANOTHER_NAME
-                + ":" + port + ":127.0.0.1:" + port + " https://" + ANOTHER_NAME + ":" + port + "/_ping").succeeded())
+                + "/ca.pem --cert " + files + "/cert.pem --key " + files + "/key.pem --connect-to " + ADDITIONAL_NAME
+                + ":" + port + ":127.0.0.1:" + port + " https://" + ADDITIONAL_NAME + ":" + port + "/_ping").succeeded())
                 .isEqualTo("OK");
     }
 }

@@ -30,7 +30,7 @@ class RolesIT {
     private final LocalCluster cluster = SHARED.get();
 
     @Test
-    void aPromotedWorkerTakesPartAndTheOldLeaderMayDie() {
+    void promotedWorkerVotesAndTheClusterSurvivesALeaderFailure() {
         ObservedService service = new ObservedService(cluster, "steady");
         cluster.control().create(Specs.service("steady", "redis:3.0.6", 2));
         service.awaitRunning(1, 2);
@@ -44,7 +44,7 @@ class RolesIT {
         cluster.awaitComplete();
         assertThat(role("a1")).isEqualTo("manager");
         assertThat(cluster.cli().run("node", "promote", "a1").succeeded()).isEqualTo("Node a1 is already a manager.\n");
-        String firstPeer = node("a1").getManager().getRaftPeerId();
+        String firstPeerId = node("a1").getManager().getRaftPeerId();
 
         ManagerNode dead = cluster.awaitLeader();
         dead.process().kill();
@@ -61,7 +61,7 @@ class RolesIT {
         cluster.cli().run("node", "promote", "a1").succeeded();
         cluster.promoted(standby);
         cluster.awaitComplete();
-        assertThat(node("a1").getManager().getRaftPeerId()).as("a new Raft id").isNotEqualTo(firstPeer);
+        assertThat(node("a1").getManager().getRaftPeerId()).as("a new Raft id").isNotEqualTo(firstPeerId);
 
         cluster.cli().run("node", "demote", "a1").succeeded();
         cluster.demoted(standby);
@@ -73,7 +73,7 @@ class RolesIT {
     }
 
     @Test
-    void theLeaderIsDemotedDuringARolloutAndStaysAWorkerOverARestart() {
+    void leaderDemotedDuringARolloutStaysAWorkerAfterARestart() {
         ObservedService service = new ObservedService(cluster, "rolled");
         var spec = Specs.withDelay(Specs.service("rolled", "redis:3.0.6", 4), 500);
         cluster.control().create(spec);
@@ -83,10 +83,10 @@ class RolesIT {
         try (AcknowledgedWrites writes = AcknowledgedWrites.start(cluster, "while-demoting")) {
             cluster.cli().run("service", "update", "--detach", "--image", "redis:3.0.7", "rolled").succeeded();
             service.awaitTask("the first new task runs",
-                    task -> task.getRevision() == 2 && ObservedService.runs(task));
+                    task -> task.getRevision() == 2 && ObservedService.isRunning(task));
             assertThat(cluster.cli().run("node", "demote", leader.name()).succeeded())
                     .isEqualTo("Manager " + leader.name() + " demoted in the swarm.\n");
-            writes.assertAllThere();
+            writes.assertNoneLost();
         }
         cluster.demoted(leader);
         awaitLog(leader, "standing by until");
@@ -105,10 +105,10 @@ class RolesIT {
     }
 
     @Test
-    void aManagerThatWasDownWhenItWasDemotedFindsOut() {
+    void managerDemotedWhileDownDetectsItOnRestart() {
         ManagerNode down = cluster.follower();
         down.process().kill();
-        await("it is missed").atMost(LocalCluster.SETTLE_LIMIT).until(() -> !reachable(down.name()));
+        await("it is missed").atMost(LocalCluster.SETTLE_LIMIT).until(() -> !isReachable(down.name()));
         assertThat(cluster.cli().run("node", "demote", down.name()).succeeded()).contains("demoted in the swarm");
         cluster.demoted(down);
         down.process().start();
@@ -119,26 +119,26 @@ class RolesIT {
     }
 
     @Test
-    void aManagerThatIsPromotedBeforeItHearsOfItsDemotionJoinsAnew() {
-        ManagerNode late = cluster.follower();
-        String firstPeer = node(late.name()).getManager().getRaftPeerId();
+    void managerPromotedBeforeSeeingItsDemotionRejoins() {
+        ManagerNode paused = cluster.follower();
+        String firstPeerId = node(paused.name()).getManager().getRaftPeerId();
         MureCli mure = cluster.cli(cluster.awaitLeader().host());
-        late.process().pause();
+        paused.process().pause();
 
-        mure.run("node", "demote", late.name()).succeeded();
-        assertThat(mure.run("node", "promote", late.name()).out()).contains("promoted to a manager");
-        late.process().resume();
+        mure.run("node", "demote", paused.name()).succeeded();
+        assertThat(mure.run("node", "promote", paused.name()).out()).contains("promoted to a manager");
+        paused.process().resume();
 
         cluster.awaitComplete();
-        assertThat(node(late.name()).getManager().getRaftPeerId()).isNotEqualTo(firstPeer);
+        assertThat(node(paused.name()).getManager().getRaftPeerId()).isNotEqualTo(firstPeerId);
     }
 
     @Test
-    void aManagerThatIsNeededIsNotDemoted() {
+    void managerNeededForQuorumIsNotDemoted() {
         ManagerNode leader = cluster.awaitLeader();
         ManagerNode dead = cluster.follower();
         dead.process().kill();
-        await("the dead one is missed").atMost(LocalCluster.SETTLE_LIMIT).until(() -> !reachable(dead.name()));
+        await("the dead one is missed").atMost(LocalCluster.SETTLE_LIMIT).until(() -> !isReachable(dead.name()));
         for (ManagerNode manager : cluster.managers()) {
             if (!manager.equals(dead)) {
                 CliResult demotion = cluster.cli().run("node", "demote", manager.name());
@@ -152,7 +152,7 @@ class RolesIT {
     }
 
     @Test
-    void whoPromotesANodeWithoutAManagerIsToldWhatToDo() {
+    void promotingANodeWithoutAManagerPrintsInstructions() {
         CliResult promotion = cluster.cli().run("node", "promote", "a1");
         assertThat(promotion.out()).isEqualTo("Node a1 promoted to a manager in the swarm.\n");
         assertThat(promotion.err()).contains("no manager has joined from a1 yet", "mure manager --join");
@@ -161,7 +161,7 @@ class RolesIT {
         assertThat(role("a1")).isEqualTo("worker");
     }
 
-    private boolean reachable(String name) {
+    private boolean isReachable(String name) {
         return cluster.control().nodes().stream()
                 .anyMatch(view -> view.getNode().getName().equals(name) && view.getReachable());
     }
@@ -175,8 +175,8 @@ class RolesIT {
                 .findAny().orElseThrow();
     }
 
-    private static void awaitLog(ManagerNode manager, String words) {
-        await(manager.name() + " says: " + words).atMost(LocalCluster.SETTLE_LIMIT)
-                .pollInterval(Duration.ofMillis(50)).until(() -> manager.process().log().contains(words));
+    private static void awaitLog(ManagerNode manager, String message) {
+        await(manager.name() + " says: " + message).atMost(LocalCluster.SETTLE_LIMIT)
+                .pollInterval(Duration.ofMillis(50)).until(() -> manager.process().log().contains(message));
     }
 }

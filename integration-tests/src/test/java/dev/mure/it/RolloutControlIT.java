@@ -33,10 +33,10 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Tag("long-1")
 class RolloutControlIT {
 
-    private static final String OLD = "redis:3.0.6";
-    private static final String NEW = "redis:3.0.7";
-    private static final String BAD = "redis:bad";
-    private static final Duration CLI_LIMIT = Duration.ofSeconds(60);
+    private static final String OLD_IMAGE = "redis:3.0.6";
+    private static final String NEW_IMAGE = "redis:3.0.7";
+    private static final String BAD_IMAGE = "redis:bad";
+    private static final Duration CLI_TIMEOUT = Duration.ofSeconds(60);
     private static final int REPLICAS = 3;
 
     @RegisterExtension
@@ -52,30 +52,30 @@ class RolloutControlIT {
     private final ObservedService web = new ObservedService(cluster, "web");
 
     @BeforeEach
-    void createTheService() {
+    void createService() {
         mure.run("service", "create", "--name", "web", "--replicas", "" + REPLICAS, "--update-monitor", "1s",
-                "--rollback-monitor", "1s", "--restart-delay", "1s", OLD).succeeded();
+                "--rollback-monitor", "1s", "--restart-delay", "1s", OLD_IMAGE).succeeded();
         CommandWaits.awaiting("revision 1 is stable")
                 .until(() -> mure.run("service", "history", "web").succeeded().contains("stable"));
     }
 
     @AfterEach
-    void removeIt() {
+    void removeService() {
         mure.run("service", "rm", "web").succeeded();
         await("its tasks are gone").atMost(LocalCluster.SETTLE_LIMIT)
                 .until(() -> cluster.control().tasks().isEmpty());
     }
 
     @Test
-    void aPauseHoldsOverALostLeaderAndAResumeGoesOnAtTheSameSlot() {
+    void pauseSurvivesALeaderFailureAndResumesAtTheSameSlot() {
         List<Task> before = web.tasks();
-        mure.run("service", "update", "--detach", "--image", NEW, "--update-delay", "1s", "web").succeeded();
-        web.awaitTask("the first new task runs", task -> task.getRevision() == 2 && ObservedService.runs(task));
+        mure.run("service", "update", "--detach", "--image", NEW_IMAGE, "--update-delay", "1s", "web").succeeded();
+        web.awaitTask("the first new task runs", task -> task.getRevision() == 2 && ObservedService.isRunning(task));
         mure.run("rollout", "pause", "web").succeeded();
-        long begun = begun(2);
+        long started = countStarted(2);
         killLeader();
         await("nothing more is begun").during(Duration.ofSeconds(3)).atMost(LocalCluster.SETTLE_LIMIT)
-                .until(() -> begun(2) == begun);
+                .until(() -> countStarted(2) == started);
         assertThat(rollout().getState()).isEqualTo(RolloutState.ROLLOUT_STATE_PAUSED);
         assertThat(rollout().getMessage()).isEqualTo("update paused by request");
         mure.run("rollout", "resume", "web").succeeded();
@@ -86,23 +86,23 @@ class RolloutControlIT {
     }
 
     @Test
-    void tenScriptsThatChangeItAtOnceAllGetTheirTurn() {
+    void tenConcurrentUpdatesAreAllApplied() {
         List<String> variables = IntStream.rangeClosed(1, 10).mapToObj(script -> "SCRIPT_" + script + "=here").toList();
         List<RunningCli> scripts = variables.stream()
                 .map(variable -> mure.start("service", "update", "--detach", "--env-add", variable, "web"))
                 .toList();
-        scripts.forEach(script -> script.await(CLI_LIMIT).succeeded());
+        scripts.forEach(script -> script.await(CLI_TIMEOUT).succeeded());
         assertThat(mure.run("service", "inspect", "--format", "{{.Spec.TaskTemplate.ContainerSpec.Env}}", "web")
                 .succeeded()).contains(variables);
     }
 
     @Test
-    void anUpdateThatFailsTurnsBackUnderAnotherLeader() {
-        RunningCli update = mure.start("service", "update", "--image", BAD, "--update-failure-action", "rollback",
+    void failedUpdateRollsBackAcrossALeaderFailure() {
+        RunningCli update = mure.start("service", "update", "--image", BAD_IMAGE, "--update-failure-action", "rollback",
                 "--rollback-delay", "1s", "web");
         web.awaitRollout(RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED);
         killLeader();
-        CliResult result = update.await(CLI_LIMIT);
+        CliResult result = update.await(CLI_TIMEOUT);
         assertThat(result.exitCode()).as("exit code of %s", result).isEqualTo(11);
         assertThat(rollout().getState()).isEqualTo(RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED);
         web.awaitRunning(1, REPLICAS);
@@ -111,37 +111,37 @@ class RolloutControlIT {
     }
 
     @Test
-    void aFinishedUpdateIsTakenBackByHand() {
-        mure.run("service", "update", "--image", NEW, "web").succeeded();
+    void manualRollbackCompletesAcrossALeaderFailure() {
+        mure.run("service", "update", "--image", NEW_IMAGE, "web").succeeded();
         RunningCli rollback = mure.start("service", "rollback", "web");
         web.awaitTask("the first task of the old revision runs again",
-                task -> task.getRevision() == 1 && ObservedService.runs(task));
+                task -> task.getRevision() == 1 && ObservedService.isRunning(task));
         killLeader();
-        rollback.await(CLI_LIMIT).succeeded();
+        rollback.await(CLI_TIMEOUT).succeeded();
         web.awaitRunning(1, REPLICAS);
         assertThat(rollout().getState()).isEqualTo(RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED);
-        assertThat(mure.run("service", "inspect", "--pretty", "web").succeeded()).contains(OLD)
+        assertThat(mure.run("service", "inspect", "--pretty", "web").succeeded()).contains(OLD_IMAGE)
                 .contains("rollback completed");
     }
 
     @Test
-    void aCanaryWaitsForItsPromotionWhoeverLeads() {
-        CliResult update = mure.run("service", "update", "--image", NEW, "--update-canary", "1", "web");
+    void canaryAwaitsPromotionAcrossALeaderFailure() {
+        CliResult update = mure.run("service", "update", "--image", NEW_IMAGE, "--update-canary", "1", "web");
         assertThat(update.exitCode()).as("exit code of %s", update).isEqualTo(10);
         killLeader();
         cluster.awaitLeader();
         assertThat(rollout().getPauseCause()).isEqualTo(PauseCause.PAUSE_CAUSE_CANARY);
-        assertThat(web.running(2)).hasSize(1);
-        assertThat(web.running(1)).hasSize(REPLICAS - 1);
+        assertThat(web.runningTasks(2)).hasSize(1);
+        assertThat(web.runningTasks(1)).hasSize(REPLICAS - 1);
         mure.run("rollout", "promote", "web").succeeded();
         web.awaitRollout(RolloutState.ROLLOUT_STATE_COMPLETED);
         web.awaitRunning(2, REPLICAS);
     }
 
     @Test
-    void anAbortLeadsBackUnderAnotherLeader() {
-        mure.run("service", "update", "--detach", "--image", NEW, "--update-delay", "1s", "web").succeeded();
-        web.awaitTask("the first new task runs", task -> task.getRevision() == 2 && ObservedService.runs(task));
+    void abortRollsBackAcrossALeaderFailure() {
+        mure.run("service", "update", "--detach", "--image", NEW_IMAGE, "--update-delay", "1s", "web").succeeded();
+        web.awaitTask("the first new task runs", task -> task.getRevision() == 2 && ObservedService.isRunning(task));
         mure.run("rollout", "abort", "web").succeeded();
         killLeader();
         web.awaitRollout(RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED);
@@ -149,23 +149,23 @@ class RolloutControlIT {
     }
 
     @Test
-    void aPlanSaysWhatWouldHappenAndChangesNothing() {
-        String plan = mure.run("service", "update", "--plan", "--image", NEW, "web").succeeded();
-        assertThat(plan).contains(OLD, NEW);
+    void planIsTheSameUnderANewLeaderAndChangesNothing() {
+        String plan = mure.run("service", "update", "--plan", "--image", NEW_IMAGE, "web").succeeded();
+        assertThat(plan).contains(OLD_IMAGE, NEW_IMAGE);
         killLeader();
         cluster.awaitLeader();
-        assertThat(mure.run("service", "update", "--plan", "--image", NEW, "web").succeeded()).isEqualTo(plan);
+        assertThat(mure.run("service", "update", "--plan", "--image", NEW_IMAGE, "web").succeeded()).isEqualTo(plan);
         assertThat(cluster.control().service("web").getRevision()).isEqualTo(1);
         web.awaitRunning(1, REPLICAS);
     }
 
     @Test
-    void aSlotWithoutAPlaceEndsTheUpdateWithAReason() {
-        RunningCli update = mure.start("service", "update", "--image", NEW, "--constraint-add",
+    void unschedulableSlotPausesTheUpdateWithAReason() {
+        RunningCli update = mure.start("service", "update", "--image", NEW_IMAGE, "--constraint-add",
                 "node.labels.zone==nowhere", "--update-start-deadline", "3s", "web");
         web.awaitTask("a task waits for a node", task -> task.getStatus().getError().startsWith("no suitable node"));
         killLeader();
-        CliResult result = update.await(CLI_LIMIT);
+        CliResult result = update.await(CLI_TIMEOUT);
         assertThat(result.exitCode()).as("exit code of %s", result).isEqualTo(10);
         assertThat(mure.run("rollout", "status", "web").succeeded())
                 .contains("no suitable node (scheduling constraints not satisfied on 3 nodes)");
@@ -173,12 +173,12 @@ class RolloutControlIT {
     }
 
     @Test
-    void aDrainMovesTasksOneAfterTheOther() {
+    void drainMovesTasksAcrossALeaderFailure() {
         String drained = web.tasks().getFirst().getNodeId();
         mure.run("node", "update", "--availability", "drain", drained).succeeded();
         killLeader();
         await("the node is empty").atMost(LocalCluster.SETTLE_LIMIT).untilAsserted(() -> {
-            List<Task> running = web.running(1);
+            List<Task> running = web.runningTasks(1);
             assertThat(running).hasSize(REPLICAS).noneMatch(task -> task.getNodeId().equals(drained));
         });
         mure.run("node", "update", "--availability", "active", drained).succeeded();
@@ -189,7 +189,7 @@ class RolloutControlIT {
     }
 
     /** Counts the tasks with desired state RUNNING, whether or not they are running yet. */
-    private long begun(long revision) {
+    private long countStarted(long revision) {
         return web.tasks().stream()
                 .filter(task -> task.getRevision() == revision
                         && task.getDesired().getState() == TaskState.TASK_STATE_RUNNING)

@@ -28,7 +28,7 @@ class RootRotationIT {
     static final SharedCluster SHARED = SharedCluster.ofProcesses(new ClusterShape(3, 2, true));
 
     @Test
-    void allGoOnUnderTheNewRootAndWhoWasAwayComesBackWithAToken() {
+    void nodesMoveToTheNewRootAndAnOfflineNodeRejoinsWithAToken() {
         LocalCluster cluster = SHARED.get();
         cluster.cli().run("node", "update", "--availability", "drain", "a2").succeeded();
         cluster.control().create(Specs.service("web", "steered:1", REPLICAS));
@@ -36,22 +36,22 @@ class RootRotationIT {
         web.awaitRunning(1, REPLICAS);
         Map<String, SortedSet<Long>> before = web.processes();
         String oldRoot = cluster.cli().run("swarm", "ca").succeeded();
-        MureProcess away = cluster.agent("a2");
-        away.kill();
+        MureProcess offline = cluster.agent("a2");
+        offline.kill();
 
         ManagerNode leader = cluster.awaitLeader();
         CliResult rotation;
         try (AcknowledgedWrites writes = AcknowledgedWrites.start(cluster, "written")) {
             RunningCli rotating = cluster.cli().start("swarm", "ca", "--rotate");
-            awaitWords(cluster, "root rotation in progress");
+            awaitRotationStatus(cluster, "root rotation in progress");
             leader.process().kill();
             cluster.awaitLeader();
             leader.process().start();
-            awaitWords(cluster, "4 of 5 nodes have new certificates, waiting for a2 (down)");
+            awaitRotationStatus(cluster, "4 of 5 nodes have new certificates, waiting for a2 (down)");
             // Restarts the rotation with yet another root, without waiting for the node that is down.
             cluster.cli().run("swarm", "ca", "--rotate", "--wait-for-down", "0s", "--quiet").succeeded();
             rotation = rotating.await(LocalCluster.SETTLE_LIMIT);
-            writes.assertAllThere();
+            writes.assertNoneLost();
         }
 
         String newRoot = cluster.cli().run("swarm", "ca").succeeded();
@@ -60,11 +60,11 @@ class RootRotationIT {
                 .endsWith("rotated CA certificates:   4/5 nodes\n" + newRoot);
         assertThat(web.processes()).as("processes of the tasks").isEqualTo(before);
 
-        away.start();
+        offline.start();
         await("the node that was away does not trust the others").atMost(LocalCluster.SETTLE_LIMIT)
-                .until(() -> away.log().contains("which requires a new join token"));
-        away.kill();
-        cluster.withFreshToken(away).start();
+                .until(() -> offline.log().contains("which requires a new join token"));
+        offline.kill();
+        cluster.withFreshToken(offline).start();
         // The manager's command line still has its original join token, which does not pin the new root.
         ManagerNode restarted = cluster.follower();
         restarted.process().kill();
@@ -72,11 +72,11 @@ class RootRotationIT {
         cluster.awaitComplete();
         assertThat(cluster.control().nodes()).hasSize(5);
         assertThat(web.processes()).as("processes of the tasks").isEqualTo(before);
-        ObservedService.assertMachineMatchesState(cluster);
+        ObservedService.assertProcessesMatchState(cluster);
     }
 
-    private static void awaitWords(LocalCluster cluster, String words) {
-        CommandWaits.awaiting(words)
-                .until(() -> cluster.cli().run("swarm", "ca").err().contains(words));
+    private static void awaitRotationStatus(LocalCluster cluster, String expected) {
+        CommandWaits.awaiting(expected)
+                .until(() -> cluster.cli().run("swarm", "ca").err().contains(expected));
     }
 }

@@ -31,9 +31,9 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("long-1")
 class SecretsIT {
 
-    private static final String PLANTED = "planted-7f3a-";
-    private static final String FIRST = PLANTED + "one";
-    private static final String SECOND = PLANTED + "two";
+    private static final String SECRET_PREFIX = "planted-7f3a-";
+    private static final String FIRST_SECRET = SECRET_PREFIX + "one";
+    private static final String SECOND_SECRET = SECRET_PREFIX + "two";
 
     @RegisterExtension
     @Order(1)
@@ -47,41 +47,41 @@ class SecretsIT {
     Path directory;
 
     @Test
-    void containersGetEachVersionAndNoDiskDoes() throws IOException, InterruptedException {
+    void containersGetEachVersionAndNoneReachesDisk() throws IOException, InterruptedException {
         LocalCluster cluster = SHARED.get();
         MureCli mure = cluster.cli();
         ObservedService web = new ObservedService(cluster, "web");
-        mure.piping(FIRST).run("secret", "create", "db", "-").succeeded();
+        mure.piping(FIRST_SECRET).run("secret", "create", "db", "-").succeeded();
         mure.piping("listen=80").run("config", "create", "site", "-").succeeded();
         mure.run("service", "create", "--name", "web", "--replicas", "3", "--update-monitor", "1s", "--secret", "db",
                 "--secret", "source=db,env=PASSWORD", "--config", "source=site,target=/etc/site", "redis:3.0.6")
                 .succeeded();
-        assertContainersHave(FIRST);
+        assertContainersHave(FIRST_SECRET);
 
-        RunningCli update = mure.piping(SECOND).start("secret", "update", "db", "-");
+        RunningCli update = mure.piping(SECOND_SECRET).start("secret", "update", "db", "-");
         web.awaitTask("the first task with the new secret",
-                task -> task.getRevision() == 2 && ObservedService.runs(task));
+                task -> task.getRevision() == 2 && ObservedService.isRunning(task));
         ManagerNode killed = cluster.awaitLeader();
         killed.process().kill();
         CliResult updated = update.await(Duration.ofMinutes(2));
         assertThat(updated.exitCode()).as("%s", updated).isZero();
         killed.process().start();
-        assertContainersHave(SECOND);
+        assertContainersHave(SECOND_SECRET);
 
         CliResult inUse = mure.run("secret", "rm", "db");
         assertThat(inUse.err()).contains("secret 'db' is in use by the following service: web");
         mure.run("service", "rollback", "web").succeeded();
-        assertContainersHave(FIRST);
+        assertContainersHave(FIRST_SECRET);
 
         Path backup = directory.resolve("backup");
         Path passphrase = Files.writeString(directory.resolve("passphrase"), "long enough");
         mure.run("swarm", "backup", "--passphrase-file", passphrase.toString(), backup.toString()).succeeded();
-        String shown =
+        String output =
                 mure.run("secret", "inspect", "db").succeeded() + mure.run("service", "inspect", "web").succeeded()
                         + mure.run("service", "ps", "web").succeeded();
-        assertThat(shown).contains("\"SecretName\": \"db\"").doesNotContain(PLANTED);
+        assertThat(output).contains("\"SecretName\": \"db\"").doesNotContain(SECRET_PREFIX);
         // Covers the data directories and logs of managers and agents, and the engine's data and API call log.
-        assertThat(holders(cluster.managers().getFirst().dataDir().resolve("..").normalize(),
+        assertThat(filesContainingSecret(cluster.managers().getFirst().dataDir().resolve("..").normalize(),
                 ENGINE.get().socket().resolve("..").normalize(),
                 directory)).isEmpty();
 
@@ -89,19 +89,19 @@ class SecretsIT {
         await("no container is left").atMost(LocalCluster.SETTLE_LIMIT).pollInterval(Duration.ofMillis(100))
                 .untilAsserted(() -> assertThat(containers()).isEmpty());
         mure.run("secret", "rm", "db").succeeded();
-        Path memory =
+        Path tmpfsPath =
                 Path.of("/run/mure-files",
                         mure.run("node", "inspect", "--format", "{{.ID}}", "a1").succeeded().strip());
-        assertThat(memory).isDirectory();
+        assertThat(tmpfsPath).isDirectory();
         cluster.agents().forEach(MureProcess::terminate);
-        assertThat(memory).as("what the agent mounted").doesNotExist();
+        assertThat(tmpfsPath).as("what the agent mounted").doesNotExist();
     }
 
     private static void assertContainersHave(String secret) {
         List<EngineContainer> running = containers().stream().filter(EngineContainer::isRunning).toList();
         assertThat(running).hasSize(3).allSatisfy(container -> {
-            assertThat(ENGINE.get().api().file(container.id(), "/run/secrets/db")).isEqualTo(secret);
-            assertThat(ENGINE.get().api().file(container.id(), "/etc/site")).isEqualTo("listen=80");
+            assertThat(ENGINE.get().api().readFile(container.id(), "/run/secrets/db")).isEqualTo(secret);
+            assertThat(ENGINE.get().api().readFile(container.id(), "/etc/site")).isEqualTo("listen=80");
         });
     }
 
@@ -110,8 +110,8 @@ class SecretsIT {
     }
 
     /** Returns the files that contain a secret. */
-    private static List<String> holders(Path... directories) throws IOException, InterruptedException {
-        List<String> command = new ArrayList<>(List.of("grep", "-rlF", "--devices=skip", PLANTED));
+    private static List<String> filesContainingSecret(Path... directories) throws IOException, InterruptedException {
+        List<String> command = new ArrayList<>(List.of("grep", "-rlF", "--devices=skip", SECRET_PREFIX));
         for (Path searched : directories) {
             assertThat(searched).isNotEmptyDirectory();
             command.add(searched.toString());

@@ -60,19 +60,19 @@ class ServiceFlagsIT {
             Map.entry("--user=1000", "\"User\":\"1000\""));
 
     @Test
-    void reachTheContainerAndSurviveAnUpdateOfSomethingElse() {
+    void flagsReachTheContainerAndSurviveAnUnrelatedUpdate() {
         MureCli mure = SHARED.get().cli();
         List<String> command = new ArrayList<>(List.of("service", "create", "--name", "shop_web"));
         command.addAll(FLAGS.keySet());
         command.add("redis:3.0.6");
         mure.run(command.toArray(String[]::new)).succeeded();
-        assertThat(container()).contains(FLAGS.values());
+        assertThat(inspectContainer()).contains(FLAGS.values());
 
         mure.run("service", "update", "--env-add", "A=b", "--update-monitor", "1s", "shop_web").succeeded();
-        assertThat(container()).contains(FLAGS.values()).contains("\"A=b\"");
+        assertThat(inspectContainer()).contains(FLAGS.values()).contains("\"A=b\"");
     }
 
-    private static String container() {
+    private static String inspectContainer() {
         EngineContainer running = ENGINE.get().api().containers(EngineContainer.TASK_LABEL).stream()
                 .filter(EngineContainer::isRunning).findAny().orElseThrow();
         return ENGINE.get().api().inspect(running.id());

@@ -31,29 +31,29 @@ public final class SharedCluster
             TestExecutionExceptionHandler {
 
     /** The shape of pooled clusters; one node is both a manager and an agent. */
-    private static final ClusterShape COMMON = new ClusterShape(3, 2, true).withElectionTimeout(Lab.ELECTION_TIMEOUT);
+    private static final ClusterShape POOLED_SHAPE = new ClusterShape(3, 2, true).withElectionTimeout(Lab.ELECTION_TIMEOUT);
 
     private final ClusterShape shape;
     private final Supplier<AgentRuntime> runtime;
     private final Supplier<? extends Network> network;
-    private final boolean handedOn;
+    private final boolean pooled;
     private @Nullable LocalCluster cluster;
     private boolean failed;
 
     private SharedCluster(ClusterShape shape, Supplier<AgentRuntime> runtime, Supplier<? extends Network> network,
-            boolean handedOn) {
+            boolean pooled) {
         this.shape = shape;
         this.runtime = runtime;
         this.network = network;
-        this.handedOn = handedOn;
+        this.pooled = pooled;
     }
 
     /**
      * Returns a pooled cluster of three managers and three agents, for classes that change only services and inject
      * only process faults. Classes use the cluster one at a time, and each starts without services.
      */
-    public static SharedCluster handedOn() {
-        return new SharedCluster(COMMON, AgentRuntime.Processes::new, Network.Loopback::new, true);
+    public static SharedCluster pooled() {
+        return new SharedCluster(POOLED_SHAPE, AgentRuntime.Processes::new, Network.Loopback::new, true);
     }
 
     public static SharedCluster ofProcesses(ClusterShape shape) {
@@ -61,7 +61,7 @@ public final class SharedCluster
     }
 
     public static SharedCluster ofProcesses(ClusterShape shape, Supplier<? extends Network> network) {
-        return own(shape, AgentRuntime.Processes::new, network);
+        return dedicated(shape, AgentRuntime.Processes::new, network);
     }
 
     static SharedCluster ofDocker(ClusterShape shape, Supplier<Path> socket) {
@@ -69,16 +69,16 @@ public final class SharedCluster
     }
 
     static SharedCluster of(ClusterShape shape, Supplier<AgentRuntime> runtime) {
-        return own(shape, runtime, Network.Loopback::new);
+        return dedicated(shape, runtime, Network.Loopback::new);
     }
 
     /** Returns a dedicated cluster for agents that each have their own host and engine. */
     public static SharedCluster of(ClusterShape shape, Supplier<AgentRuntime> runtime,
             Supplier<? extends Network> network) {
-        return own(shape, runtime, network);
+        return dedicated(shape, runtime, network);
     }
 
-    private static SharedCluster own(ClusterShape shape, Supplier<AgentRuntime> runtime,
+    private static SharedCluster dedicated(ClusterShape shape, Supplier<AgentRuntime> runtime,
             Supplier<? extends Network> network) {
         return new SharedCluster(shape.withElectionTimeout(Lab.ELECTION_TIMEOUT), runtime, network, false);
     }
@@ -89,8 +89,8 @@ public final class SharedCluster
 
     @Override
     public void beforeAll(ExtensionContext context) {
-        LocalCluster left = handedOn ? left(context).clusters.poll() : null;
-        cluster = left == null ? LocalCluster.start(shape, runtime.get(), network.get()) : left;
+        LocalCluster idle = pooled ? pool(context).clusters.poll() : null;
+        cluster = idle == null ? LocalCluster.start(shape, runtime.get(), network.get()) : idle;
         TestImages.addTo(cluster);
     }
 
@@ -113,26 +113,26 @@ public final class SharedCluster
         }
         boolean reusable = false;
         try {
-            if (handedOn && !failed) {
+            if (pooled && !failed) {
                 cluster.clear();
                 reusable = true;
             }
         } finally {
             if (reusable) {
-                left(context).clusters.add(cluster);
+                pool(context).clusters.add(cluster);
             } else {
                 cluster.close();
             }
         }
     }
 
-    private static Left left(ExtensionContext context) {
+    private static ClusterPool pool(ExtensionContext context) {
         return context.getRoot().getStore(ExtensionContext.Namespace.create(SharedCluster.class))
-                .computeIfAbsent(Left.class);
+                .computeIfAbsent(ClusterPool.class);
     }
 
     /** Idle clusters. JUnit closes the pool after all tests have finished. */
-    static final class Left implements AutoCloseable {
+    static final class ClusterPool implements AutoCloseable {
 
         private final Queue<LocalCluster> clusters = new ConcurrentLinkedQueue<>();
 

@@ -33,7 +33,7 @@ final class SharedEngine implements ExecutionCondition, BeforeAllCallback, After
 
     @Override
     public ConditionEvaluationResult evaluateExecutionCondition(ExtensionContext context) {
-        Optional<String> missing = DockerEngine.missing();
+        Optional<String> missing = DockerEngine.unavailableReason();
         if (missing.isEmpty() || DockerEngine.isRequired() || context.getTestMethod().isPresent()) {
             return ConditionEvaluationResult.enabled("an engine can be had, or has to be");
         }

@@ -37,7 +37,7 @@ class StackFilesIT {
     @ValueSource(strings = {
 
         "proxy", "blog", "monitoring", "logs", "secrets", "cron", "search", "spread", "mail", "worker"})
-    void runsAndIsLeftAloneWhenItIsDeployedAgain(String name) {
+    void runsAndIsUnchangedByARedeploy(String name) {
         LocalCluster cluster = SHARED.get();
         MureCli docker = cluster.cli()
                 .with("DOCKER_HOST", "unix://" + cluster.awaitLeader().dataDir().resolve("docker.sock"));
@@ -59,8 +59,8 @@ class StackFilesIT {
     }
 
     @Test
-    void aFailedMigrationKeepsItsLogAndARunningOneIsWaitedFor() {
-        HostImages.makeBusybox(ENGINE.get().api());
+    void failedMigrationKeepsItsLogAndARunningOneBlocksTheNextDeploy() {
+        HostImages.createBusybox(ENGINE.get().api());
         MureCli mure = SHARED.get().cli();
         MureCli failing = migration(mure, "echo the cause; /bin/busybox seq 60; exit 1");
 
@@ -79,9 +79,9 @@ class StackFilesIT {
         assertThat(first.await(LocalCluster.SETTLE_LIMIT).err()).contains("was changed concurrently");
 
         mure.run("service", "rm", "mg_migrate").succeeded();
-        CliResult waited = second.await(LocalCluster.SETTLE_LIMIT);
-        assertThat(waited.succeeded()).endsWith("Stack mg is deployed\n");
-        assertThat(waited.err()).containsOnlyOnce("the deployment waits for it: 'mure service rm mg_migrate' stops it");
+        CliResult secondResult = second.await(LocalCluster.SETTLE_LIMIT);
+        assertThat(secondResult.succeeded()).endsWith("Stack mg is deployed\n");
+        assertThat(secondResult.err()).containsOnlyOnce("the deployment waits for it: 'mure service rm mg_migrate' stops it");
         mure.run("stack", "rm", "mg").succeeded();
     }
 

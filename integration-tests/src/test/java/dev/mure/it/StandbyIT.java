@@ -23,13 +23,13 @@ class StandbyIT {
     private final LocalCluster cluster = LocalCluster.start(ClusterShape.of(3, 1), new AgentRuntime.Processes());
 
     @Test
-    void itIsPromotedThoughTheManagerThatItJoinedByIsDead() {
-        ManagerNode joinedBy = cluster.awaitLeader();
+    void isPromotedAlthoughItsJoinTargetIsDead() {
+        ManagerNode joinTarget = cluster.awaitLeader();
         ManagerNode standby = cluster.standBy("a1");
         await("it has heard of the others").atMost(LocalCluster.SETTLE_LIMIT)
                 .until(() -> Files.exists(cluster.folder().resolve("a1/standby")));
         standby.process().kill();
-        joinedBy.process().kill();
+        joinTarget.process().kill();
         cluster.awaitLeader();
 
         standby.process().start();
@@ -40,7 +40,7 @@ class StandbyIT {
 
     /** The first manager still has {@code --init}, and no {@code --join}. */
     @Test
-    void aPromotionThatWasCutShortGoesOn() throws IOException {
+    void interruptedPromotionResumes() throws IOException {
         ManagerNode first = cluster.manager("m1");
         cluster.cli().run("node", "demote", "m1").succeeded();
         awaitLog(first, "standing by until");
@@ -55,7 +55,7 @@ class StandbyIT {
     }
 
     @Test
-    void aDemotedNodeThatLeftMakesAClusterOfItsOwn() {
+    void demotedNodeThatLeftCanInitItsOwnCluster() {
         ManagerNode standby = cluster.standBy("a1");
         cluster.cli().run("node", "promote", "a1").succeeded();
         awaitLog(standby, ") is ready: ");
@@ -72,8 +72,8 @@ class StandbyIT {
                 () -> cluster.cli(founder.host()).run("node", "ls", "--format", "{{.Hostname}}").out(), "a1\n"::equals);
     }
 
-    private static void awaitLog(ManagerNode manager, String words) {
+    private static void awaitLog(ManagerNode manager, String message) {
         await().atMost(LocalCluster.SETTLE_LIMIT)
-                .untilAsserted(() -> assertThat(manager.process().log()).contains(words));
+                .untilAsserted(() -> assertThat(manager.process().log()).contains(message));
     }
 }

@@ -29,27 +29,27 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Tag("long-2")
 class TaskStreamsIT {
 
-    private static final Duration LIMIT = Duration.ofMinutes(1);
+    private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
     @RegisterExtension
-    static final SharedCluster SHARED = SharedCluster.handedOn();
+    static final SharedCluster SHARED = SharedCluster.pooled();
 
     /** Each task prints consecutive numbers, so that both a gap and a duplicate line are detected. */
     @Test
-    void whoFollowsALogNoticesNothingOfAKilledManager() {
+    void followedLogHasNoGapsOrDuplicatesAcrossAManagerFailure() {
         LocalCluster cluster = SHARED.get();
         MureCli mure = cluster.cli();
         mure.run("service", "create", "--name", "count", "--replicas", "3", "counting:1").succeeded();
         RunningCli follower = mure.start("service", "logs", "--follow", "count");
-        awaitMore(mure, 50);
+        awaitMoreLines(mure, 50);
 
-        ManagerNode asked = cluster.managers().getFirst();
-        asked.process().kill();
-        awaitMore(mure, 100);
-        asked.process().start();
+        ManagerNode connectedManager = cluster.managers().getFirst();
+        connectedManager.process().kill();
+        awaitMoreLines(mure, 100);
+        connectedManager.process().start();
         mure.run("service", "rm", "count").succeeded();
 
-        CliResult followed = follower.await(LIMIT);
+        CliResult followed = follower.await(TIMEOUT);
         assertThat(followed.exitCode()).as("%s", followed.err()).isZero();
         Map<String, List<String>> byTask = followed.out()
                 .lines()
@@ -65,12 +65,12 @@ class TaskStreamsIT {
     }
 
     /** Waits until each task has written the given number of additional lines. */
-    private static void awaitMore(MureCli mure, int lines) {
-        int before = least(mure);
-        await().atMost(LIMIT).until(() -> least(mure) > before + lines);
+    private static void awaitMoreLines(MureCli mure, int lines) {
+        int before = minLineCount(mure);
+        await().atMost(TIMEOUT).until(() -> minLineCount(mure) > before + lines);
     }
 
-    private static int least(MureCli mure) {
+    private static int minLineCount(MureCli mure) {
         return mure.run("service", "logs", "--raw", "--tail", "1", "count").succeeded().lines()
                 .mapToInt(Integer::parseInt).min().orElse(0);
     }
@@ -80,13 +80,13 @@ class TaskStreamsIT {
      * claiming success.
      */
     @Test
-    void aCommandEndsWhenItsReaderHasGone() {
+    void commandExitsWhenItsReaderIsGone() {
         MureCli mure = SHARED.get().cli();
         CliResult created = mure.runForFirstLine("service", "create", "--name", "talk", "--update-monitor", "1h",
                 "talking:1");
         assertThat(created.err()).startsWith("mure: the output pipe was closed: the operation continues in background, use 'mure"
                 + " service ps ").endsWith("\nexit code 4\n");
-        awaitCommands(mure, "talk");
+        awaitExecReady(mure, "talk");
 
         CliResult followed = mure.runForFirstLine("service", "logs", "--follow", "--raw", "talk");
         assertThat(followed.out()).isEqualTo("x".repeat(99) + "\n");
@@ -95,83 +95,83 @@ class TaskStreamsIT {
         CliResult command = mure.runForFirstLine("exec", "talk", "yes", "100004");
         assertThat(command.out()).isEqualTo("100004\n");
         assertThat(command.err()).isEqualTo("exit code 0\n");
-        awaitEnd("100004");
+        awaitProcessesGone("100004");
     }
 
     @Test
-    void aPortOfATaskIsReachedFromTheClientsMachine() throws IOException {
+    void forwardsALocalPortToATask() throws IOException {
         MureCli mure = SHARED.get().cli();
         int port = FreePorts.next();
         mure.run("service", "create", "--name", "shout", "--env", "PORT=" + port, "--publish",
                 "mode=host,target=80,published=" + port, "shouting:1").succeeded();
 
-        int local = FreePorts.next();
-        RunningCli forward = mure.start("forward", "shout", local + ":80");
+        int localPort = FreePorts.next();
+        RunningCli forward = mure.start("forward", "shout", localPort + ":80");
         for (int i = 0; i < 3; i++) {
-            try (Socket socket = connect(local)) {
+            try (Socket socket = connect(localPort)) {
                 socket.getOutputStream().write(("hello " + i).getBytes(StandardCharsets.US_ASCII));
                 socket.shutdownOutput();
                 assertThat(socket.getInputStream().readAllBytes()).asString().isEqualTo("HELLO " + i);
             }
         }
         forward.interrupt();
-        assertThat(forward.await(LIMIT).exitCode()).isEqualTo(130);
+        assertThat(forward.await(TIMEOUT).exitCode()).isEqualTo(130);
 
         assertThat(mure.run("forward", "shout", "81").err())
                 .isEqualTo("mure: port 81 of the task can't be reached from its node\n");
     }
 
     private static Socket connect(int port) {
-        return await().atMost(LIMIT).ignoreExceptions()
+        return await().atMost(TIMEOUT).ignoreExceptions()
                 .until(() -> new Socket(InetAddress.getLoopbackAddress(), port), Objects::nonNull);
     }
 
     @Test
-    void nothingIsLeftOfACommandWhoeverDies() {
+    void execLeavesNoProcessesWhenClientManagerOrAgentDies() {
         LocalCluster cluster = SHARED.get();
         MureCli mure = cluster.cli();
         mure.run("service", "create", "--name", "web", "redis:3.0.6").succeeded();
 
-        RunningCli client = command(mure, "100001");
+        RunningCli client = startLongCommand(mure, "100001");
         client.kill();
-        awaitEnd("100001");
+        awaitProcessesGone("100001");
 
-        RunningCli byManager = command(mure, "100002");
+        RunningCli throughKilledManager = startLongCommand(mure, "100002");
         ManagerNode manager = cluster.managers().getFirst();
         manager.process().kill();
-        awaitEnd("100002");
-        CliResult lost = byManager.await(LIMIT);
+        awaitProcessesGone("100002");
+        CliResult lost = throughKilledManager.await(TIMEOUT);
         assertThat(lost.exitCode()).isEqualTo(4);
         assertThat(lost.err()).startsWith("mure: the connection to the command was lost, which terminated it");
         manager.process().start();
 
-        RunningCli byAgent = command(mure, "100003");
+        RunningCli throughKilledAgent = startLongCommand(mure, "100003");
         cluster.agents().forEach(MureProcess::kill);
-        byAgent.await(LIMIT);
+        throughKilledAgent.await(TIMEOUT);
         cluster.agents().forEach(MureProcess::start);
-        awaitEnd("100003");
+        awaitProcessesGone("100003");
     }
 
     /** Starts a command that would run for about a day and spawns a child process. */
-    private static RunningCli command(MureCli mure, String seconds) {
-        awaitCommands(mure, "web");
+    private static RunningCli startLongCommand(MureCli mure, String seconds) {
+        awaitExecReady(mure, "web");
         RunningCli command = mure.start("exec", "web.1", "sh", "-c", "sleep " + seconds + " & sleep " + seconds);
-        await().atMost(LIMIT).until(() -> running(seconds) == 2);
+        await().atMost(TIMEOUT).until(() -> countProcesses(seconds) == 2);
         return command;
     }
 
-    private static void awaitCommands(MureCli mure, String service) {
-        await().atMost(LIMIT).untilAsserted(() -> assertThat(mure.run("exec", service, "true").exitCode()).isZero());
+    private static void awaitExecReady(MureCli mure, String service) {
+        await().atMost(TIMEOUT).untilAsserted(() -> assertThat(mure.run("exec", service, "true").exitCode()).isZero());
     }
 
-    private static void awaitEnd(String seconds) {
-        await("the command's processes are gone").atMost(LIMIT).until(() -> running(seconds) == 0);
+    private static void awaitProcessesGone(String seconds) {
+        await("the command's processes are gone").atMost(TIMEOUT).until(() -> countProcesses(seconds) == 0);
     }
 
-    private static long running(String seconds) {
+    private static long countProcesses(String seconds) {
         return ProcessHandle.allProcesses()
                 .filter(process -> process.info().command().filter(name -> name.matches(".*/(sleep|yes)")).isPresent()
-                        && process.info().arguments().filter(words -> words[0].equals(seconds)).isPresent())
+                        && process.info().arguments().filter(arguments -> arguments[0].equals(seconds)).isPresent())
                 .count();
     }
 }

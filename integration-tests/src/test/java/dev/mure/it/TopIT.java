@@ -25,63 +25,63 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests {@code mure top} on a real terminal, provided by {@code script}. */
 class TopIT {
 
-    private static final Duration LIMIT = Duration.ofMinutes(1);
+    private static final Duration TIMEOUT = Duration.ofMinutes(1);
     /**
      * Prints the terminal settings before and after the command. Drops the leading arguments that would give the
      * command its own session.
      */
-    private static final String ON_A_TERMINAL = """
+    private static final String TERMINAL_WRAPPER = """
             shift 3
             exec script -qfc "stty rows 40 cols 120; echo set=\\$(stty -g); \
             sh -c 'echo pid=\\$\\$; exec $*'; echo code=\\$?; echo set=\\$(stty -g)" /dev/null <>"$KEYS"
             """;
-    private static final String FIRST_SCREEN = "\033[?1049l";
+    private static final String LEAVE_ALTERNATE_SCREEN = "\033[?1049l";
 
     @RegisterExtension
-    static final SharedCluster SHARED = SharedCluster.handedOn();
+    static final SharedCluster SHARED = SharedCluster.pooled();
 
     private final LocalCluster cluster = SHARED.get();
     private Path keys;
     private @Nullable RunningCli running;
 
     @BeforeEach
-    void makeKeyboard(@TempDir Path directory) {
+    void createKeyboardFifo(@TempDir Path directory) {
         keys = directory.resolve("keys");
         cluster.cli().type("mkfifo " + keys).succeeded();
     }
 
     @AfterEach
-    void end() {
+    void killTop() {
         if (running != null && running.isAlive()) {
             running.kill();
         }
     }
 
-    private RunningCli top(MureCli user) {
+    private RunningCli startTop(MureCli user) {
         running = user.with("KEYS", keys.toString()).with("TERM", "xterm").with("SHELL", "/bin/sh")
-                .with("NO_COLOR", "1").behind(List.of("setsid", "sh", "-c", ON_A_TERMINAL, "sh")).start("top");
-        shows(running, "q quit");
+                .with("NO_COLOR", "1").behind(List.of("setsid", "sh", "-c", TERMINAL_WRAPPER, "sh")).start("top");
+        awaitScreen(running, "q quit");
         return running;
     }
 
-    private static void shows(RunningCli top, String pattern) {
-        await().atMost(LIMIT).untilAsserted(() -> assertThat(top.written()).containsPattern(pattern));
+    private static void awaitScreen(RunningCli top, String pattern) {
+        await().atMost(TIMEOUT).untilAsserted(() -> assertThat(top.written()).containsPattern(pattern));
     }
 
-    private static List<String> said(String written, String what) {
-        return Pattern.compile(what + "=(\\S+)").matcher(written).results().map(found -> found.group(1)).toList();
+    private static List<String> valuesOf(String output, String key) {
+        return Pattern.compile(key + "=(\\S+)").matcher(output).results().map(match -> match.group(1)).toList();
     }
 
-    private static void leavesTheTerminalAsItWas(RunningCli top, int exitCode) {
-        String written = top.await(LIMIT).out();
-        assertThat(written).contains(FIRST_SCREEN + "code=" + exitCode);
-        assertThat(said(written, "set")).hasSize(2).containsOnly(said(written, "set").getFirst());
+    private static void assertTerminalRestored(RunningCli top, int exitCode) {
+        String output = top.await(TIMEOUT).out();
+        assertThat(output).contains(LEAVE_ALTERNATE_SCREEN + "code=" + exitCode);
+        assertThat(valuesOf(output, "set")).hasSize(2).containsOnly(valuesOf(output, "set").getFirst());
     }
 
     @Test
-    void goesOnThroughAKilledManagerAndFollowsKeys() throws IOException {
+    void survivesAManagerFailureAndHandlesKeys() throws IOException {
         ManagerNode first = cluster.follower();
-        RunningCli top = top(cluster.cli().with("MURE_HOST",
+        RunningCli top = startTop(cluster.cli().with("MURE_HOST",
                 Stream.concat(Stream.of(first), cluster.managers().stream())
                         .map(manager -> "unix://" + manager.dataDir().resolve("mure.sock"))
                         .distinct()
@@ -89,20 +89,20 @@ class TopIT {
 
         first.process().kill();
         cluster.control().create(Specs.service("count", "counting:1", 2));
-        shows(top, "count +■■ +2/2");
+        awaitScreen(top, "count +■■ +2/2");
         Files.writeString(keys, "/count\r");
-        shows(top, "■ count\\.2 +\\S+ +[0-9.]+ MiB +[0-9.]+  running");
+        awaitScreen(top, "■ count\\.2 +\\S+ +[0-9.]+ MiB +[0-9.]+  running");
         Files.writeString(keys, "q");
 
-        leavesTheTerminalAsItWas(top, 0);
+        assertTerminalRestored(top, 0);
     }
 
     @Test
-    void givesTheTerminalBackWhenItIsTerminated() {
-        RunningCli top = top(cluster.cli());
+    void restoresTheTerminalOnSigterm() {
+        RunningCli top = startTop(cluster.cli());
 
-        ProcessHandle.of(Long.parseLong(said(top.written(), "pid").getFirst())).orElseThrow().destroy();
+        ProcessHandle.of(Long.parseLong(valuesOf(top.written(), "pid").getFirst())).orElseThrow().destroy();
 
-        leavesTheTerminalAsItWas(top, 143);
+        assertTerminalRestored(top, 143);
     }
 }

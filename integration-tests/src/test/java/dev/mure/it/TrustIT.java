@@ -22,79 +22,79 @@ class TrustIT {
     private static final int WRONG_USAGE = 125;
 
     @RegisterExtension
-    static final SharedCluster SHARED = SharedCluster.handedOn();
+    static final SharedCluster SHARED = SharedCluster.pooled();
 
     @ParameterizedTest
     @ValueSource(strings = {"manager", "agent"})
-    void whoComesWithoutATokenIsToldHowToGetOne(String program) {
-        MureProcess stranger = stranger(program, "tokenless-" + program);
-        assertThat(refusal(program, stranger)).contains("add --token TOKEN; get it with 'mure swarm join-token "
+    void joinWithoutATokenExplainsHowToGetOne(String program) {
+        MureProcess node = joiningNode(program, "tokenless-" + program);
+        assertThat(awaitRejection(program, node)).contains("add --token TOKEN; get it with 'mure swarm join-token "
                 + (program.equals("agent") ? "worker" : "manager") + "' on a manager");
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"manager", "agent"})
-    void whatIsNoTokenIsWrongUsage(String program) {
-        MureProcess stranger = stranger(program, "garbled-" + program, "--token", "MURETKN-1-secret");
-        assertThat(refusal(program, stranger)).contains("--token: not a join token").doesNotContain("secret");
-        assertThat(stranger.awaitExit()).isEqualTo(WRONG_USAGE);
+    void malformedTokenIsAUsageError(String program) {
+        MureProcess node = joiningNode(program, "garbled-" + program, "--token", "MURETKN-1-secret");
+        assertThat(awaitRejection(program, node)).contains("--token: not a join token").doesNotContain("secret");
+        assertThat(node.awaitExit()).isEqualTo(WRONG_USAGE);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"manager", "agent"})
-    void aTokenOfAnotherClusterIsNotShownToThisOne(String program) {
+    void tokenOfAnotherClusterIsNotSentToThisOne(String program) {
         String token = token(CertificateRole.CERTIFICATE_ROLE_MANAGER);
-        int digest = "MURETKN-1-".length();
-        String other = token.substring(0, digest) + (token.charAt(digest) == '0' ? '1' : '0')
-                + token.substring(digest + 1);
-        assertThat(refusal(program, stranger(program, "misled-" + program, "--token", other)))
+        int digestOffset = "MURETKN-1-".length();
+        String foreignToken = token.substring(0, digestOffset) + (token.charAt(digestOffset) == '0' ? '1' : '0')
+                + token.substring(digestOffset + 1);
+        assertThat(awaitRejection(program, joiningNode(program, "misled-" + program, "--token", foreignToken)))
                 .contains("remote CA does not match fingerprint: the join token is for another cluster");
     }
 
     @Test
-    void aWorkersTokenMakesNoManager() {
-        MureProcess stranger = stranger("manager", "ambitious", "--token",
+    void workerTokenCannotJoinAManager() {
+        MureProcess node = joiningNode("manager", "ambitious", "--token",
                 token(CertificateRole.CERTIFICATE_ROLE_WORKER));
-        assertThat(refusal("manager", stranger))
+        assertThat(awaitRejection("manager", node))
                 .contains("the join token is for workers: get another with 'mure swarm join-token manager'");
     }
 
     @Test
-    void afterARotationOnlyTheNewTokenLetsIn() {
-        String old = token(CertificateRole.CERTIFICATE_ROLE_WORKER);
-        String fresh = SHARED.get().cli().run("swarm", "join-token", "--rotate", "-q", "worker").succeeded().strip();
-        assertThat(refusal("agent", stranger("agent", "late", "--token", old)))
+    void onlyTheNewTokenIsAcceptedAfterARotation() {
+        String oldToken = token(CertificateRole.CERTIFICATE_ROLE_WORKER);
+        String newToken = SHARED.get().cli().run("swarm", "join-token", "--rotate", "-q", "worker").succeeded().strip();
+        assertThat(awaitRejection("agent", joiningNode("agent", "late", "--token", oldToken)))
                 .contains("a valid join token is necessary to join this cluster");
 
-        MureProcess welcome = stranger("agent", "welcome", "--token", fresh);
-        welcome.start();
+        MureProcess admitted = joiningNode("agent", "welcome", "--token", newToken);
+        admitted.start();
         awaitReady("welcome");
         awaitReady("a1");
-        remove(welcome);
+        remove(admitted);
     }
 
     @Test
-    void aRemovedNodeIsSentAwayWhateverItShows() {
-        MureProcess agent = stranger("agent", "removed", "--token", token(CertificateRole.CERTIFICATE_ROLE_WORKER));
+    void removedNodeIsRejectedDespiteAValidToken() {
+        MureProcess agent = joiningNode("agent", "removed", "--token", token(CertificateRole.CERTIFICATE_ROLE_WORKER));
         agent.start();
         awaitReady("removed");
         remove(agent);
-        assertThat(refusal("agent", agent)).contains("was removed from this cluster").contains("empty data directory");
+        assertThat(awaitRejection("agent", agent)).contains("was removed from this cluster").contains("empty data directory");
     }
 
-    private static MureProcess stranger(String program, String name, String... flags) {
+    private static MureProcess joiningNode(String program, String name, String... flags) {
         LocalCluster cluster = SHARED.get();
-        List<String> all = new ArrayList<>(List.of("--join", cluster.manager("m1").address()));
-        all.addAll(List.of(flags));
-        return cluster.stranger(program, name, all);
+        List<String> arguments = new ArrayList<>(List.of("--join", cluster.manager("m1").address()));
+        arguments.addAll(List.of(flags));
+        return cluster.stranger(program, name, arguments);
     }
 
     /** Starts the process, waits for it to fail, and returns its single error line. */
-    private static String refusal(String program, MureProcess stranger) {
-        stranger.start();
-        assertThat(stranger.awaitExit()).as("exit code; %s", stranger.log()).isNotZero();
-        List<String> lines = stranger.log().lines().filter(line -> line.startsWith("mure " + program + ": ")).toList();
-        assertThat(lines).as(stranger.log()).hasSize(1);
+    private static String awaitRejection(String program, MureProcess node) {
+        node.start();
+        assertThat(node.awaitExit()).as("exit code; %s", node.log()).isNotZero();
+        List<String> lines = node.log().lines().filter(line -> line.startsWith("mure " + program + ": ")).toList();
+        assertThat(lines).as(node.log()).hasSize(1);
         return lines.getFirst();
     }
 

@@ -23,11 +23,11 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Order(1)
 class TutorialIT {
 
-    private static final Duration UPDATE_LIMIT = Duration.ofSeconds(90);
+    private static final Duration UPDATE_TIMEOUT = Duration.ofSeconds(90);
 
     /** One node is both a manager and an agent, as on the tutorial's hosts. */
     @RegisterExtension
-    static final SharedCluster SHARED = SharedCluster.handedOn();
+    static final SharedCluster SHARED = SharedCluster.pooled();
 
     /** A shell on a host that runs a manager. */
     private final MureCli mure = SHARED.get().cli(SHARED.get().manager("m1").host());
@@ -35,23 +35,23 @@ class TutorialIT {
     @Test
     void appliesRollingUpdatesToAService() {
         LocalCluster cluster = SHARED.get();
-        listsTheNodes();
-        createsTheService();
+        listNodes();
+        createService();
         List<Task> before = new ObservedService(cluster, "redis").tasks();
-        updatesIt();
+        updateService();
         new ObservedService(cluster, "redis").assertEachSlotReplacedOnce(before, 2);
-        pausesAtAFailureAndGoesOn();
-        scalesIt();
-        removesIt();
+        pauseOnFailureAndResume();
+        scaleService();
+        removeService();
     }
 
-    private void listsTheNodes() {
+    private void listNodes() {
         String nodes = mure.run("node", "ls").succeeded();
         golden("node-ls").assertMatchesTable(nodes);
         assertThat(DockerTable.parse(nodes).column("MANAGER STATUS")).containsOnlyOnce("Leader");
     }
 
-    private void createsTheService() {
+    private void createService() {
         String created = mure.run("service", "create", "--replicas", "3", "--name", "redis", "--update-delay", "10s",
                 "redis:3.0.6").succeeded();
         List<String> lines = created.lines().toList();
@@ -60,27 +60,27 @@ class TutorialIT {
         golden("inspect-created").assertMatches(inspect());
         golden("ps-created").assertMatchesTable(ps());
         golden("ls").assertMatchesTable(mure.run("service", "ls").succeeded());
-        ObservedService.assertMachineMatchesState(SHARED.get());
+        ObservedService.assertProcessesMatchState(SHARED.get());
         assertThat(DockerTable.parse(ps()).column("NODE")).as("spread").doesNotHaveDuplicates();
     }
 
-    private void updatesIt() {
+    private void updateService() {
         RunningCli update = mure.start("service", "update", "--image", "redis:3.0.7", "redis");
         await("some tasks run the new image and some the old").atMost(LocalCluster.SETTLE_LIMIT)
                 .pollInterval(Duration.ofMillis(200))
                 .untilAsserted(() -> assertThat(runningImages()).contains("redis:3.0.6", "redis:3.0.7"));
         golden("inspect-updating").assertMatches(inspect());
-        CliResult result = update.await(UPDATE_LIMIT);
+        CliResult result = update.await(UPDATE_TIMEOUT);
         List<String> lines = result.succeeded().lines().toList();
         assertThat(lines.getFirst()).isEqualTo("redis");
         assertThat(lines.getLast()).isEqualTo("verify: Service redis converged");
         assertThat(result.took()).as("an update with two delays of ten seconds").isGreaterThan(Duration.ofSeconds(20));
         golden("inspect-completed").assertMatches(inspect());
         golden("ps-updated").assertMatchesTable(ps());
-        ObservedService.assertMachineMatchesState(SHARED.get());
+        ObservedService.assertProcessesMatchState(SHARED.get());
     }
 
-    private void pausesAtAFailureAndGoesOn() {
+    private void pauseOnFailureAndResume() {
         CliResult update =
                 mure.run("service", "update", "--image", "redis:bad", "--update-delay", "1s", "redis");
         assertThat(update.exitCode()).as("exit code of %s", update).isEqualTo(10);
@@ -98,16 +98,16 @@ class TutorialIT {
         assertThat(runningImages()).containsExactly("redis:bad", "redis:bad", "redis:bad");
     }
 
-    private void scalesIt() {
+    private void scaleService() {
         assertThat(mure.run("service", "scale", "redis=5").succeeded().lines().toList())
                 .startsWith("redis scaled to 5").endsWith("verify: Service redis converged");
         assertThat(DockerTable.parse(mure.run("service", "ls").succeeded()).column("REPLICAS")).containsExactly("5/5");
         mure.run("service", "scale", "redis=2").succeeded();
         assertThat(DockerTable.parse(mure.run("service", "ls").succeeded()).column("REPLICAS")).containsExactly("2/2");
-        ObservedService.assertMachineMatchesState(SHARED.get());
+        ObservedService.assertProcessesMatchState(SHARED.get());
     }
 
-    private void removesIt() {
+    private void removeService() {
         assertThat(mure.run("service", "rm", "redis").succeeded()).isEqualTo("redis\n");
         assertThat(DockerTable.parse(mure.run("service", "ls").succeeded()).rows()).isEmpty();
         await("all tasks are gone").atMost(LocalCluster.SETTLE_LIMIT).pollInterval(Duration.ofMillis(100))

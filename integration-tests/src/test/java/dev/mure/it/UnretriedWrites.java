@@ -19,13 +19,13 @@ import java.util.concurrent.CountDownLatch;
 final class UnretriedWrites {
 
     private static final int CLIENTS = 4;
-    private static final Duration LIMIT = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final String PREFIX = "once-";
 
     private final ManagerApi api;
-    private final List<String> answered = new CopyOnWriteArrayList<>();
+    private final List<String> responded = new CopyOnWriteArrayList<>();
     private final List<Thread> clients = new ArrayList<>();
-    private final CountDownLatch begun = new CountDownLatch(CLIENTS);
+    private final CountDownLatch firstResponses = new CountDownLatch(CLIENTS);
 
     private UnretriedWrites(ManagerApi api) {
         this.api = api;
@@ -35,27 +35,27 @@ final class UnretriedWrites {
     static UnretriedWrites start(ManagerNode manager) throws InterruptedException {
         UnretriedWrites writes = new UnretriedWrites(manager.api());
         for (int i = 1; i <= CLIENTS; i++) {
-            String names = PREFIX + i + "-";
-            writes.clients.add(Thread.ofVirtual().name(names).start(() -> writes.write(names)));
+            String namePrefix = PREFIX + i + "-";
+            writes.clients.add(Thread.ofVirtual().name(namePrefix).start(() -> writes.writeLoop(namePrefix)));
         }
-        writes.begun.await();
+        writes.firstResponses.await();
         return writes;
     }
 
-    private void write(String names) {
+    private void writeLoop(String namePrefix) {
         for (int i = 1;; i++) {
-            String name = names + i;
+            String name = namePrefix + i;
             try {
                 api.call("CreateService",
                         CreateServiceRequest.newBuilder().setSpec(Specs.service(name, "redis:3.0.6", 0)).build(),
-                        CreateServiceResponse.parser(), LIMIT);
+                        CreateServiceResponse.parser(), TIMEOUT);
             } catch (ControlException e) {
                 // An error counts as a response too.
             } catch (IOException e) {
                 return;
             }
-            answered.add(name);
-            begun.countDown();
+            responded.add(name);
+            firstResponses.countDown();
         }
     }
 
@@ -63,12 +63,12 @@ final class UnretriedWrites {
      * Asserts, after the manager has exited, that no write was applied without a response, so that a retry on another
      * manager creates no duplicate.
      */
-    void assertNoneWasDoneWithoutAnAnswer(MureClient control) throws InterruptedException {
+    void assertNoneAppliedWithoutAResponse(MureClient control) throws InterruptedException {
         for (Thread client : clients) {
             client.join();
         }
-        List<String> done = control.services().stream().map(service -> service.getSpec().getName())
+        List<String> applied = control.services().stream().map(service -> service.getSpec().getName())
                 .filter(name -> name.startsWith(PREFIX)).toList();
-        assertThat(answered).containsAll(done);
+        assertThat(responded).containsAll(applied);
     }
 }

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class UsageIT {
 
     @RegisterExtension
-    static final SharedCluster SHARED = SharedCluster.handedOn();
+    static final SharedCluster SHARED = SharedCluster.pooled();
 
     private final LocalCluster cluster = SHARED.get();
 
@@ -27,7 +27,7 @@ class UsageIT {
     }
 
     @Test
-    void everyManagerTellsWhatTasksUseAndWhichNodeIsSilent() {
+    void everyManagerReportsTaskUsageAndUnresponsiveNodes() {
         cluster.control().create(Specs.service("count", "counting:1", 3));
         cluster.awaitComplete();
 
@@ -44,17 +44,17 @@ class UsageIT {
             });
         }
 
-        MureProcess silent = cluster.agent(usage().getNodes(0).getNodeName());
-        silent.pause();
+        MureProcess unresponsive = cluster.agent(usage().getNodes(0).getNodeName());
+        unresponsive.pause();
         try {
             CommandWaits.awaiting("the silent node is named").untilAsserted(() -> {
                 GetUsageResponse usage = usage();
                 assertThat(usage.getUnmeasuredList()).extracting(UnmeasuredNode::getNodeName)
-                        .containsExactly(silent.name());
+                        .containsExactly(unresponsive.name());
                 assertThat(usage.getTotal().getTasks()).isPositive();
             });
         } finally {
-            silent.resume();
+            unresponsive.resume();
         }
     }
 }

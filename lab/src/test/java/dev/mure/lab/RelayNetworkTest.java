@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(60)
 class RelayNetworkTest {
     private static final int SILENCE_MILLIS = 200;
-    private static final int SOON_MILLIS = 30_000;
+    private static final int TIMEOUT_MILLIS = 30_000;
 
     @TempDir
     Path directory;
@@ -43,51 +43,51 @@ class RelayNetworkTest {
     }
 
     @Test
-    void aCutHoldsBytesAndTheEndUntilItIsHealed() throws IOException {
-        try (Socket caller = call("early"); Socket called = m1.accept()) {
+    void cutBuffersDataAndHalfCloseUntilHealed() throws IOException {
+        try (Socket client = connectFrom("early"); Socket server = m1.accept()) {
             network.cut("early", "m1");
-            called.getOutputStream().write(1);
-            assertThat(caller.getInputStream().read()).as("the way back").isEqualTo(1);
+            server.getOutputStream().write(1);
+            assertThat(client.getInputStream().read()).as("the way back").isEqualTo(1);
 
-            caller.getOutputStream().write(new byte[]{2, 3});
-            caller.shutdownOutput();
-            called.setSoTimeout(SILENCE_MILLIS);
-            assertThatThrownBy(() -> called.getInputStream().read()).isInstanceOf(SocketTimeoutException.class);
+            client.getOutputStream().write(new byte[]{2, 3});
+            client.shutdownOutput();
+            server.setSoTimeout(SILENCE_MILLIS);
+            assertThatThrownBy(() -> server.getInputStream().read()).isInstanceOf(SocketTimeoutException.class);
 
             network.heal();
-            called.setSoTimeout(SOON_MILLIS);
-            assertThat(called.getInputStream().readAllBytes()).containsExactly(2, 3);
+            server.setSoTimeout(TIMEOUT_MILLIS);
+            assertThat(server.getInputStream().readAllBytes()).containsExactly(2, 3);
         }
     }
 
     @Test
-    void onlyThoseWhoAreNotCutOffArrive() throws IOException {
+    void onlyUnpartitionedNodesCanConnect() throws IOException {
         network.separate("early", "m1");
-        try (Socket early = call("early"); Socket late = call("late"); Socket called = m1.accept()) {
+        try (Socket early = connectFrom("early"); Socket late = connectFrom("late"); Socket server = m1.accept()) {
             early.getOutputStream().write(1);
             late.getOutputStream().write(2);
 
-            assertThat(called.getInputStream().read()).isEqualTo(2);
+            assertThat(server.getInputStream().read()).isEqualTo(2);
             m1.setSoTimeout(SILENCE_MILLIS);
             assertThatThrownBy(m1::accept).isInstanceOf(SocketTimeoutException.class);
         }
     }
 
     @Test
-    void whoCallsADeadManagerHearsAtOnce() throws IOException {
+    void connectionToADeadManagerClosesImmediately() throws IOException {
         m1.close();
-        try (Socket caller = call("late")) {
-            assertThat(caller.getInputStream().read()).isEqualTo(-1);
+        try (Socket client = connectFrom("late")) {
+            assertThat(client.getInputStream().read()).isEqualTo(-1);
         }
     }
 
     /** Connects to m1 as the given node would, using that node's hosts file. */
-    private Socket call(String from) throws IOException {
+    private Socket connectFrom(String node) throws IOException {
         String name = network.host("m1").address();
-        String line = Files.readAllLines(directory.resolve(from)).stream().filter(one -> one.endsWith(name)).findFirst()
+        String line = Files.readAllLines(directory.resolve(node)).stream().filter(entry -> entry.endsWith(name)).findFirst()
                 .orElseThrow();
         Socket socket = new Socket(line.split(" ")[0], m1.getLocalPort());
-        socket.setSoTimeout(SOON_MILLIS);
+        socket.setSoTimeout(TIMEOUT_MILLIS);
         return socket;
     }
 }

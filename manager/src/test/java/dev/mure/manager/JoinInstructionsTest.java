@@ -10,11 +10,11 @@ import org.junit.jupiter.api.Test;
 class JoinInstructionsTest {
 
     private final TestTrust trust = new TestTrust("0cluster00000000000000000");
-    private final JoinInstructions welcome = new JoinInstructions("10.0.0.1:7370", false, "mure", "node1");
+    private final JoinInstructions instructions = new JoinInstructions("10.0.0.1:7370", false, "mure", "node1");
 
     @Test
-    void saysHowOthersJoin() {
-        assertThat(welcome.joinText(Optional.of(trust.inState())))
+    void printsTheJoinCommands() {
+        assertThat(instructions.joinText(Optional.of(trust.toClusterTrust())))
                 .startsWith("Swarm initialized: current node (node1) is now a manager.\n")
                 .contains("\n    mure agent --runtime docker --join 10.0.0.1:7370 --token "
                         + trust.token(NodeRole.WORKER).text() + "\n")
@@ -24,7 +24,7 @@ class JoinInstructionsTest {
 
     @Test
     void keepsTheTokensOutOfLogs() {
-        assertThat(welcome.joinText(Optional.empty()))
+        assertThat(instructions.joinText(Optional.empty()))
                 .contains("run 'mure swarm join-token worker' here")
                 .contains("'mure swarm join-token manager'")
                 .doesNotContain("--token", "$(");

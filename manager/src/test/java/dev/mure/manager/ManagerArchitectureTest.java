@@ -23,22 +23,22 @@ class ManagerArchitectureTest {
 
     private static final String ROOT = "dev.mure.manager";
     /** Each layer may depend only on the layers before it. */
-    private static final List<String> GROUPS = List.of("state", "planning", "replication", "api", "lifecycle");
-    private static final int MOST_FILES = 30;
+    private static final List<String> LAYERS = List.of("state", "planning", "replication", "api", "lifecycle");
+    private static final int MAX_CLASSES_PER_PACKAGE = 30;
 
     private static final JavaClasses MANAGER =
             new ClassFileImporter().withImportOption(new ImportOption.DoNotIncludeTests()).importPackages(ROOT);
 
     @Test
-    void groupsKnowOnlyThoseBefore() {
-        for (int i = 0; i < GROUPS.size() - 1; i++) {
-            String[] later = GROUPS.subList(i + 1, GROUPS.size()).stream().map(ManagerArchitectureTest::in)
+    void layersDependOnlyOnLowerLayers() {
+        for (int i = 0; i < LAYERS.size() - 1; i++) {
+            String[] higherLayers = LAYERS.subList(i + 1, LAYERS.size()).stream().map(ManagerArchitectureTest::packagePattern)
                     .toArray(String[]::new);
-            noClasses().that().resideInAPackage(in(GROUPS.get(i))).should()
-                    .dependOnClassesThat(resideInAnyPackage(later).or(resideInAnyPackage(ROOT))).check(MANAGER);
+            noClasses().that().resideInAPackage(packagePattern(LAYERS.get(i))).should()
+                    .dependOnClassesThat(resideInAnyPackage(higherLayers).or(resideInAnyPackage(ROOT))).check(MANAGER);
         }
         assertThat(MANAGER).extracting(JavaClass::getPackageName).allMatch(name -> name.equals(ROOT)
-                || GROUPS.stream().anyMatch(group -> (name + '.').startsWith(ROOT + '.' + group + '.')));
+                || LAYERS.stream().anyMatch(layer -> (name + '.').startsWith(ROOT + '.' + layer + '.')));
     }
 
     @Test
@@ -49,29 +49,29 @@ class ManagerArchitectureTest {
     /** Larger packages are hard to navigate. */
     @Test
     void packagesStaySmall() {
-        Map<String, Long> files = MANAGER.stream()
+        Map<String, Long> classCounts = MANAGER.stream()
                 .filter(type -> type.isTopLevelClass() && !type.getSimpleName().equals("package-info"))
                 .collect(Collectors.groupingBy(JavaClass::getPackageName, Collectors.counting()));
-        assertThat(files).allSatisfy((name, count) -> assertThat(count).as(name).isLessThanOrEqualTo(MOST_FILES));
+        assertThat(classCounts).allSatisfy((name, count) -> assertThat(count).as(name).isLessThanOrEqualTo(MAX_CLASSES_PER_PACKAGE));
     }
 
     @Test
-    void theStoreKnowsNobody() {
-        classes().that().resideInAPackage(in("state.store")).should().onlyDependOnClassesThat(resideInAnyPackage(
-                in("state.store"), "dev.mure.v1..", "dev.mure.features", "com.google.protobuf..", "org.pcollections..",
+    void storeDependsOnNoOtherManagerPackage() {
+        classes().that().resideInAPackage(packagePattern("state.store")).should().onlyDependOnClassesThat(resideInAnyPackage(
+                packagePattern("state.store"), "dev.mure.v1..", "dev.mure.features", "com.google.protobuf..", "org.pcollections..",
                 "java.lang..", "java.util..", "org.jspecify.annotations..")).check(MANAGER);
     }
 
     @Test
-    void whatDecidesIsPure() {
-        classes().that().resideInAnyPackage(in("state.spec"), in("planning")).should()
-                .onlyDependOnClassesThat(resideInAnyPackage(in("state"), in("planning"), "dev.mure.v1..",
+    void decisionLogicIsPure() {
+        classes().that().resideInAnyPackage(packagePattern("state.spec"), packagePattern("planning")).should()
+                .onlyDependOnClassesThat(resideInAnyPackage(packagePattern("state"), packagePattern("planning"), "dev.mure.v1..",
                         "dev.mure.features", "dev.mure.node", "dev.mure.node.registry", "dev.mure.node.template",
                         "dev.mure.spec",
                         "com.google.protobuf..", "java.lang..", "java.math..", "java.util..", "java.time..",
                         "org.jspecify.annotations..").or(equivalentTo(StackLabel.class)))
                 .check(MANAGER);
-        noClasses().that().resideInAnyPackage(in("state.store"), in("state.spec"), in("planning")).should()
+        noClasses().that().resideInAnyPackage(packagePattern("state.store"), packagePattern("state.spec"), packagePattern("planning")).should()
                 .callMethod(System.class, "currentTimeMillis").orShould()
                 .callMethod(System.class, "nanoTime").orShould()
                 .dependOnClassesThat().haveFullyQualifiedName("java.time.Clock").orShould()
@@ -83,25 +83,25 @@ class ManagerArchitectureTest {
     }
 
     @Test
-    void theVaultKnowsNoOtherPackage() {
-        noClasses().that().resideInAPackage(in("replication.encryption")).should().dependOnClassesThat(
-                resideInAnyPackage(ROOT + "..").and(resideOutsideOfPackage(in("replication.encryption"))))
+    void encryptionDependsOnNoOtherManagerPackage() {
+        noClasses().that().resideInAPackage(packagePattern("replication.encryption")).should().dependOnClassesThat(
+                resideInAnyPackage(ROOT + "..").and(resideOutsideOfPackage(packagePattern("replication.encryption"))))
                 .check(MANAGER);
     }
 
     @Test
-    void librariesStayInTheirRooms() {
-        noClasses().that().resideOutsideOfPackage(in("replication.raft")).should()
+    void librariesAreConfinedToTheirPackages() {
+        noClasses().that().resideOutsideOfPackage(packagePattern("replication.raft")).should()
                 .dependOnClassesThat().resideInAPackage("org.apache.ratis..").check(MANAGER);
-        noClasses().that().resideOutsideOfPackage(in("api.http")).should()
+        noClasses().that().resideOutsideOfPackage(packagePattern("api.http")).should()
                 .dependOnClassesThat().resideInAPackage("org.eclipse.jetty..").check(MANAGER);
-        noClasses().that().resideOutsideOfPackage(in("api.metrics")).should()
+        noClasses().that().resideOutsideOfPackage(packagePattern("api.metrics")).should()
                 .dependOnClassesThat().resideInAPackage("io.prometheus..").check(MANAGER);
-        noClasses().that().resideInAnyPackage(in("replication.leader"), in("replication.raft")).should()
+        noClasses().that().resideInAnyPackage(packagePattern("replication.leader"), packagePattern("replication.raft")).should()
                 .dependOnClassesThat().resideInAPackage("io.grpc..").check(MANAGER);
     }
 
-    private static String in(String name) {
+    private static String packagePattern(String name) {
         return ROOT + '.' + name + "..";
     }
 }

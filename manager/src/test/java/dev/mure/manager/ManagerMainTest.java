@@ -39,28 +39,28 @@ class ManagerMainTest {
             --join ::1:7370                  | 125 | --join ::1:7370 is not HOST:PORT
             --name m1                        | 1   | belongs to no cluster yet
             """)
-    void badInputIsOneLineAndMakesNothing(String arguments, int exitCode, String message) throws IOException {
-        assertRefused(arguments, exitCode, message);
+    void invalidArgumentsPrintOneLineAndCreateNothing(String arguments, int exitCode, String message) throws IOException {
+        assertRejected(arguments, exitCode, message);
     }
 
     @Test
-    void aPortInUseIsOneLineAndMakesNothing() throws IOException {
-        try (ServerSocket other = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            assertRefused("--init --advertise 127.0.0.1 --grpc-port " + other.getLocalPort(), 1,
-                    "can't listen on port " + other.getLocalPort());
+    void portInUsePrintsOneLineAndCreatesNothing() throws IOException {
+        try (ServerSocket occupied = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            assertRejected("--init --advertise 127.0.0.1 --grpc-port " + occupied.getLocalPort(), 1,
+                    "can't listen on port " + occupied.getLocalPort());
         }
     }
 
     @Test
-    void aDamagedDirectoryIsOneLine() throws IOException {
+    void corruptDirectoryPrintsOneLine() throws IOException {
         Path directory = Files.createDirectory(dir.resolve("damaged"));
         Files.writeString(directory.resolve("raft-identity"), "nonsense");
 
-        assertThat(said(List.of("--data-dir", directory.toString()), 1)).contains("raft-identity is damaged");
+        assertThat(runAndCaptureError(List.of("--data-dir", directory.toString()), 1)).contains("raft-identity is damaged");
     }
 
     @Test
-    void onAWorkersDirectoryNoNewClusterIsAdvised() throws Exception {
+    void suggestsPromotionInsteadOfInitForAWorkerDirectory() throws Exception {
         DataDirectory directory = DataDirectory.open(dir.resolve("worker"));
         new CredentialFile(directory)
                 .write(new TestTrust("0cluster00000000000000000").credentials("w1", NodeRole.WORKER));
@@ -81,23 +81,23 @@ class ManagerMainTest {
         }
     }
 
-    private void assertRefused(String arguments, int exitCode, String message) throws IOException {
+    private void assertRejected(String arguments, int exitCode, String message) throws IOException {
         Path directory = dir.resolve("node");
         List<String> command = new ArrayList<>(List.of("--data-dir", directory.toString()));
         command.addAll(List.of(arguments.split(" ", -1)));
 
-        assertThat(said(command, exitCode)).contains(message);
+        assertThat(runAndCaptureError(command, exitCode)).contains(message);
         assertThat(directory).doesNotExist();
     }
 
-    private static String said(List<String> arguments, int exitCode) {
-        PrintStream before = System.err;
+    private static String runAndCaptureError(List<String> arguments, int exitCode) {
+        PrintStream originalErr = System.err;
         ByteArrayOutputStream err = new ByteArrayOutputStream();
         System.setErr(new PrintStream(err, true, StandardCharsets.UTF_8));
         try {
             assertThat(ManagerMain.execute(arguments.toArray(String[]::new))).isEqualTo(exitCode);
         } finally {
-            System.setErr(before);
+            System.setErr(originalErr);
         }
         assertThat(err.toString(StandardCharsets.UTF_8).lines()).hasSize(1);
         return err.toString(StandardCharsets.UTF_8);

@@ -26,24 +26,24 @@ import org.junit.jupiter.api.io.TempDir;
 
 class ManagerServerTest {
 
-    private static final Duration SOON = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     private final SecureRandom random = new SecureRandom();
 
     /** No other manager could sign it, and the manager's own gRPC server rejects the expired certificate too. */
     @Test
-    void aManagerThatIsAloneSignsItselfANewCertificateWhenTheOldOneHasExpired(@TempDir Path dir) throws Exception {
+    void singleManagerReissuesItsOwnExpiredCertificate(@TempDir Path dir) throws Exception {
         DataDirectory directory = DataDirectory.open(dir);
         String nodeId = directory.nodeId(random);
         String clusterId = RandomId.next(random);
         Instant longAgo = Instant.now().minus(CertificateAuthority.NODE_LIFETIME).minusSeconds(10);
-        ManagerEnrolment.Enrolled founded =
+        ManagerEnrolment.Enrolled bootstrapped =
                 new NewCluster(directory, "m1", false, random).bootstrap(clusterId, nodeId, longAgo);
-        NodeTls tls = new NodeTls(founded.credentials());
+        NodeTls tls = new NodeTls(bootstrapped.credentials());
         assertThat(tls.credentials().isValidAt(Instant.now())).isFalse();
-        RunningManager manager = RunningManager.start(directory, tls, founded.keys(), clusterId, nodeId, random);
+        RunningManager manager = RunningManager.start(directory, tls, bootstrapped.keys(), clusterId, nodeId, random);
         try {
-            Awaitility.await().atMost(SOON).until(() -> tls.credentials().isValidAt(Instant.now()));
+            Awaitility.await().atMost(TIMEOUT).until(() -> tls.credentials().isValidAt(Instant.now()));
             Credentials renewed = tls.credentials();
             assertThat(renewed.identity().nodeId()).isEqualTo(nodeId);
             assertThat(renewed.identity().role()).isEqualTo(NodeRole.MANAGER);
@@ -55,7 +55,7 @@ class ManagerServerTest {
 
     /** A signal may arrive while the manager is already stopping because its node was demoted. */
     @Test
-    void aManagerThatStopsMayBeToldToStopAgain(@TempDir Path dir) throws Exception {
+    void stopMayBeCalledConcurrently(@TempDir Path dir) throws Exception {
         RunningManager manager = RunningManager.start(dir);
         Callable<Boolean> stop = () -> {
             manager.stop();
@@ -63,7 +63,7 @@ class ManagerServerTest {
         };
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
             for (Future<Boolean> stopped : threads.invokeAll(List.of(stop, stop))) {
-                assertThat(stopped).succeedsWithin(SOON);
+                assertThat(stopped).succeedsWithin(TIMEOUT);
             }
         }
     }

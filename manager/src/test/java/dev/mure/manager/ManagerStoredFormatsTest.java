@@ -60,9 +60,9 @@ class ManagerStoredFormatsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"format-1", "format-2", "events"})
-    void aDataDirectory(String format) throws Exception {
+    void opensADataDirectory(String format) throws Exception {
         unpack(format + ".zip");
-        ClusterState saved = backup(format + ".mure");
+        ClusterState saved = readBackup(format + ".mure");
         DataDirectory node = DataDirectory.open(directory);
         RaftSettings settings = RaftSettings.of(directory, ADDRESS, RAFT_PORT, ADDRESS + ":" + RAFT_PORT);
         String clusterId = RaftIdentity.load(settings).orElseThrow().clusterId();
@@ -76,8 +76,8 @@ class ManagerStoredFormatsTest {
     }
 
     @Test
-    void aBackupOfFormat1() throws Exception {
-        ClusterState saved = backup("format-1.mure");
+    void readsABackupOfFormat1() throws Exception {
+        ClusterState saved = readBackup("format-1.mure");
         assertThat(saved.services()).extracting(Service::getName)
                 .containsExactlyInAnyOrder("web", "every", "job", "missing");
         assertThat(saved.nodes()).flatExtracting(Node::getLabelsList)
@@ -89,8 +89,8 @@ class ManagerStoredFormatsTest {
 
     /** Contains secrets, configs, volumes, registry logins and networks at feature level 4. */
     @Test
-    void aBackupOfFormat2() throws Exception {
-        ClusterState saved = backup("format-2.mure");
+    void readsABackupOfFormat2() throws Exception {
+        ClusterState saved = readBackup("format-2.mure");
         assertThat(saved.featureLevel()).isEqualTo(4);
         assertThat(saved.objects(KindCase.SECRET)).extracting(secret -> secret.getSecret().getData().toStringUtf8(),
                 NamedObject::getSuperseded)
@@ -105,7 +105,7 @@ class ManagerStoredFormatsTest {
                 .returns("10.90.0.0/18", Network::getSubnet)
                 .returns(true, Network::getInternal);
         Service service =
-                saved.services().stream().filter(other -> other.getName().equals("db")).findFirst().orElseThrow();
+                saved.services().stream().filter(candidate -> candidate.getName().equals("db")).findFirst().orElseThrow();
         assertThat(saved.revisionsOf(service.getId())).hasSize(2)
                 .allSatisfy(revision -> assertThat(FileReference.firstMissing(saved, revision.getTask())).isEmpty());
         assertThat(saved.records().toList()).allSatisfy(
@@ -114,8 +114,8 @@ class ManagerStoredFormatsTest {
 
     /** Events are stored even at feature level 1, and older versions ignore them. */
     @Test
-    void aBackupWithEvents() throws Exception {
-        ClusterState saved = backup("events.mure");
+    void readsABackupWithEvents() throws Exception {
+        ClusterState saved = readBackup("events.mure");
         assertThat(saved.featureLevel()).isEqualTo(FeatureLevel.FIRST);
         assertThat(saved.snapshotHeader().getFormat()).isEqualTo(1);
         List<Event> events = saved.eventsAfter(0).values().stream().flatMap(List::stream).toList();
@@ -127,8 +127,8 @@ class ManagerStoredFormatsTest {
 
     /** The backup was taken during the stack's third deployment. */
     @Test
-    void aBackupWithAStack() throws Exception {
-        ClusterState saved = backup("stack.mure");
+    void readsABackupWithAStack() throws Exception {
+        ClusterState saved = readBackup("stack.mure");
 
         assertThat(saved.featureLevel()).isEqualTo(8);
         Stack shop = saved.objectNamed(KindCase.STACK, "shop").orElseThrow().getStack();
@@ -146,8 +146,8 @@ class ManagerStoredFormatsTest {
     }
 
     @Test
-    void aBackupOfLevel10() throws Exception {
-        ClusterState saved = backup("level-10.mure");
+    void readsABackupOfLevel10() throws Exception {
+        ClusterState saved = readBackup("level-10.mure");
 
         assertThat(saved.featureLevel()).isEqualTo(10);
         assertThat(saved.objectNamed(KindCase.NETWORK, "edge").orElseThrow().getNetwork().getLayout().getNodePrefix())
@@ -163,7 +163,7 @@ class ManagerStoredFormatsTest {
                 object -> assertThat(UnknownFields.findFirst("it", object)).isEmpty());
     }
 
-    private ClusterState backup(String name) throws IOException {
+    private ClusterState readBackup(String name) throws IOException {
         Path file = directory.resolveSibling(name);
         try (InputStream in = resource(name)) {
             Files.write(file, in.readAllBytes());

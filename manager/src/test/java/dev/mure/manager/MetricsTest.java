@@ -32,11 +32,11 @@ import org.junit.jupiter.params.provider.ValueSource;
 class MetricsTest {
 
     private static final Path DOCUMENT = Path.of("../docs/metrics.md");
-    private static final Duration SOON = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final Pattern ROW = Pattern.compile("\\| `(mure_\\w+)` \\| (\\w+) \\|[^|]*\\| [^|]+ \\|");
     private static final Pattern SELECTOR = Pattern.compile("\\b((?:mure|process|jvm)_\\w+)(\\{[^}]*})?");
     /** Matches a label selector, except for the labels that Prometheus adds. */
-    private static final Pattern OWN_LABEL = Pattern.compile("\\b(?!cluster|job)(\\w+)=~?\"([^\"]*)\"");
+    private static final Pattern EXPORTED_LABEL = Pattern.compile("\\b(?!cluster|job)(\\w+)=~?\"([^\"]*)\"");
     private static final Pattern TYPE = Pattern.compile("# TYPE (\\w+) (\\w+)");
     private static final Pattern HELP = Pattern.compile("# HELP (\\w+) (.*)");
 
@@ -45,17 +45,17 @@ class MetricsTest {
     @BeforeAll
     static void start(@TempDir Path dir) throws Exception {
         manager = RunningManager.start(dir);
-        Awaitility.await().atMost(SOON).until(() -> manager.get("/health/ready").status() == 200);
+        Awaitility.await().atMost(TIMEOUT).until(() -> manager.get("/health/ready").status() == 200);
         create("web", "\"replicated\": {\"replicas\": 2}");
         create("migrate", "\"replicatedJob\": {\"totalCompletions\": 1}");
     }
 
     /** Creates a service, whose tasks never run because there is no agent. */
     private static void create(String name, String mode) throws IOException {
-        RawHttp.Whole answer = manager.call("CreateService", """
+        RawHttp.FullResponse response = manager.call("CreateService", """
                 {"request": {"id": "create-%1$s"}, "spec": {"name": "%1$s", %2$s, "task": {"container": {"image": "web:1"}}}}
                 """.formatted(name, mode));
-        assertThat(answer.status()).as(answer.text()).isEqualTo(200);
+        assertThat(response.status()).as(response.text()).isEqualTo(200);
     }
 
     @AfterAll
@@ -64,15 +64,15 @@ class MetricsTest {
     }
 
     @Test
-    void theDocumentSaysWhatIsMeasured() throws IOException {
-        Map<String, String> told = new TreeMap<>(types(text() + usage()));
-        told.keySet().removeIf(name -> !name.startsWith("mure_"));
-        Map<String, String> written = documented();
-        assertThat(written).containsAllEntriesOf(told);
-        assertThat(written.keySet()).containsAll(told.keySet());
-        written.keySet().removeAll(told.keySet());
+    void documentationMatchesTheExportedMetrics() throws IOException {
+        Map<String, String> exported = new TreeMap<>(types(scrape() + usageMetrics()));
+        exported.keySet().removeIf(name -> !name.startsWith("mure_"));
+        Map<String, String> documented = documented();
+        assertThat(documented).containsAllEntriesOf(exported);
+        assertThat(documented.keySet()).containsAll(exported.keySet());
+        documented.keySet().removeAll(exported.keySet());
         // These have no samples yet: there are no followers, no calls have been made, and no snapshot is due.
-        assertThat(written.keySet()).as("named in the document and not measured")
+        assertThat(documented.keySet()).as("named in the document and not measured")
                 .isSubsetOf("mure_calls_total", "mure_call_seconds", "mure_raft_follower_lag_entries",
                         "mure_snapshot_bytes", "mure_snapshot_index",
                         "mure_snapshot_timestamp_seconds");
@@ -80,20 +80,20 @@ class MetricsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"alerts.yml", "dashboard.json"})
-    void whatPeopleCopyAsksForWhatIsMeasured(String file) throws IOException {
-        String copied = Files.readString(Path.of("../docs/prometheus", file)).replace("\\\"", "\"");
-        List<MatchResult> selectors = SELECTOR.matcher(copied).results().toList();
+    void alertsAndDashboardUseOnlyExportedMetrics(String file) throws IOException {
+        String content = Files.readString(Path.of("../docs/prometheus", file)).replace("\\\"", "\"");
+        List<MatchResult> selectors = SELECTOR.matcher(content).results().toList();
         // The call metrics appear only after the first call.
         manager.get("/services");
 
         assertThat(selectors).isNotEmpty();
-        Awaitility.await().atMost(SOON).untilAsserted(() -> {
-            String told = text() + usage();
+        Awaitility.await().atMost(TIMEOUT).untilAsserted(() -> {
+            String exported = scrape() + usageMetrics();
             for (MatchResult selector : selectors) {
-                assertThat(told).containsPattern("\n" + selector.group(1) + "[{ ]");
-                for (MatchResult label : OWN_LABEL.matcher(selector.group()).results().toList()) {
+                assertThat(exported).containsPattern("\n" + selector.group(1) + "[{ ]");
+                for (MatchResult label : EXPORTED_LABEL.matcher(selector.group()).results().toList()) {
                     for (String value : label.group(2).split("\\|")) {
-                        assertThat(told).contains(selector.group(1) + "{" + label.group(1) + "=\"" + value + "\"}");
+                        assertThat(exported).contains(selector.group(1) + "{" + label.group(1) + "=\"" + value + "\"}");
                     }
                 }
             }
@@ -101,22 +101,22 @@ class MetricsTest {
     }
 
     @Test
-    void aServiceThatLacksTasksIsSeenAndAJobIsNot() throws IOException {
+    void exportsTaskCountsForServicesButNotForJobs() throws IOException {
         assertThat(value("mure_service_desired_tasks{service=\"web\"}")).isEqualTo(2);
         assertThat(value("mure_service_running_tasks{service=\"web\"}")).isZero();
-        assertThat(text()).doesNotContain("_tasks{service=\"migrate\"}");
+        assertThat(scrape()).doesNotContain("_tasks{service=\"migrate\"}");
     }
 
     @Test
     void everyMetricHasAHelpText() throws IOException {
-        String text = text() + usage();
-        assertThat(keys(HELP, text)).containsExactlyInAnyOrderElementsOf(types(text).keySet());
+        String text = scrape() + usageMetrics();
+        assertThat(metricNames(HELP, text)).containsExactlyInAnyOrderElementsOf(types(text).keySet());
     }
 
     @Test
-    void aLeaderAloneTellsItsRoleAndItsWork() throws IOException {
-        Awaitility.await().atMost(SOON).untilAsserted(() -> {
-            assertThat(text()).contains("\nmure_ready 1.0\n")
+    void singleLeaderExportsItsRoleAndRaftActivity() throws IOException {
+        Awaitility.await().atMost(TIMEOUT).untilAsserted(() -> {
+            assertThat(scrape()).contains("\nmure_ready 1.0\n")
                     .contains("\nmure_raft_role{role=\"leader\"} 1.0\n")
                     .contains("\nmure_raft_role{role=\"follower\"} 0.0\n")
                     .contains("\nmure_raft_elections_total 1.0\n")
@@ -139,8 +139,8 @@ class MetricsTest {
     }
 
     @Test
-    void whatTasksUseIsInBytesCoresAndSecondsAndNamesakesAreOneSeries() throws IOException {
-        assertThat(usage().lines().filter(line -> !line.startsWith("#"))).containsExactlyInAnyOrder(
+    void exportsUsageInBaseUnitsAndMergesServicesWithTheSameName() throws IOException {
+        assertThat(usageMetrics().lines().filter(line -> !line.startsWith("#"))).containsExactlyInAnyOrder(
                 "mure_service_memory_bytes{service=\"web\"} 2000.0",
                 "mure_service_cpu_cores{service=\"web\"} 0.5",
                 "mure_node_memory_bytes{node=\"w1\"} 1000.0",
@@ -152,43 +152,43 @@ class MetricsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"/metrics/usage", "/metrics/usage/tasks"})
-    void withoutTasksNothingIsUsed(String path) throws IOException {
-        RawHttp.Whole answer = manager.get(path);
-        assertThat(answer.status()).isEqualTo(200);
-        assertThat(answer.text()).isEmpty();
+    void usageIsEmptyWithoutTasks(String path) throws IOException {
+        RawHttp.FullResponse response = manager.get(path);
+        assertThat(response.status()).isEqualTo(200);
+        assertThat(response.text()).isEmpty();
     }
 
     @Test
-    void speaksOpenMetricsToWhoAsksForIt() throws IOException {
-        RawHttp.Whole answer = manager.get("/metrics", "Accept: application/openmetrics-text; version=1.0.0");
-        assertThat(answer.headers().get("content-type")).startsWith("application/openmetrics-text");
-        assertThat(answer.text()).endsWith("# EOF\n");
+    void servesOpenMetricsOnRequest() throws IOException {
+        RawHttp.FullResponse response = manager.get("/metrics", "Accept: application/openmetrics-text; version=1.0.0");
+        assertThat(response.headers().get("content-type")).startsWith("application/openmetrics-text");
+        assertThat(response.text()).endsWith("# EOF\n");
     }
 
-    private static String text() throws IOException {
-        RawHttp.Whole answer = manager.get("/metrics");
-        assertThat(answer.status()).isEqualTo(200);
-        assertThat(answer.headers().get("content-type")).startsWith("text/plain");
-        return answer.text();
+    private static String scrape() throws IOException {
+        RawHttp.FullResponse response = manager.get("/metrics");
+        assertThat(response.status()).isEqualTo(200);
+        assertThat(response.headers().get("content-type")).startsWith("text/plain");
+        return response.text();
     }
 
     /** Returns usage metrics rendered from sample data, because this manager has no agents. */
-    private static String usage() throws IOException {
-        Usage some = Usage.newBuilder().setMemoryBytes(1_000).setNanoCpus(250_000_000).setTasks(1).build();
-        ServiceUsage.Builder web = ServiceUsage.newBuilder().setServiceName("web").setUsage(some);
+    private static String usageMetrics() throws IOException {
+        Usage usage = Usage.newBuilder().setMemoryBytes(1_000).setNanoCpus(250_000_000).setTasks(1).build();
+        ServiceUsage.Builder web = ServiceUsage.newBuilder().setServiceName("web").setUsage(usage);
         return UsageMetrics.ofTotals(GetUsageResponse.newBuilder()
                 .addServices(web.setServiceId("removed"))
                 .addServices(web.setServiceId("its successor"))
-                .addNodes(NodeUsage.newBuilder().setNodeName("w1").setUsage(some))
+                .addNodes(NodeUsage.newBuilder().setNodeName("w1").setUsage(usage))
                 .addUnmeasured(UnmeasuredNode.newBuilder().setNodeName("w2").setTasks(3))
                 .build()).scrape(null).text()
                 + UsageMetrics.ofTasks(List.of(TaskUsage.newBuilder().setServiceName("web").setTaskName("web.1")
-                        .setTaskId("t1").setNodeName("w1").setUsage(some).setCpuNanos(1_500_000_000).build()))
+                        .setTaskId("t1").setNodeName("w1").setUsage(usage).setCpuNanos(1_500_000_000).build()))
                         .scrape(null).text();
     }
 
     private static double value(String series) throws IOException {
-        Matcher matcher = Pattern.compile("^" + Pattern.quote(series) + " (\\S+)$", Pattern.MULTILINE).matcher(text());
+        Matcher matcher = Pattern.compile("^" + Pattern.quote(series) + " (\\S+)$", Pattern.MULTILINE).matcher(scrape());
         assertThat(matcher.find()).as(series).isTrue();
         return Double.parseDouble(matcher.group(1));
     }
@@ -211,7 +211,7 @@ class MetricsTest {
         return types;
     }
 
-    private static Iterable<String> keys(Pattern pattern, String text) {
-        return pattern.matcher(text).results().map(found -> found.group(1)).toList();
+    private static Iterable<String> metricNames(Pattern pattern, String text) {
+        return pattern.matcher(text).results().map(match -> match.group(1)).toList();
     }
 }

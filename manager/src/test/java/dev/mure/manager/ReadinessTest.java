@@ -8,11 +8,11 @@ import org.junit.jupiter.api.Test;
 
 class ReadinessTest {
 
-    private static final Optional<String> LOST = Optional.of("2 of 3 managers are unreachable: …");
+    private static final Optional<String> QUORUM_LOST = Optional.of("2 of 3 managers are unreachable: …");
     private static final Optional<Instant> NOON = Optional.of(Instant.parse("2026-11-25T12:00:00Z"));
 
     @Test
-    void aMemberThatKnowsALeaderAndIsUpToDateIsReady() {
+    void upToDateMemberWithAKnownLeaderIsReady() {
         assertThat(new Readiness(false, true, Optional.empty(), Optional.empty(), 0).notReadyReason()).isEmpty();
         assertThat(new Readiness(false, true, Optional.empty(), Optional.empty(), Readiness.MAX_APPLY_LAG)
                 .notReadyReason())
@@ -20,8 +20,8 @@ class ReadinessTest {
     }
 
     @Test
-    void saysWhatIsInTheWay() {
-        assertThat(new Readiness(false, true, LOST, NOON, 0).notReadyReason()).isEqualTo(LOST);
+    void reportsWhyItIsNotReady() {
+        assertThat(new Readiness(false, true, QUORUM_LOST, NOON, 0).notReadyReason()).isEqualTo(QUORUM_LOST);
         assertThat(new Readiness(false, true, Optional.empty(), NOON, 0).notReadyReason().orElseThrow())
                 .isEqualTo("no leader is known since 2026-11-25T12:00:00Z, though enough managers respond; can they"
                 + " reach each other's Raft ports?");
@@ -33,7 +33,7 @@ class ReadinessTest {
 
     /** Stopping is the manager's final state, so other reasons no longer matter. */
     @Test
-    void aManagerThatStopsSaysSoBeforeAnythingElse() {
-        assertThat(new Readiness(true, false, LOST, NOON, 5_000).notReadyReason()).contains("this manager is stopping");
+    void stoppingTakesPrecedenceOverOtherReasons() {
+        assertThat(new Readiness(true, false, QUORUM_LOST, NOON, 5_000).notReadyReason()).contains("this manager is stopping");
     }
 }

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.io.TempDir;
 class RecoverCommandTest {
 
     @Test
-    void aDirectoryThatIsNotThereIsNotMade(@TempDir Path dir) {
+    void doesNotCreateAMissingDirectory(@TempDir Path dir) {
         Path missing = dir.resolve("nosuch");
         int code = ManagerMain.execute("recover", "--data-dir", missing.toString());
         assertThat(code).isNotZero();

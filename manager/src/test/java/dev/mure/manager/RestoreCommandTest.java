@@ -45,7 +45,7 @@ import org.junit.jupiter.api.parallel.Resources;
 @ResourceLock(Resources.SYSTEM_ERR)
 class RestoreCommandTest {
 
-    private static final Passphrase RIGHT = Passphrase.of("test", "correct horse");
+    private static final Passphrase PASSPHRASE = Passphrase.of("test", "correct horse");
 
     @TempDir
     Path dir;
@@ -56,14 +56,14 @@ class RestoreCommandTest {
     private record Run(int exitCode, String out, String err) {}
 
     @BeforeEach
-    void save() throws IOException {
+    void createBackup() throws IOException {
         data = dir.resolve("data");
         file = dir.resolve("backup");
-        write(InMemoryManager.TRUST.inState(), Optional.empty());
+        writeBackup(InMemoryManager.TRUST.toClusterTrust(), Optional.empty());
     }
 
     @Test
-    void makesAManagerWithACertificateOfTheOldAuthority() throws Exception {
+    void restoresAManagerWithACertificateFromTheOriginalCa() throws Exception {
         Run run = restore("--raft-port", "4711");
         assertThat(run.exitCode()).as("%s", run).isZero();
         String nodeId = DataDirectory.open(data).nodeId(new SecureRandom());
@@ -83,7 +83,7 @@ class RestoreCommandTest {
     /** The manager service runs as its own user, but root runs these commands. */
     @Test
     @EnabledIfSystemProperty(named = "user.name", matches = "root")
-    void whatIsRestoredAndRecoveredBelongsToTheOwnerOfTheDirectory() throws IOException {
+    void restoreAndRecoverPreserveTheDirectoryOwner() throws IOException {
         UserPrincipal owner = dir.getFileSystem().getUserPrincipalLookupService().lookupPrincipalByName("nobody");
         Files.setOwner(Files.createDirectory(data), owner);
 
@@ -113,44 +113,44 @@ class RestoreCommandTest {
     }
 
     @Test
-    void opensASealedOne() throws IOException {
-        write(InMemoryManager.TRUST.inState(), Optional.of(RIGHT));
+    void restoresAPassphraseProtectedBackup() throws IOException {
+        writeBackup(InMemoryManager.TRUST.toClusterTrust(), Optional.of(PASSPHRASE));
         Path right = Files.writeString(dir.resolve("right"), "correct horse\n");
         Path wrong = Files.writeString(dir.resolve("wrong"), "correct house\n");
-        assertRefused(restore(), "is encrypted with a passphrase: specify its file with --passphrase-file");
-        assertRefused(restore("--passphrase-file", wrong.toString()), "the passphrase is wrong");
-        assertRefused(restore("--passphrase"), "there is none: use --passphrase-file");
+        assertRejected(restore(), "is encrypted with a passphrase: specify its file with --passphrase-file");
+        assertRejected(restore("--passphrase-file", wrong.toString()), "the passphrase is wrong");
+        assertRejected(restore("--passphrase"), "there is none: use --passphrase-file");
         assertThat(restore("--passphrase-file", right.toString()).exitCode()).isZero();
     }
 
     @Test
-    void refusesWhatIsNoWholeBackup() throws IOException {
-        byte[] whole = Files.readAllBytes(file);
-        Files.write(file, Arrays.copyOf(whole, whole.length - 1));
-        assertRefused(restore(), file + " is damaged or truncated: its checksum is wrong");
+    void rejectsAnInvalidBackup() throws IOException {
+        byte[] intact = Files.readAllBytes(file);
+        Files.write(file, Arrays.copyOf(intact, intact.length - 1));
+        assertRejected(restore(), file + " is damaged or truncated: its checksum is wrong");
         Files.writeString(file, "something else, but as long as a backup may well be if it is a small one");
-        assertRefused(restore(), file + " is not a backup of a Mure cluster");
+        assertRejected(restore(), file + " is not a backup of a Mure cluster");
         Files.delete(file);
-        assertRefused(restore(), file + " does not exist or is not a file");
-        write(ClusterTrust.getDefaultInstance(), Optional.empty());
-        assertRefused(restore(), "holds no certificate authority");
+        assertRejected(restore(), file + " does not exist or is not a file");
+        writeBackup(ClusterTrust.getDefaultInstance(), Optional.empty());
+        assertRejected(restore(), "holds no certificate authority");
     }
 
     @Test
-    void refusesADirectoryThatHoldsSomething() throws IOException {
+    void rejectsANonEmptyDirectory() throws IOException {
         Files.createDirectories(data);
-        Path kept = Files.writeString(data.resolve("kept"), "kept");
+        Path existing = Files.writeString(data.resolve("kept"), "kept");
         Run run = restore();
         assertThat(run.exitCode()).isEqualTo(1);
         assertThat(run.err()).isEqualTo(
                 "mure manager: " + data + " is not empty: specify an empty directory with --data-dir\n");
         assertThat(data.toFile().list()).containsExactly("kept");
-        Files.delete(kept);
+        Files.delete(existing);
         assertThat(restore().exitCode()).isZero();
     }
 
     @Test
-    void wrongUsageIsToldInOneLine() {
+    void reportsUsageErrorsInOneLine() {
         assertThat(restore("--raft-port", "0").exitCode()).isEqualTo(125);
         assertThat(restore("--wait-for-agents", "-1").err())
                 .isEqualTo("mure manager: --wait-for-agents -1 must be from 0 to 604800 seconds\n");
@@ -158,9 +158,9 @@ class RestoreCommandTest {
         assertThat(data).doesNotExist();
     }
 
-    private void assertRefused(Run run, String why) {
+    private void assertRejected(Run run, String message) {
         assertThat(run.exitCode()).as("%s", run).isEqualTo(1);
-        assertThat(run.err()).startsWith("mure manager: ").contains(why).hasLineCount(1);
+        assertThat(run.err()).startsWith("mure manager: ").contains(message).hasLineCount(1);
         assertThat(data).doesNotExist();
     }
 
@@ -171,8 +171,8 @@ class RestoreCommandTest {
     }
 
     private static Run run(List<String> arguments) {
-        PrintStream outBefore = System.out;
-        PrintStream errBefore = System.err;
+        PrintStream originalOut = System.out;
+        PrintStream originalErr = System.err;
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         ByteArrayOutputStream err = new ByteArrayOutputStream();
         System.setOut(new PrintStream(out, true, StandardCharsets.UTF_8));
@@ -181,12 +181,12 @@ class RestoreCommandTest {
             int exitCode = ManagerMain.execute(arguments.toArray(String[]::new));
             return new Run(exitCode, out.toString(StandardCharsets.UTF_8), err.toString(StandardCharsets.UTF_8));
         } finally {
-            System.setOut(outBefore);
-            System.setErr(errBefore);
+            System.setOut(originalOut);
+            System.setErr(originalErr);
         }
     }
 
-    private void write(ClusterTrust trust, Optional<Passphrase> passphrase) throws IOException {
+    private void writeBackup(ClusterTrust trust, Optional<Passphrase> passphrase) throws IOException {
         ClusterState state = Applier.applyAhead(ClusterState.empty(), Transaction.newBuilder()
                 .addMutations(Mutation.newBuilder()
                         .setPutCluster(

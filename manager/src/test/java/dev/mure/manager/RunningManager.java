@@ -47,9 +47,9 @@ final class RunningManager {
         DataDirectory directory = DataDirectory.open(dir);
         String nodeId = directory.nodeId(random);
         String clusterId = RandomId.next(random);
-        ManagerEnrolment.Enrolled founded =
+        ManagerEnrolment.Enrolled bootstrapped =
                 new NewCluster(directory, "m1", false, random).bootstrap(clusterId, nodeId, Instant.now());
-        return start(directory, new NodeTls(founded.credentials()), founded.keys(), clusterId, nodeId, random);
+        return start(directory, new NodeTls(bootstrapped.credentials()), bootstrapped.keys(), clusterId, nodeId, random);
     }
 
     static RunningManager start(DataDirectory directory, NodeTls tls, DataKeys keys, String clusterId, String nodeId,
@@ -71,14 +71,14 @@ final class RunningManager {
     }
 
     /** Sends a GET request to the manager's HTTP API. */
-    RawHttp.Whole get(String path, String... headers) throws IOException {
+    RawHttp.FullResponse get(String path, String... headers) throws IOException {
         try (RawHttp client = new RawHttp(UnixDomainSocketAddress.of(socket))) {
             return client.get(path, headers);
         }
     }
 
     /** Calls a method of the Control API with JSON. */
-    RawHttp.Whole call(String method, String request) throws IOException {
+    RawHttp.FullResponse call(String method, String request) throws IOException {
         try (RawHttp client = new RawHttp(UnixDomainSocketAddress.of(socket))) {
             return client.post("/mure.v1.Control/" + method, "application/json",
                     request.getBytes(StandardCharsets.UTF_8));

@@ -82,7 +82,7 @@ class NetworkHandlerTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"shop", "s1d", "s1"})
-    void workerDescribesAnOverlayNetworkAsAManagerDoes(String reference) throws IOException {
+    void workerDescribesAnOverlayNetworkLikeAManager(String reference) throws IOException {
         node.overlays.update(MESH);
         assertThat(node.call("GET /networks/" + reference)).contains(
                 "'Name':'shop','Id':'s1d','Created':'1970-01-01T00:01:00.12Z','Scope':'swarm','Driver':'overlay'",
@@ -90,7 +90,7 @@ class NetworkHandlerTest {
     }
 
     @Test
-    void workerDescribesItsBridgesBeforeItHearsFromAManager() throws IOException {
+    void workerDescribesItsBridgesBeforeReceivingTheMesh() throws IOException {
         assertThat(node.call("GET /networks/s1d")).contains("'Scope':'swarm','Driver':'overlay'");
         assertThat(node.call("POST /containers/create", "{'HostConfig':{'NetworkMode':'s1d'}}"))
                 .endsWith("{'HostConfig':{'NetworkMode':'shop'}}");
@@ -111,7 +111,7 @@ class NetworkHandlerTest {
             {'type':['builtin']}              | false
             {'dangling':['true']}             | false
             """)
-    void workerFiltersByTheClustersDescription(String filters, boolean listed) throws IOException {
+    void workerAppliesFiltersToTheClusterNetwork(String filters, boolean listed) throws IOException {
         node.overlays.update(MESH);
         String list = node.call("GET /networks" + filters(filters));
         assertThat(list).startsWith("HTTP/1.1 200 ").doesNotContain(BRIDGE_ID, "private");
@@ -129,7 +129,7 @@ class NetworkHandlerTest {
     }
 
     @Test
-    void containersAndEventsShowTheClustersId() throws IOException {
+    void containersAndEventsShowTheClusterNetworkId() throws IOException {
         String container = "{'Networks':{'shop':{'NetworkID':'%s'},'host':{'NetworkID':'" + HOST_ID + "'}}}";
         String event = "{'Type':'network','Action':'connect','Actor':{'ID':'%s','Attributes':{'type':'%s'}}}\n";
         node.engine.on("GET /containers/c1/json", 200, container.replace("%s", BRIDGE_ID))
@@ -144,7 +144,7 @@ class NetworkHandlerTest {
     }
 
     @Test
-    void containersAttachByTheClustersId() throws IOException {
+    void containersAttachByTheClusterNetworkId() throws IOException {
         node.overlays.update(MESH);
         node.engine.echo("POST /networks/bridge-of-s1d/connect").echo("POST /networks/shop/disconnect");
         assertThat(node.call("POST /containers/create", "{'Env':['ä=<'],'HostConfig':{'NetworkMode':'s1d'},"
@@ -157,7 +157,7 @@ class NetworkHandlerTest {
     }
 
     @Test
-    void refusesANetworkThatIsNotAttachable() throws IOException {
+    void rejectsANetworkThatIsNotAttachable() throws IOException {
         node.overlays.update(MESH);
         assertThat(node.call("POST /containers/create", "{'HostConfig':{'NetworkMode':'private'}}"))
                 .startsWith("HTTP/1.1 403 ").contains("network private not manually attachable");
@@ -177,17 +177,17 @@ class NetworkHandlerTest {
     }
 
     @Test
-    void leavesAnUnknownNetworkToTheEngine(@TempDir Path other) throws IOException {
-        try (ProxyFixture quick =
-                new ProxyFixture(other, new ProxyTimeouts(NEVER, NEVER, NEVER, Duration.ZERO, NEVER))) {
-            quick.engine.echo("POST /containers/create");
+    void forwardsAnUnknownNetworkToTheEngine(@TempDir Path otherDirectory) throws IOException {
+        try (ProxyFixture noWaitNode =
+                new ProxyFixture(otherDirectory, new ProxyTimeouts(NEVER, NEVER, NEVER, Duration.ZERO, NEVER))) {
+            noWaitNode.engine.echo("POST /containers/create");
             String body = "{ 'HostConfig': {'NetworkMode':'typo'} }";
-            assertThat(quick.call("POST /containers/create", body)).endsWith(body);
+            assertThat(noWaitNode.call("POST /containers/create", body)).endsWith(body);
         }
     }
 
     @Test
-    void servicesMayNameTheHostNetworkByTheEnginesId() throws IOException {
+    void servicesMayReferToTheHostNetworkByItsEngineId() throws IOException {
         node.manager().echo("POST /services/create");
         assertThat(node.call("POST /services/create",
                 "{'TaskTemplate':{'Networks':[{'Target':'" + HOST_ID + "'},{'Target':'s1d'}]}}"))
@@ -202,10 +202,10 @@ class NetworkHandlerTest {
             {'Binds':null}                                             |
             {'Binds':[1,null,{},'named:/x']}                           |
             """)
-    void givesContainersTheSocketOfTheNode(String given, String changed) {
+    void replacesDockerSocketMountsWithTheProxySocket(String hostConfig, String expected) {
         JsonObject container = new JsonObject();
-        container.add("HostConfig", JsonParser.parseString(given));
+        container.add("HostConfig", JsonParser.parseString(hostConfig));
         ContainerHandler.replaceSocketMounts(container, () -> Path.of("/own"));
-        assertThat(container.get("HostConfig")).isEqualTo(JsonParser.parseString(changed == null ? given : changed));
+        assertThat(container.get("HostConfig")).isEqualTo(JsonParser.parseString(expected == null ? hostConfig : expected));
     }
 }

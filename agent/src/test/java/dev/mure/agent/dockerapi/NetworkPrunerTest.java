@@ -48,7 +48,7 @@ class NetworkPrunerTest {
             {'label!':['keep'],'until':['2026-01-03T00:15:00.25Z']} | old new
             {'label!':['keep'],'until':['1767300000']}              | old
             """)
-    void selectsAsDockerDoesButSparesOverlayNetworks(String filters, String removed) throws ApiException {
+    void selectsLikeDockerButSkipsOverlayNetworks(String filters, String removed) throws ApiException {
         assertThat(select(filters)).containsExactly(removed.split(" "));
     }
 

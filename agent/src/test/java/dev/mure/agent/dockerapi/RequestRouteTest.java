@@ -45,12 +45,12 @@ class RequestRouteTest {
             POST /v1.41/networks/shop/connect NETWORK_CONNECT
             POST /v1.41/networks/shop/disconnect NETWORK_DISCONNECT
             """)
-    void followsFromMethodAndPath(String method, String uri, RequestRoute route) {
+    void selectsTheRouteByMethodAndPath(String method, String uri, RequestRoute route) {
         assertThat(RequestRoute.of(ProxyRequest.of(HttpMethod.valueOf(method), uri))).isEqualTo(route);
     }
 
     @Test
-    void requestKeepsTheRestOfItsUriWhenRewritten() {
+    void rewritingARequestPreservesTheRestOfItsUri() {
         ProxyRequest request = ProxyRequest.get("/v1.41/networks/a%20b?x=1&filters=%7B%7D");
         assertThat(request.segments()).containsExactly("networks", "a b");
         assertThat(request.query("filters")).contains("{}");

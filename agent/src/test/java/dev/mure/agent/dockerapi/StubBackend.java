@@ -26,7 +26,7 @@ import java.util.regex.Pattern;
  */
 final class StubBackend implements AutoCloseable {
 
-    private static final Pattern LENGTH = Pattern.compile("(?i)content-length: (\\d+)");
+    private static final Pattern CONTENT_LENGTH = Pattern.compile("(?i)content-length: (\\d+)");
 
     /** Responds to one request. */
     interface Script {
@@ -41,7 +41,7 @@ final class StubBackend implements AutoCloseable {
     record Call(String head, int number, SocketChannel channel, InputStream in, OutputStream out) {
 
         String body() throws IOException {
-            Matcher length = LENGTH.matcher(head);
+            Matcher length = CONTENT_LENGTH.matcher(head);
             return new String(in.readNBytes(length.find() ? Integer.parseInt(length.group(1)) : 0),
                     StandardCharsets.UTF_8);
         }
@@ -134,9 +134,9 @@ final class StubBackend implements AutoCloseable {
         }
     }
 
-    static String readUntil(InputStream in, String end) throws IOException {
+    static String readUntil(InputStream in, String delimiter) throws IOException {
         StringBuilder text = new StringBuilder();
-        while (text.indexOf(end, Math.max(0, text.length() - end.length())) < 0) {
+        while (text.indexOf(delimiter, Math.max(0, text.length() - delimiter.length())) < 0) {
             int next = in.read();
             if (next < 0) {
                 throw new EOFException(text.toString());

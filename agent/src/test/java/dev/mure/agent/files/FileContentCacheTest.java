@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 /** Tests the agent's cache of secret and config contents. */
 class FileContentCacheTest {
 
-    private final FileContentCache contents = new FileContentCache("n1");
+    private final FileContentCache cache = new FileContentCache("n1");
 
     private static Assignments.Builder files(String... ids) {
         Assignments.Builder message = Assignments.newBuilder();
@@ -25,57 +25,57 @@ class FileContentCacheTest {
         return message;
     }
 
-    private static Assignment order(ContainerSpec.Builder container) {
+    private static Assignment assignment(ContainerSpec.Builder container) {
         return Assignment.newBuilder()
                 .setTaskId("t1").setServiceId("s1").setServiceName("web").setSlot(1)
                 .setSpec(TaskSpec.newBuilder().setContainer(container))
                 .build();
     }
 
-    private boolean has(String id) {
+    private boolean isCached(String id) {
         ContainerSpec.Builder container = ContainerSpec.newBuilder();
         container.addSecretsBuilder().setSecretId(id).setSecretName(id);
         try {
-            return !contents.filesFor(order(container), "web.1.t1").isEmpty();
+            return !cache.filesFor(assignment(container), "web.1.t1").isEmpty();
         } catch (UnusableFileException e) {
             return false;
         }
     }
 
     @Test
-    void aSessionBeginsWithAllThatIsNeeded() {
-        contents.apply(files("a", "b").setComplete(true).build());
-        contents.apply(files("c").build());
-        contents.apply(files("b").setComplete(true).setMore(true).build());
-        assertThat(has("a")).isTrue();
-        contents.apply(files("d").setMore(true).build());
-        contents.apply(files().build());
-        assertThat(has("a") || has("c")).isFalse();
-        assertThat(has("b") && has("d")).isTrue();
+    void aCompleteSnapshotReplacesTheCache() {
+        cache.apply(files("a", "b").setComplete(true).build());
+        cache.apply(files("c").build());
+        cache.apply(files("b").setComplete(true).setMore(true).build());
+        assertThat(isCached("a")).isTrue();
+        cache.apply(files("d").setMore(true).build());
+        cache.apply(files().build());
+        assertThat(isCached("a") || isCached("c")).isFalse();
+        assertThat(isCached("b") && isCached("d")).isTrue();
     }
 
     @Test
-    void forgetsWhatItIsToldToForget() {
-        contents.apply(files("a").setComplete(true).build());
-        contents.apply(Assignments.newBuilder().addFiles(FileContent.newBuilder().setId("a")).build());
-        assertThat(has("a")).isFalse();
+    void evictsAFileThatIsSentWithoutData() {
+        cache.apply(files("a").setComplete(true).build());
+        cache.apply(Assignments.newBuilder().addFiles(FileContent.newBuilder().setId("a")).build());
+        assertThat(isCached("a")).isFalse();
     }
 
     @Test
-    void namesWhatIsMissingAndNeverTellsWhatItHas() throws Exception {
-        contents.apply(files("a").setComplete(true).build());
+    void namesAMissingFileAndNeverPrintsContent() throws Exception {
+        cache.apply(files("a").setComplete(true).build());
         ContainerSpec.Builder container = ContainerSpec.newBuilder();
         container.addSecretsBuilder().setSecretId("a").setSecretName("db").getFileBuilder().setName("key");
-        TaskFile file = contents.filesFor(order(container), "web.1.t1").getFirst();
+        TaskFile file = cache.filesFor(assignment(container), "web.1.t1").getFirst();
         assertThat(file.path()).contains("/run/secrets/key");
         assertThat(file).hasToString("secret db");
         container.addConfigsBuilder().setConfigId("b").setConfigName("site");
-        assertThatThrownBy(() -> contents.filesFor(order(container), "web.1.t1")).hasMessage("config site was removed");
+        assertThatThrownBy(() -> cache.filesFor(assignment(container), "web.1.t1")).hasMessage("config site was removed");
     }
 
     @Test
-    void fillsInTemplatesAndNoOthers() throws Exception {
-        contents.apply(Assignments.newBuilder()
+    void rendersOnlyTemplates() throws Exception {
+        cache.apply(Assignments.newBuilder()
                 .addFiles(FileContent.newBuilder().setId("a").setData(ByteString.copyFromUtf8("{{.Task.ID}}")))
                 .addFiles(FileContent.newBuilder().setId("b").setData(ByteString.copyFromUtf8(
                         "{{.Task.Name}}@{{.Node.ID}} {{env \"PORT\"}} {{secret \"key\"}} {{.Service.Labels.team}}")))
@@ -83,13 +83,13 @@ class FileContentCacheTest {
         ContainerSpec.Builder container = ContainerSpec.newBuilder().addEnv("port=1").addEnv("PORT=2");
         container.addSecretsBuilder().setSecretId("a").getFileBuilder().setName("key");
         container.addConfigsBuilder().setConfigId("b").setConfigName("site").setTemplateDriver("golang");
-        Assignment order = order(container).toBuilder()
+        Assignment assignment = assignment(container).toBuilder()
                 .addServiceLabels(Label.newBuilder().setKey("team").setValue("x"))
                 .build();
-        assertThat(contents.filesFor(order, "web.1.t1")).extracting(file -> file.content().toStringUtf8())
+        assertThat(cache.filesFor(assignment, "web.1.t1")).extracting(file -> file.content().toStringUtf8())
                 .containsExactly("{{.Task.ID}}", "web.1.t1@n1 2 {{.Task.ID}} x");
         container.clearSecrets();
-        assertThatThrownBy(() -> contents.filesFor(order(container), "web.1.t1"))
+        assertThatThrownBy(() -> cache.filesFor(assignment(container), "web.1.t1"))
                 .hasMessage(
                         "config site is a template that can't be rendered: its service has no secret with the"
                 + " target key");

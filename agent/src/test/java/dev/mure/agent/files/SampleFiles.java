@@ -19,7 +19,7 @@ public final class SampleFiles {
                 ByteString.copyFromUtf8(content));
     }
 
-    public static TaskFile variable(String name, String env, String content) {
+    public static TaskFile envSecret(String name, String env, String content) {
         return new TaskFile("secret " + name, Optional.empty(), "/run/secrets", env, ByteString.copyFromUtf8(content));
     }
 

@@ -15,19 +15,19 @@ class SelinuxLabelTest {
 
     /** The expected label is the one that container policies give to volumes mounted with `:z`. */
     @Test
-    void aProgramForContainersHasTheLabelOfSharedVolumes(@TempDir Path directory) throws Exception {
+    void appliesTheSharedVolumeLabel(@TempDir Path directory) throws Exception {
         Assumptions.assumeTrue(System.getProperty("user.name").equals("root"), "only root may label files");
         Path program = Files.createFile(directory.resolve("program"));
 
         SelinuxLabel.apply(program);
 
-        Process shown = new ProcessBuilder("stat", "--format", "%C", program.toString()).start();
-        assertThat(new String(shown.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip())
+        Process stat = new ProcessBuilder("stat", "--format", "%C", program.toString()).start();
+        assertThat(new String(stat.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip())
                 .isEqualTo("system_u:object_r:container_file_t:s0");
     }
 
     @Test
-    void aFileThatCantHaveItIsNamed() {
+    void namesTheFileThatCannotBeLabeled() {
         assertThatExceptionOfType(IOException.class).isThrownBy(() -> SelinuxLabel.apply(Path.of("/nowhere/program")))
                 .withMessageStartingWith("containers may not use /nowhere/program: chcon: ");
     }

@@ -20,11 +20,11 @@ class ImageCleanupTest {
      * An image store on a disk with capacity for ten images. The image {@code used} cannot be removed, and removing
      * {@code broken} throws.
      */
-    private static final class Store implements ImageStore, ImageCleanup.Disk {
+    private static final class FakeImageStore implements ImageStore, ImageCleanup.Disk {
 
         private final List<String> images = new ArrayList<>();
 
-        Store(String... images) {
+        FakeImageStore(String... images) {
             this.images.addAll(List.of(images));
         }
 
@@ -49,8 +49,8 @@ class ImageCleanupTest {
     }
 
     @Test
-    void asksOnceWhenTheDiskIsFull() {
-        Store store = new Store("a", "b", "c");
+    void offersCandidatesOnceWhenTheDiskIsFull() {
+        FakeImageStore store = new FakeImageStore("a", "b", "c");
         ImageCleanup cleanup = new ImageCleanup(40, store, store);
         cleanup.selectCandidates();
         assertThat(cleanup.takeCandidates()).isEmpty();
@@ -62,15 +62,15 @@ class ImageCleanupTest {
 
     @ParameterizedTest
     @CsvSource({"60, 'a,used,broken,b,c'", "50, 'used,broken,b,c'", "40, 'used,broken,c'", "10, 'used,broken'"})
-    void removesNoMoreThanItTakes(int limit, String left) throws Exception {
-        Store store = new Store("a", "used", "broken", "b", "c");
-        new ImageCleanup(limit, store, store).remove(store.pulled());
-        assertThat(store.pulled()).containsExactly(left.split(","));
+    void stopsRemovingBelowTheThreshold(int thresholdPercent, String remaining) throws Exception {
+        FakeImageStore store = new FakeImageStore("a", "used", "broken", "b", "c");
+        new ImageCleanup(thresholdPercent, store, store).remove(store.pulled());
+        assertThat(store.pulled()).containsExactly(remaining.split(","));
     }
 
     @Test
-    void removesWhatTheManagersSpare() {
-        Store store = new Store("a", "b", "c");
+    void removesImagesThatTheManagersReportUnused() {
+        FakeImageStore store = new FakeImageStore("a", "b", "c");
         try (ImageCleanup cleanup = new ImageCleanup(20, store, store)) {
             cleanup.start();
             await().until(() -> !cleanup.takeCandidates().isEmpty());
@@ -82,8 +82,8 @@ class ImageCleanupTest {
     }
 
     @Test
-    void doesNothingWhereNobodyCanTellHowFullItIs() throws Exception {
-        Store store = new Store("a");
+    void doesNothingWhenDiskUsageIsUnknown() throws Exception {
+        FakeImageStore store = new FakeImageStore("a");
         ImageCleanup cleanup = new ImageCleanup(1, store, () -> {
             throw new IOException("no such disk");
         });

@@ -23,22 +23,22 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Tests the desired network state of a node, computed from the mesh and routes that managers send. */
 class DataPathTest {
 
-    private static final HostNetworkState BARE = new HostNetworkState(List.of(), List.of());
+    private static final HostNetworkState EMPTY_HOST = new HostNetworkState(List.of(), List.of());
 
-    private static DataPath of(int node, Mesh mesh, Route... routes) {
-        return DataPath.of(new NetworkTable(mesh, List.of(routes)), "node" + node, "mure-wg", BARE);
+    private static DataPath dataPath(int node, Mesh mesh, Route... routes) {
+        return DataPath.of(new NetworkTable(mesh, List.of(routes)), "node" + node, "mure-wg", EMPTY_HOST);
     }
 
     @Test
-    void aNodeHasAPartInNetworksIfThereHaveBeenAnyAndItHasANumber() {
+    void includesANodeOnlyIfTheMeshExistsAndTheNodeHasANumber() {
         assertThat(DataPath.includesNode(new NetworkTable(Mesh.getDefaultInstance(), List.of()), "node1")).isFalse();
         assertThat(DataPath.includesNode(new NetworkTable(mesh(2), List.of()), "node3")).isFalse();
         assertThat(DataPath.includesNode(new NetworkTable(mesh(2), List.of()), "node2")).isTrue();
     }
 
     @Test
-    void eachPeerHasItsPartOfEachNetworkThatReachesSoFar() {
-        DataPath path = of(1, mesh(9, network(SHOP, "10.64.0.0/18"), network(BACK, "10.5.0.0/26")));
+    void eachPeerGetsItsRangeOfEveryNetworkThatIsLargeEnough() {
+        DataPath path = dataPath(1, mesh(9, network(SHOP, "10.64.0.0/18"), network(BACK, "10.5.0.0/26")));
         assertThat(path.address()).isEqualTo("10.127.240.1");
         assertThat(path.fallbackDnsAddress()).isEqualTo("10.127.255.254");
         assertThat(path.peers()).hasSize(8);
@@ -49,25 +49,25 @@ class DataPathTest {
     }
 
     @Test
-    void aNodeWithoutAKeyIsNoPeer() {
+    void aNodeWithoutAKeyIsNotAPeer() {
         Mesh mesh = mesh(3);
         Mesh broken = mesh.toBuilder().setNodes(1, mesh.getNodes(1).toBuilder().clearPublicKey()).build();
-        assertThat(of(1, broken).peers()).singleElement().extracting(Peer::endpoint).isEqualTo("192.0.2.3:7373");
+        assertThat(dataPath(1, broken).peers()).singleElement().extracting(Peer::endpoint).isEqualTo("192.0.2.3:7373");
     }
 
     @Test
-    void routesDontDependOnHowManyNodesThereAre() {
-        Mesh few = mesh(2, network(SHOP, "10.64.0.0/18"));
-        assertThat(of(1, few).routes()).map(way -> way.destination() + " " + way.device() + " " + way.source())
+    void routesDoNotDependOnTheNodeCount() {
+        Mesh smallMesh = mesh(2, network(SHOP, "10.64.0.0/18"));
+        assertThat(dataPath(1, smallMesh).routes()).map(route -> route.destination() + " " + route.device() + " " + route.source())
                 .containsExactly(
                         "10.127.240.0/20 mure-wg 10.127.240.1", "10.64.0.0/19 mure-wg 10.127.240.1",
                         "10.64.32.0/19 mure-wg 10.127.240.1");
-        assertThat(of(1, mesh(100, network(SHOP, "10.64.0.0/18"))).routes()).isEqualTo(of(1, few).routes());
+        assertThat(dataPath(1, mesh(100, network(SHOP, "10.64.0.0/18"))).routes()).isEqualTo(dataPath(1, smallMesh).routes());
     }
 
     @Test
-    void theEngineGivesAddressesOnlyWhereAnybodyMayJoin() {
-        List<Bridge> bridges = of(2, mesh(2, network(BACK, "10.64.64.0/18"),
+    void theEngineAssignsAddressesOnlyInAttachableNetworks() {
+        List<Bridge> bridges = dataPath(2, mesh(2, network(BACK, "10.64.64.0/18"),
                 network(SHOP, "10.64.0.0/18", Network.newBuilder().setAttachable(true)))).bridges();
         assertThat(bridges).map(Bridge::device).containsExactly("mure-back567890", "mure-shop567890");
         assertThat(bridges).map(Bridge::gateway).containsExactly("10.64.65.1", "10.64.1.1");
@@ -78,16 +78,16 @@ class DataPathTest {
     /** Each row has the MTU option and the resulting MTU when the mesh's MTU is 1420. */
     @ParameterizedTest
     @CsvSource({"1400,1400", "9000,1420", "large,1420", "10,1420", "'',1420"})
-    void packetsAreAsSmallAsSomebodyWants(String option, int mtu) {
+    void honorsAValidMtuOptionUpToTheMeshMtu(String option, int mtu) {
         Network.Builder network = Network.newBuilder()
                 .addOptions(Label.newBuilder().setKey("com.docker.network.driver.mtu").setValue(option));
-        assertThat(of(1, mesh(2, network(SHOP, "10.64.0.0/18", network))).bridges()).singleElement()
+        assertThat(dataPath(1, mesh(2, network(SHOP, "10.64.0.0/18", network))).bridges()).singleElement()
                 .extracting(bridge -> bridge.mtu(1420)).isEqualTo(mtu);
     }
 
     @Test
-    void aNodeWithTooHighANumberReachesANetworkButHasNoPartOfIt() {
-        DataPath path = of(8, mesh(8, network(BACK, "10.5.0.0/26")));
+    void aNodeNumberBeyondTheSubnetGetsRoutesButNoBridge() {
+        DataPath path = dataPath(8, mesh(8, network(BACK, "10.5.0.0/26")));
         assertThat(path.bridges()).isEmpty();
         assertThat(path.routes()).hasSize(3);
     }
@@ -104,12 +104,12 @@ class DataPathTest {
             ; flush    | 10.64.0.200            | true  |
                        | 10.64.0.200            | true  |
             """)
-    void aVirtualIpLeadsToTasksOfItsNetwork(String virtual, String tasks, boolean expected, String verdict) {
-        Route route = route(SHOP, virtual == null ? "" : virtual, tasks == null ? new String[0] : tasks.split(",", -1))
+    void aVirtualIpForwardsToTasksInItsNetwork(String virtualIp, String tasks, boolean tasksExpected, String verdict) {
+        Route route = route(SHOP, virtualIp == null ? "" : virtualIp, tasks == null ? new String[0] : tasks.split(",", -1))
                 .toBuilder()
-                .setTasksExpected(expected)
+                .setTasksExpected(tasksExpected)
                 .build();
-        String rules = of(1, mesh(1, network(SHOP, "10.64.0.0/18")), route).firewall();
+        String rules = dataPath(1, mesh(1, network(SHOP, "10.64.0.0/18")), route).firewall();
         if (verdict == null) {
             assertThat(rules).doesNotContain("to_", "flush").contains("map services { type ipv4_addr : verdict; }");
         } else {
@@ -119,7 +119,7 @@ class DataPathTest {
     }
 
     @Test
-    void publishedPortsChangeNothing() {
+    void publishedPortsDoNotAffectTheNetworkTable() {
         Mesh mesh = mesh(1, network(SHOP, "10.64.0.0/18"));
         Route web = route(SHOP, "10.64.0.5", "10.64.0.200");
         NetworkTable table = new NetworkTable(mesh, List.of(web));
@@ -131,8 +131,8 @@ class DataPathTest {
     }
 
     @Test
-    void onlyOwnTasksCanMeetThemselves() {
-        DataPath path = of(1, mesh(2, network(SHOP, "10.64.0.0/18")),
+    void onlyLocalTasksGetHairpinRules() {
+        DataPath path = dataPath(1, mesh(2, network(SHOP, "10.64.0.0/18")),
                 route(SHOP, "10.64.0.5", "10.64.0.200", "10.64.1.77"));
         assertThat(path.firewall()).contains("set self { type ipv4_addr . ipv4_addr;"
                 + " elements = { 10.64.0.200 . 10.64.0.200 }; }");
@@ -140,27 +140,27 @@ class DataPathTest {
     }
 
     @Test
-    void aSingleNodeIsItsOwnSecondNameServer() {
-        assertThat(of(1, mesh(1)).firewall()).contains("chain names { dnat to 10.127.240.1; }");
-        assertThat(of(1, mesh(3)).firewall()).contains(
+    void aSingleNodeIsItsOwnFallbackDnsServer() {
+        assertThat(dataPath(1, mesh(1)).firewall()).contains("chain names { dnat to 10.127.240.1; }");
+        assertThat(dataPath(1, mesh(3)).firewall()).contains(
                 "chain names { dnat to numgen inc mod 2 map { 0 : 10.127.240.2, 1 : 10.127.240.3 }; }");
     }
 
     @Test
-    void addressesOfOthersStayTheirs() throws IOException {
+    void rejectsASubnetThatIsInvalidOrOverlapsAHostRoute() throws IOException {
         Mesh mesh = mesh(1, network(SHOP, "10.64.0.0/18"), network(BACK, "none"));
-        String lan = """
+        String lanRoutes = """
                 [{"dst": "10.64.3.0/24", "dev": "eth1"}]""";
         DataPath path = DataPath.of(new NetworkTable(mesh, List.of(route(SHOP, "10.64.0.5", "10.64.0.200"))), "node1",
-                "mure-wg", HostNetworkState.parse("[]", lan));
+                "mure-wg", HostNetworkState.parse("[]", lanRoutes));
         assertThat(path.rejected()).containsEntry(SHOP, "10.64.0.0/18 overlaps 10.64.3.0/24 (eth1)")
                 .containsEntry(BACK, "its range none is invalid");
         assertThat(path.bridges()).isEmpty();
         assertThat(path.firewall()).doesNotContain("10.64.");
 
-        DataPath first = DataPath.of(new NetworkTable(mesh, List.of()), "node1", "mure-wg",
+        DataPath withExistingBridge = DataPath.of(new NetworkTable(mesh, List.of()), "node1", "mure-wg",
                 HostNetworkState.parse("""
-                        [{"ifindex": 7, "ifname": "mure-shop567890"}]""", lan));
-        assertThat(first.bridges()).as("it was there first").hasSize(1);
+                        [{"ifindex": 7, "ifname": "mure-shop567890"}]""", lanRoutes));
+        assertThat(withExistingBridge.bridges()).as("it was there first").hasSize(1);
     }
 }

@@ -10,34 +10,34 @@ import org.junit.jupiter.api.Test;
 /** Tests {@link FirewalldZone} against `nft` output recorded with firewalld 2.5. */
 class FirewalldZoneTest {
 
-    private final Machine machine = new Machine();
-    private final FirewalldZone zone = new FirewalldZone(machine, List.of("mure-wg", "mure-ports"));
+    private final FakeHost host = new FakeHost();
+    private final FirewalldZone zone = new FirewalldZone(host, List.of("mure-wg", "mure-ports"));
 
     @Test
-    void interfacesAreInAZoneAgainAfterEachReload() throws Exception {
-        machine.rules = "table inet firewalld { # progname firewalld\n\tflags owner,persist\n}\n";
+    void addsInterfacesToTheZoneAgainAfterAReload() throws Exception {
+        host.rules = "table inet firewalld { # progname firewalld\n\tflags owner,persist\n}\n";
         zone.addInterfaces();
-        assertThat(machine.calls).containsExactly("--zone=trusted --change-interface=mure-wg",
+        assertThat(host.calls).containsExactly("--zone=trusted --change-interface=mure-wg",
                 "--zone=trusted --change-interface=mure-ports");
 
-        machine.calls.clear();
-        machine.rules = "\t\tiifname \"mure-wg\" jump filter_IN_trusted_to_HOST\n";
+        host.calls.clear();
+        host.rules = "\t\tiifname \"mure-wg\" jump filter_IN_trusted_to_HOST\n";
         zone.addInterfaces();
-        assertThat(machine.calls).containsExactly("--zone=trusted --change-interface=mure-ports");
+        assertThat(host.calls).containsExactly("--zone=trusted --change-interface=mure-ports");
 
-        machine.calls.clear();
+        host.calls.clear();
         zone.removeInterfaces();
-        assertThat(machine.calls).containsExactly("--zone=trusted --remove-interface=mure-wg");
+        assertThat(host.calls).containsExactly("--zone=trusted --remove-interface=mure-wg");
     }
 
     @Test
-    void firewalldThatDoesNotRunIsLeftAlone() throws Exception {
+    void doesNothingIfFirewalldIsNotRunning() throws Exception {
         zone.addInterfaces();
         zone.removeInterfaces();
-        assertThat(machine.calls).isEmpty();
+        assertThat(host.calls).isEmpty();
     }
 
-    private static final class Machine implements CommandRunner {
+    private static final class FakeHost implements CommandRunner {
 
         private final List<String> calls = new ArrayList<>();
         private String rules = "";

@@ -37,33 +37,33 @@ class HostNetworkStateTest {
              {"type": "local", "dst": "127.0.0.0/8", "dev": "lo", "table": "local"}]
             """;
 
-    private static HostNetworkState machine() throws IOException {
+    private static HostNetworkState host() throws IOException {
         return HostNetworkState.parse(LINKS, ROUTES);
     }
 
     @Test
-    void rangesOfOthersAreWhatTheMachineReachesWithoutUs() throws IOException {
-        assertThat(machine().foreignRoutes()).map(way -> way.destination() + " " + way.device()).containsExactly(
+    void foreignRangesAreTheHostRoutesNotCreatedByMure() throws IOException {
+        assertThat(host().foreignRoutes()).map(route -> route.destination() + " " + route.device()).containsExactly(
                 "192.0.2.0/24 eth0",
                 "198.51.100.0/24 eth1", "172.17.0.0/16 docker0", "100.64.0.7/32 tailscale0");
-        assertThat(machine().hostAddresses()).contains("192.0.2.1", "198.51.100.1").doesNotContain("10.64.0.129");
+        assertThat(host().hostAddresses()).contains("192.0.2.1", "198.51.100.1").doesNotContain("10.64.0.129");
     }
 
     @Test
-    void packetsOfTheMeshFitIntoThoseOfTheWayToEveryPeer() throws IOException {
-        assertThat(machine().meshMtu(List.of("192.0.2.7"))).isEqualTo(1420);
-        assertThat(machine().meshMtu(List.of("192.0.2.7", "198.51.100.3"))).isEqualTo(1320);
-        assertThat(machine().meshMtu(List.of("127.0.0.1", "2001:db8::1"))).isEqualTo(1420);
-        assertThat(machine().meshMtu(List.of())).isEqualTo(1420);
+    void meshMtuFitsTheRouteToEveryPeer() throws IOException {
+        assertThat(host().meshMtu(List.of("192.0.2.7"))).isEqualTo(1420);
+        assertThat(host().meshMtu(List.of("192.0.2.7", "198.51.100.3"))).isEqualTo(1320);
+        assertThat(host().meshMtu(List.of("127.0.0.1", "2001:db8::1"))).isEqualTo(1420);
+        assertThat(host().meshMtu(List.of())).isEqualTo(1420);
     }
 
     @Test
-    void onlyWhatDiffersIsChanged() throws IOException {
+    void changesOnlyWhatDiffers() throws IOException {
         NetworkTable table = new NetworkTable(SampleNetworkTables.mesh(2,
                 SampleNetworkTables.network(SampleNetworkTables.SHOP, "10.64.0.0/18", Network.newBuilder())),
                 List.of());
-        DataPath path = DataPath.of(table, "node1", "mure-wg", machine());
-        assertThat(KernelConfigurator.ipCommands(path, path.bridges(), machine(), "mure-wg")).containsExactly(
+        DataPath path = DataPath.of(table, "node1", "mure-wg", host());
+        assertThat(KernelConfigurator.ipCommands(path, path.bridges(), host(), "mure-wg")).containsExactly(
                 "route replace 10.127.240.0/20 dev mure-wg src 10.127.240.1",
                 "route replace 10.64.32.0/19 dev mure-wg src 10.127.240.1",
                 "route replace 10.64.0.128/25 dev mure-shop567890 src 10.64.0.129",
@@ -72,7 +72,7 @@ class HostNetworkStateTest {
     }
 
     @Test
-    void whatIsNoAnswerOfIpIsSaidSo() {
+    void rejectsUnparsableIpOutput() {
         assertThatExceptionOfType(IOException.class).isThrownBy(() -> HostNetworkState.parse("Usage: ip", "[]"))
                 .withMessageStartingWith("can't parse the output of `ip`");
     }

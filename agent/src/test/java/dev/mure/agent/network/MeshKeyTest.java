@@ -18,17 +18,17 @@ class MeshKeyTest {
     private Path directory;
 
     @Test
-    void staysAndIsItsOwnersOnly() throws IOException {
+    void isPersistedAndReadableOnlyByItsOwner() throws IOException {
         Path file = directory.resolve("key");
-        MeshKey made = MeshKey.open(file);
-        assertThat(made.publicKey()).hasSize(32);
-        assertThat(MeshKey.open(file).publicKey()).isEqualTo(made.publicKey());
+        MeshKey created = MeshKey.open(file);
+        assertThat(created.publicKey()).hasSize(32);
+        assertThat(MeshKey.open(file).publicKey()).isEqualTo(created.publicKey());
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file))).isEqualTo("rw-------");
     }
 
     /** The expected value is the output of `wg pubkey` for the same private key. */
     @Test
-    void thePublicKeyIsThatOfWireGuard() throws IOException {
+    void derivesTheSamePublicKeyAsWireGuard() throws IOException {
         HexFormat hex = HexFormat.of();
         Path file = directory.resolve("key");
         Files.writeString(file, Base64.getEncoder().encodeToString(
@@ -38,7 +38,7 @@ class MeshKeyTest {
     }
 
     @Test
-    void aBrokenOneSaysWhatToDo() throws IOException {
+    void rejectsACorruptKeyFileWithAdvice() throws IOException {
         Path file = directory.resolve("key");
         for (String content : new String[]{"", "?", "c2hvcnQ="}) {
             Files.writeString(file, content);

@@ -21,27 +21,27 @@ class MeshLinkTest {
      * configuration.
      */
     @Test
-    void configuresNothingWhenTheAgentDiesBeforeItHasSaidAll() throws Exception {
-        assertThat(configured("[Interface]\nListenPort = 1\n" + MeshLink.END_MARKER))
+    void appliesNothingIfTheConfigurationIsTruncated() throws Exception {
+        assertThat(runSync("[Interface]\nListenPort = 1\n" + MeshLink.END_MARKER))
                 .startsWith("[Interface]\nListenPort = 1\n");
-        assertThat(configured("")).isEqualTo("nothing");
-        assertThat(configured("[Interface]\n")).isEqualTo("nothing");
+        assertThat(runSync("")).isEqualTo("nothing");
+        assertThat(runSync("[Interface]\n")).isEqualTo("nothing");
     }
 
     /** Runs the sync script with the given input, and returns the configuration that `wg` receives. */
-    private String configured(String said) throws IOException, InterruptedException {
-        Path got = directory.resolve("got");
-        Files.writeString(got, "nothing");
+    private String runSync(String config) throws IOException, InterruptedException {
+        Path received = directory.resolve("got");
+        Files.writeString(received, "nothing");
         Path wg = directory.resolve("wg");
-        Files.writeString(wg, "#!/bin/sh\ncat \"$3\" >" + got + "\n");
+        Files.writeString(wg, "#!/bin/sh\ncat \"$3\" >" + received + "\n");
         Files.setPosixFilePermissions(wg, PosixFilePermissions.fromString("rwx------"));
         ProcessBuilder shell = new ProcessBuilder("sh", "-c", MeshLink.SYNC_SCRIPT, "mure-test");
-        shell.environment().merge("PATH", directory.toString(), (path, own) -> own + ":" + path);
+        shell.environment().merge("PATH", directory.toString(), (inheritedPath, stubDirectory) -> stubDirectory + ":" + inheritedPath);
         Process process = shell.start();
-        try (OutputStream input = process.getOutputStream()) {
-            input.write(said.getBytes(StandardCharsets.UTF_8));
+        try (OutputStream stdin = process.getOutputStream()) {
+            stdin.write(config.getBytes(StandardCharsets.UTF_8));
         }
         assertThat(process.waitFor()).isZero();
-        return Files.readString(got);
+        return Files.readString(received);
     }
 }

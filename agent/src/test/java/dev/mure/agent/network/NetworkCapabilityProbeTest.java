@@ -28,29 +28,29 @@ class NetworkCapabilityProbeTest {
             000001ffffffffff | ip nft wg              | dev/net/tun                   | the kernel has no WireGuard: install the package wireguard-go
             000001ffffffffff | ip nft wg wireguard-go | nothing                       | the kernel has no WireGuard, and without /dev/net/tun wireguard-go can't take its place
             """)
-    void saysWhatAMachineLacks(String rights, String programs, String file, String trouble) throws Exception {
-        write("proc/self/status", "Name:\tjava\nCapEff:\t" + rights + "\n");
+    void reportsTheMissingPrerequisite(String capabilities, String programs, String file, String expectedProblem) throws Exception {
+        write("proc/self/status", "Name:\tjava\nCapEff:\t" + capabilities + "\n");
         write("proc/sys/kernel/osrelease", "6.1\n");
         write(file, "kernel/drivers/net/wireguard/wireguard.ko.xz: \n");
-        assertThat(new NetworkCapabilityProbe(root, new Programs(List.of(programs.split(" ", -1)))).findProblem()
+        assertThat(new NetworkCapabilityProbe(root, new FakeHost(List.of(programs.split(" ", -1)))).findProblem()
                 .orElse(null))
-                .isEqualTo(trouble);
+                .isEqualTo(expectedProblem);
     }
 
     /** The error is that of Ubuntu 20.04, which has all the required executables. */
     @Test
-    void aMachineIsTriedUntilItsKernelTakesOurRules() throws Exception {
+    void probesAgainUntilTheKernelAcceptsTheRules() throws Exception {
         write("proc/self/status", "CapEff:\t000001ffffffffff\n");
         write("sys/module/wireguard", "");
-        Programs machine = new Programs(List.of("ip", "nft", "wg"));
-        NetworkCapabilityProbe abilities = new NetworkCapabilityProbe(root, machine);
-        machine.refusal = "nft: /dev/stdin:11:43-50: Error: concatenated types not supported in interval sets";
-        assertThat(abilities.findProblem())
-                .contains("the kernel or nftables is too old for the network rules: " + machine.refusal);
-        machine.refusal = "";
-        assertThat(abilities.findProblem()).isEmpty();
-        machine.refusal = "not asked any more";
-        assertThat(abilities.findProblem()).isEmpty();
+        FakeHost host = new FakeHost(List.of("ip", "nft", "wg"));
+        NetworkCapabilityProbe probe = new NetworkCapabilityProbe(root, host);
+        host.nftError = "nft: /dev/stdin:11:43-50: Error: concatenated types not supported in interval sets";
+        assertThat(probe.findProblem())
+                .contains("the kernel or nftables is too old for the network rules: " + host.nftError);
+        host.nftError = "";
+        assertThat(probe.findProblem()).isEmpty();
+        host.nftError = "not asked any more";
+        assertThat(probe.findProblem()).isEmpty();
     }
 
     private void write(String file, String content) throws IOException {
@@ -58,28 +58,28 @@ class NetworkCapabilityProbeTest {
         Files.writeString(root.resolve(file), content);
     }
 
-    private static final class Programs implements CommandRunner {
+    private static final class FakeHost implements CommandRunner {
 
-        private final List<String> present;
-        private String refusal = "";
+        private final List<String> installed;
+        private String nftError = "";
 
-        Programs(List<String> present) {
-            this.present = present;
+        FakeHost(List<String> installed) {
+            this.installed = installed;
         }
 
         @Override
         public String run(String input, List<String> command) throws IOException {
             assertThat(command).as("only tries").startsWith("nft", "--check");
             assertThat(input).contains("table ip mure");
-            if (!refusal.isEmpty()) {
-                throw new IOException(refusal);
+            if (!nftError.isEmpty()) {
+                throw new IOException(nftError);
             }
             return "";
         }
 
         @Override
         public boolean isInstalled(String program) {
-            return present.contains(program);
+            return installed.contains(program);
         }
     }
 }

@@ -47,7 +47,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class NodeNetworksTest {
 
-    private static final Duration SOON = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     private static final String SHOP = "shop567890123456789012345";
     private static final String BACK = "back567890123456789012345";
@@ -69,11 +69,11 @@ class NodeNetworksTest {
     static void start() throws Exception {
         lan = TestLan.startOrSkip(3);
         for (TestHost host : lan.hosts()) {
-            host.serveNames();
+            host.listenOnDnsPort();
         }
-        haveOthers();
-        before = lan.traces();
-        Mesh.Builder all = Mesh.newBuilder().setSubnet("10.127.240.0/20")
+        createForeignResources();
+        before = lan.networkState();
+        Mesh.Builder meshBuilder = Mesh.newBuilder().setSubnet("10.127.240.0/20")
                 .addNetworks(network(BACK, "back", "10.64.64.0/18").setNetwork(
                         Network.newBuilder().setSubnet("10.64.64.0/18").setInternal(true)))
                 .addNetworks(network(CLASH, "clash", "10.9.0.0/16"))
@@ -82,46 +82,46 @@ class NodeNetworksTest {
         for (TestHost host : lan.hosts()) {
             NetworkMembership membership = host.networks().membership();
             assertThat(membership.getTrouble()).isEmpty();
-            all.addNodes(MeshNode.newBuilder().setNodeId(host.nodeId()).setNumber(host.number())
+            meshBuilder.addNodes(MeshNode.newBuilder().setNodeId(host.nodeId()).setNumber(host.number())
                     .setPublicKey(membership.getPublicKey())
-                    .setAddress(host.place()));
-            follow(host, new NetworkTable(mesh, List.of()));
+                    .setAddress(host.endpoint()));
+            apply(host, new NetworkTable(mesh, List.of()));
         }
-        assertThat(lan.traces()).as("before the first network").containsExactlyElementsOf(before);
-        mesh = all.build();
-        follow(web(SHOP1, SHOP2));
-        haveTasks();
+        assertThat(lan.networkState()).as("before the first network").containsExactlyElementsOf(before);
+        mesh = meshBuilder.build();
+        apply(webRoute(SHOP1, SHOP2));
+        startTasks();
     }
 
     @BeforeEach
-    void goByBothTasks() throws Exception {
-        follow(web(SHOP1, SHOP2));
+    void routeToBothTasks() throws Exception {
+        apply(webRoute(SHOP1, SHOP2));
     }
 
     /** Creates networks, containers and firewall rules that do not belong to Mure. */
-    private static void haveOthers() throws Exception {
+    private static void createForeignResources() throws Exception {
         for (TestHost host : lan.hosts()) {
             String _ = host.docker("network", "create", "--subnet", "10.9." + host.number() + ".0/24", "mine");
         }
-        lan.host(1).serve("mine", "mine", "");
+        lan.host(1).runServer("mine", "mine", "");
         String _ = lan.host(1).run("iptables", "-I", "DOCKER-USER", "-m", "conntrack", "--ctorigdstport", "8082", "-j",
                 "REJECT");
         String _ = lan.host(1).run("iptables", "-I", "DOCKER-USER", "-d", lan.host(2).address(), "-j", "REJECT");
         String _ = lan.host(3).docker("network", "create", "--subnet", "10.9.9.0/24", "shop");
     }
 
-    private static void haveTasks() throws Exception {
-        assertThat(lan.host(1).networks().join(SHOP, SOON)).isEqualTo("shop");
-        lan.host(1).serve("shop1", "shop", SHOP1, "-p", "8081:80", "-p", "8082:80");
-        lan.host(1).serve("attached1", "shop", "");
-        assertThat(lan.host(2).networks().join(SHOP, SOON)).isEqualTo("shop");
-        lan.host(2).serve("shop2", "shop", SHOP2);
-        assertThat(lan.host(2).networks().join(BACK, SOON)).isEqualTo("back");
-        lan.host(2).serve("back2", "back", BACK2);
-        lan.host(2).serve("both2", "back", BOTH2_BACK);
+    private static void startTasks() throws Exception {
+        assertThat(lan.host(1).networks().join(SHOP, TIMEOUT)).isEqualTo("shop");
+        lan.host(1).runServer("shop1", "shop", SHOP1, "-p", "8081:80", "-p", "8082:80");
+        lan.host(1).runServer("attached1", "shop", "");
+        assertThat(lan.host(2).networks().join(SHOP, TIMEOUT)).isEqualTo("shop");
+        lan.host(2).runServer("shop2", "shop", SHOP2);
+        assertThat(lan.host(2).networks().join(BACK, TIMEOUT)).isEqualTo("back");
+        lan.host(2).runServer("back2", "back", BACK2);
+        lan.host(2).runServer("both2", "back", BOTH2_BACK);
         String _ = lan.host(2).docker("network", "connect", "--ip", BOTH2_SHOP, "shop", "both2");
-        assertThat(lan.host(3).networks().join(BACK, SOON)).isEqualTo("back");
-        lan.host(3).serve("back3", "back", BACK3);
+        assertThat(lan.host(3).networks().join(BACK, TIMEOUT)).isEqualTo("back");
+        lan.host(3).runServer("back3", "back", BACK3);
         for (TestHost host : lan.hosts()) {
             host.networks().onContainersChanged();
         }
@@ -139,7 +139,7 @@ class NodeNetworksTest {
     }
 
     /** Builds the route of a service in the network {@code shop}. */
-    private static Route web(String... tasks) {
+    private static Route webRoute(String... tasks) {
         Route.Builder route = Route.newBuilder().setServiceId("web")
                 .addNetworks(RouteNetwork.newBuilder().setNetworkId(SHOP).setVirtualIp(WEB));
         for (String task : tasks) {
@@ -149,59 +149,59 @@ class NodeNetworksTest {
         return route.build();
     }
 
-    private static void follow(Route web) throws Exception {
+    private static void apply(Route webRoute) throws Exception {
         for (TestHost host : lan.hosts()) {
-            follow(host, new NetworkTable(mesh, List.of(web)));
+            apply(host, new NetworkTable(mesh, List.of(webRoute)));
         }
     }
 
-    private static void follow(TestHost host, NetworkTable table) throws Exception {
-        host.networks().apply(table).get(SOON.toSeconds(), TimeUnit.SECONDS);
+    private static void apply(TestHost host, NetworkTable table) throws Exception {
+        host.networks().apply(table).get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     }
 
     @Test
-    void tasksMeetAcrossNodesAndSeeWhoAsks() throws Exception {
-        assertThat(lan.host(1).ask("shop1", SHOP2)).contains("shop2 " + SHOP1);
-        assertThat(lan.host(2).ask("shop2", SHOP1)).contains("shop1 " + SHOP2);
-        assertThat(lan.host(3).ask("back3", BACK2)).contains("back2 " + BACK3);
-        assertThat(lan.host(1).download("shop1", SHOP2)).as("large packets").isEqualTo(TestHost.LARGE);
+    void tasksConnectAcrossNodesAndSeeTheClientAddress() throws Exception {
+        assertThat(lan.host(1).request("shop1", SHOP2)).contains("shop2 " + SHOP1);
+        assertThat(lan.host(2).request("shop2", SHOP1)).contains("shop1 " + SHOP2);
+        assertThat(lan.host(3).request("back3", BACK2)).contains("back2 " + BACK3);
+        assertThat(lan.host(1).download("shop1", SHOP2)).as("large packets").isEqualTo(TestHost.LARGE_FILE_SIZE);
     }
 
     /** An agent proxies connections to published ports from the host's network namespace. */
     @Test
-    void aHostReachesItsOwnTasks() throws Exception {
-        assertThat(lan.host(1).ask(SHOP1)).contains("shop1 10.64.0.129");
-        assertThat(lan.host(2).ask(BACK2)).contains("back2 10.64.65.1");
+    void aHostReachesItsLocalTasks() throws Exception {
+        assertThat(lan.host(1).request(SHOP1)).contains("shop1 10.64.0.129");
+        assertThat(lan.host(2).request(BACK2)).contains("back2 10.64.65.1");
     }
 
     @Test
     void aTaskInTwoNetworksHasAnAddressInEach() throws Exception {
-        assertThat(lan.host(2).ask("both2", SHOP1)).contains("shop1 " + BOTH2_SHOP);
-        assertThat(lan.host(2).ask("both2", BACK3)).contains("back3 " + BOTH2_BACK);
-        follow(web(SHOP2));
-        assertThat(lan.host(2).ask("both2", WEB)).as("by a virtual IP to a neighbour").contains("shop2 " + BOTH2_SHOP);
-        assertThat(lan.host(1).ask("shop1", BOTH2_SHOP)).contains("both2 " + SHOP1);
-        assertThat(lan.host(3).ask("back3", BOTH2_BACK)).contains("both2 " + BACK3);
+        assertThat(lan.host(2).request("both2", SHOP1)).contains("shop1 " + BOTH2_SHOP);
+        assertThat(lan.host(2).request("both2", BACK3)).contains("back3 " + BOTH2_BACK);
+        apply(webRoute(SHOP2));
+        assertThat(lan.host(2).request("both2", WEB)).as("by a virtual IP to a neighbour").contains("shop2 " + BOTH2_SHOP);
+        assertThat(lan.host(1).request("shop1", BOTH2_SHOP)).contains("both2 " + SHOP1);
+        assertThat(lan.host(3).request("back3", BOTH2_BACK)).contains("both2 " + BACK3);
     }
 
     @Test
-    void aVirtualIpLeadsToTheTasksByTurns() throws Exception {
-        assertThat(List.of(lan.host(2).ask("shop2", WEB).orElseThrow(), lan.host(2).ask("shop2", WEB).orElseThrow()))
+    void aVirtualIpBalancesRoundRobin() throws Exception {
+        assertThat(List.of(lan.host(2).request("shop2", WEB).orElseThrow(), lan.host(2).request("shop2", WEB).orElseThrow()))
                 .as("from a task, which meets itself by the way")
                 .containsExactlyInAnyOrder("shop1 " + SHOP2, "shop2 10.64.1.1");
-        assertThat(List.of(lan.host(3).ask(WEB).orElseThrow(), lan.host(3).ask(WEB).orElseThrow()))
+        assertThat(List.of(lan.host(3).request(WEB).orElseThrow(), lan.host(3).request(WEB).orElseThrow()))
                 .as("from a host without a task")
                 .containsExactlyInAnyOrder("shop1 10.127.240.3", "shop2 10.127.240.3");
     }
 
     @Test
-    void whoIsNotInANetworkIsRefused() throws Exception {
+    void rejectsTrafficFromOutsideTheNetwork() throws Exception {
         for (String address : List.of(SHOP1, SHOP2, WEB)) {
-            assertThat(lan.host(2).ask("back2", address)).as("another network to %s", address).isEmpty();
-            assertThat(lan.host(1).ask("mine", address)).as("a foreign container to %s", address).isEmpty();
-            assertThat(lan.askFromOutsideBy(lan.host(1), address)).as("another machine to %s", address).isEmpty();
+            assertThat(lan.host(2).request("back2", address)).as("another network to %s", address).isEmpty();
+            assertThat(lan.host(1).request("mine", address)).as("a foreign container to %s", address).isEmpty();
+            assertThat(lan.requestFromOutsideVia(lan.host(1), address)).as("another machine to %s", address).isEmpty();
         }
-        assertThat(lan.host(1).ask("shop1", BACK2)).isEmpty();
+        assertThat(lan.host(1).request("shop1", BACK2)).isEmpty();
     }
 
     /**
@@ -210,23 +210,23 @@ class NodeNetworksTest {
      */
     @ParameterizedTest
     @CsvSource({"engine-28.rules,iptables-restore", "engine-29-nftables.rules,nft -f -"})
-    void theNewestEnginesLetMembersMeetAndNobodyElse(String rules, String program) throws Exception {
-        follow(web(SHOP2));
-        String text;
+    void rulesOfNewerEnginesAdmitOnlyNetworkMembers(String rules, String program) throws Exception {
+        apply(webRoute(SHOP2));
+        String ruleset;
         try (InputStream resource = Objects.requireNonNull(getClass().getResourceAsStream(rules))) {
-            text = new String(resource.readAllBytes(), StandardCharsets.UTF_8);
+            ruleset = new String(resource.readAllBytes(), StandardCharsets.UTF_8);
         }
         List<TestHost> hosts = List.of(lan.host(1), lan.host(2));
         List<String> before = List.of(hosts.get(0).run("iptables-save"), hosts.get(1).run("iptables-save"));
         try {
             for (TestHost host : hosts) {
                 host.pipe("*filter\nCOMMIT\n*nat\nCOMMIT\n", "iptables-restore");
-                host.pipe(text, program);
+                host.pipe(ruleset, program);
             }
-            assertThat(lan.host(1).ask("shop1", SHOP2)).contains("shop2 " + SHOP1);
-            assertThat(lan.host(1).ask("shop1", WEB)).contains("shop2 " + SHOP1);
-            assertThat(lan.host(2).ask("back2", SHOP2)).as("another network").isEmpty();
-            assertThat(lan.askFromOutsideBy(lan.host(2), SHOP2)).as("another machine").isEmpty();
+            assertThat(lan.host(1).request("shop1", SHOP2)).contains("shop2 " + SHOP1);
+            assertThat(lan.host(1).request("shop1", WEB)).contains("shop2 " + SHOP1);
+            assertThat(lan.host(2).request("back2", SHOP2)).as("another network").isEmpty();
+            assertThat(lan.requestFromOutsideVia(lan.host(2), SHOP2)).as("another machine").isEmpty();
         } finally {
             for (int i = 0; i < hosts.size(); i++) {
                 hosts.get(i).pipe("table ip docker-bridges\ndelete table ip docker-bridges\n", "nft -f -");
@@ -236,30 +236,30 @@ class NodeNetworksTest {
     }
 
     @Test
-    void nothingLeavesAnInternalNetwork() throws Exception {
+    void anInternalNetworkBlocksOutboundTraffic() throws Exception {
         String outside = lan.host(1).address();
-        assertThat(lan.host(2).ask("shop2", outside, 53)).isPresent();
-        assertThat(lan.host(2).ask("back2", outside, 53)).isEmpty();
+        assertThat(lan.host(2).request("shop2", outside, 53)).isPresent();
+        assertThat(lan.host(2).request("back2", outside, 53)).isEmpty();
     }
 
     @Test
-    void containersAndRulesOfOthersAreAsBefore() throws Exception {
-        assertThat(lan.host(1).ask("mine", lan.host(3).address(), 53)).isPresent();
-        assertThat(lan.host(1).ask("mine", lan.host(2).address(), 53)).as("a user's own rule").isEmpty();
-        assertThat(lan.host(1).ask("shop1", lan.host(2).address(), 53)).as("a user's own rule").isEmpty();
-        assertThat(lan.askFromOutside(lan.host(1).address(), 8081)).as("a port of the engine's").isPresent();
-        assertThat(lan.askFromOutside(lan.host(1).address(), 8082)).as("one that a user has closed").isEmpty();
+    void foreignContainersAndRulesAreUnaffected() throws Exception {
+        assertThat(lan.host(1).request("mine", lan.host(3).address(), 53)).isPresent();
+        assertThat(lan.host(1).request("mine", lan.host(2).address(), 53)).as("a user's own rule").isEmpty();
+        assertThat(lan.host(1).request("shop1", lan.host(2).address(), 53)).as("a user's own rule").isEmpty();
+        assertThat(lan.requestFromOutside(lan.host(1).address(), 8081)).as("a port of the engine's").isPresent();
+        assertThat(lan.requestFromOutside(lan.host(1).address(), 8082)).as("one that a user has closed").isEmpty();
     }
 
     @Test
-    void nameServersAreThisNodesAndThoseOfOthers() throws Exception {
+    void theFirstDnsServerIsLocalAndTheSecondRemote() throws Exception {
         List<String> servers = lan.host(1).networks().nameServers();
         assertThat(servers).containsExactly("10.127.240.1", "10.127.255.254");
-        assertThat(lan.host(1).ask("shop1", servers.get(0), 53)).contains(lan.host(1).name() + " " + SHOP1);
-        assertThat(lan.host(1).ask("shop1", servers.get(1), 53)).get().asString()
+        assertThat(lan.host(1).request("shop1", servers.get(0), 53)).contains(lan.host(1).name() + " " + SHOP1);
+        assertThat(lan.host(1).request("shop1", servers.get(1), 53)).get().asString()
                 .doesNotStartWith(lan.host(1).name())
                 .endsWith(" " + SHOP1);
-        assertThat(lan.host(2).ask("back2", servers.get(1), 53)).get().asString().endsWith(" " + BACK2);
+        assertThat(lan.host(2).request("back2", servers.get(1), 53)).get().asString().endsWith(" " + BACK2);
     }
 
     /** The firewalls are in the style of `ufw`, of hand-written rules, and of some distributions' defaults. */
@@ -267,14 +267,14 @@ class NodeNetworksTest {
     @ValueSource(strings = {"iptables -P INPUT DROP",
         "nft table inet own { chain in { type filter hook input priority 0; policy drop; }; }",
         "nft table inet own { chain in { type filter hook input priority 20; counter; reject; }; }"})
-    void namesAreFoundBehindFirewallsThatDropWhatTheyDontKnow(String firewall) throws Exception {
+    void dnsWorksBehindADefaultDenyFirewall(String firewall) throws Exception {
         TestHost host = lan.host(2);
         String _ = host.run("iptables", "-I", "INPUT", "-i", "eth0", "-j", "ACCEPT");
         try {
             String _ = host.run(firewall.split(" ", -1));
             host.networks().onContainersChanged();
-            await().atMost(SOON).until(() -> host.ask("shop2", "10.127.240.2", 53).isPresent());
-            assertThat(host.ask("shop2", host.address(), 53)).as("all else").isEmpty();
+            await().atMost(TIMEOUT).until(() -> host.request("shop2", "10.127.240.2", 53).isPresent());
+            assertThat(host.request("shop2", host.address(), 53)).as("all else").isEmpty();
         } finally {
             String _ = host.run("iptables", "-P", "INPUT", "ACCEPT");
             String _ = host.run("iptables", "-D", "INPUT", "-i", "eth0", "-j", "ACCEPT");
@@ -284,29 +284,29 @@ class NodeNetworksTest {
 
     /** Manually attached containers are not configured with Mure's DNS server, so they query an external one. */
     @Test
-    void whoeverJoinsByHandFindsServicesAsWell() throws Exception {
-        assertThat(lan.host(1).ask("attached1", SHOP2)).contains("shop2 10.64.0.128");
-        assertThat(lan.host(1).ask("attached1", "192.0.2.1", 53)).contains(lan.host(1).name() + " 10.64.0.128");
-        assertThatExceptionOfType(IOException.class).isThrownBy(() -> lan.host(2).serve("nobody", "back", ""))
+    void manuallyAttachedContainersReachTasksAndDns() throws Exception {
+        assertThat(lan.host(1).request("attached1", SHOP2)).contains("shop2 10.64.0.128");
+        assertThat(lan.host(1).request("attached1", "192.0.2.1", 53)).contains(lan.host(1).name() + " 10.64.0.128");
+        assertThatExceptionOfType(IOException.class).isThrownBy(() -> lan.host(2).runServer("nobody", "back", ""))
                 .withMessageContaining("no available IPv4 addresses");
     }
 
     @Test
-    void clientsWaitForTasksThatAreExpectedAndElseAreRefused() throws Exception {
-        follow(web().toBuilder().setTasksExpected(true).build());
-        CompletableFuture<Optional<String>> answer = new CompletableFuture<>();
+    void connectionsWaitForExpectedTasksAndAreOtherwiseRefused() throws Exception {
+        apply(webRoute().toBuilder().setTasksExpected(true).build());
+        CompletableFuture<Optional<String>> response = new CompletableFuture<>();
         Thread.ofVirtual().start(() -> {
             try {
-                answer.complete(lan.host(1).ask("attached1", WEB));
+                response.complete(lan.host(1).request("attached1", WEB));
             } catch (IOException | InterruptedException e) {
-                answer.completeExceptionally(e);
+                response.completeExceptionally(e);
             }
         });
-        await().atMost(SOON).until(() -> lan.host(1).isConnecting("attached1"));
-        follow(web(SHOP2));
-        assertThat(answer.get(SOON.toSeconds(), TimeUnit.SECONDS)).contains("shop2 10.64.0.128");
+        await().atMost(TIMEOUT).until(() -> lan.host(1).isConnecting("attached1"));
+        apply(webRoute(SHOP2));
+        assertThat(response.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).contains("shop2 10.64.0.128");
 
-        follow(web());
+        apply(webRoute());
         assertThatExceptionOfType(IOException.class)
                 .isThrownBy(() -> lan.host(1).docker("exec", "attached1", "nc", WEB, "80"))
                 .withMessageContaining("Connection refused");
@@ -314,123 +314,123 @@ class NodeNetworksTest {
 
     /** Otherwise a UDP client would keep sending to a task that is gone. */
     @Test
-    void flowsToATaskThatServesNoLongerAreForgotten() throws Exception {
-        follow(web(SHOP2));
+    void flushesUdpFlowsToATaskThatLeftTheRoutes() throws Exception {
+        apply(webRoute(SHOP2));
         String _ = lan.host(1).run("sh", "-c", "timeout 1 busybox nslookup -type=a db " + WEB + " || true");
         assertThat(lan.host(1).run("conntrack", "-L", "-p", "udp", "-r", SHOP2)).contains("dst=" + WEB);
-        follow(web(SHOP1));
+        apply(webRoute(SHOP1));
         assertThat(lan.host(1).run("conntrack", "-L", "-p", "udp", "-r", SHOP2)).doesNotContain("dst=" + WEB);
     }
 
     @Test
-    void whatOthersWipeIsMadeAgain() throws Exception {
+    void restoresDeletedRulesAndInterfaces() throws Exception {
         TestHost host = lan.host(2);
         String rules = host.run("nft", "list", "table", "ip", "mure");
         String routes = host.run("ip", "route");
         String _ = host.run("nft", "delete", "table", "ip", "mure");
         String _ = host.run("ip", "link", "del", host.device());
-        await().atMost(SOON).until(() -> host.ask("shop2", SHOP1).isPresent());
+        await().atMost(TIMEOUT).until(() -> host.request("shop2", SHOP1).isPresent());
         assertThat(host.run("nft", "list", "table", "ip", "mure")).isEqualTo(rules);
         assertThat(host.run("ip", "route").lines()).containsExactlyInAnyOrderElementsOf(routes.lines().toList());
     }
 
     @Test
-    void oneAgentOfAMachineHasItsNetworks() throws Exception {
-        try (NodeNetworks second = lan.host(1).open()) {
+    void onlyOneAgentPerHostManagesNetworks() throws Exception {
+        try (NodeNetworks second = lan.host(1).openNetworks()) {
             assertThat(second.membership().getTrouble())
                     .isEqualTo("another agent on this machine owns the interface " + lan.host(1).device());
             assertThat(second.isInMesh()).as("before it knows of one").isFalse();
             assertThat(second.apply(new NetworkTable(mesh, List.of()))).isNotDone();
             assertThat(second.isInMesh()).as("what is there needs not be its own").isTrue();
         }
-        assertThat(lan.host(1).ask("shop1", WEB)).isPresent();
+        assertThat(lan.host(1).request("shop1", WEB)).isPresent();
     }
 
     @Test
-    void aNodeMayGetAnotherAddress() throws Exception {
+    void recoversWhenANodeChangesItsAddress() throws Exception {
         TestHost host = lan.host(3);
-        assertThat(host.ask("back3", BACK2)).isPresent();
-        host.move(host.address(), "192.168.77.33");
+        assertThat(host.request("back3", BACK2)).isPresent();
+        host.changeAddress(host.address(), "192.168.77.33");
         host.networks().onContainersChanged();
-        await().atMost(SOON).until(() -> lan.host(2).ask("back2", BACK3).isPresent());
-        host.move("192.168.77.33", host.address());
+        await().atMost(TIMEOUT).until(() -> lan.host(2).request("back2", BACK3).isPresent());
+        host.changeAddress("192.168.77.33", host.address());
         host.networks().onContainersChanged();
-        await().atMost(SOON).until(() -> lan.host(2).ask("back2", BACK3).isPresent());
+        await().atMost(TIMEOUT).until(() -> lan.host(2).request("back2", BACK3).isPresent());
     }
 
     /** Containers keep the MTU with which their network was created. */
     @Test
-    void aWayMayTakeSmallerPacketsThanBefore() throws Exception {
+    void adaptsToASmallerPathMtu() throws Exception {
         TestHost host = lan.host(3);
         String _ = host.run("ip", "link", "set", "eth0", "mtu", "1300");
         host.networks().onContainersChanged();
-        await().atMost(SOON).until(() -> host.run("ip", "link", "show", host.device()).contains("mtu 1220"));
-        assertThat(host.download("back3", BACK2)).isEqualTo(TestHost.LARGE);
-        assertThat(lan.host(2).download("back2", BACK3)).isEqualTo(TestHost.LARGE);
+        await().atMost(TIMEOUT).until(() -> host.run("ip", "link", "show", host.device()).contains("mtu 1220"));
+        assertThat(host.download("back3", BACK2)).isEqualTo(TestHost.LARGE_FILE_SIZE);
+        assertThat(lan.host(2).download("back2", BACK3)).isEqualTo(TestHost.LARGE_FILE_SIZE);
         String _ = host.run("ip", "link", "set", "eth0", "mtu", "1500");
     }
 
     @Test
-    void aRemovedNetworkGoesFromTheEngineToo() throws Exception {
+    void deletesARemovedNetworkFromTheEngine() throws Exception {
         TestHost host = lan.host(2);
         MeshNetwork.Builder small = network("short67890", "short", "10.64.128.0/24");
         small.getNetworkBuilder().addOptions(Label.newBuilder().setKey(Mtu.OPTION).setValue("1300"));
-        Mesh more = mesh.toBuilder().addNetworks(small).build();
-        follow(host, new NetworkTable(more, List.of(web())));
-        List<String> without = host.traces();
-        assertThat(host.networks().join("short67890", SOON)).isEqualTo("short");
-        assertThat(host.traces()).contains("short");
+        Mesh extendedMesh = mesh.toBuilder().addNetworks(small).build();
+        apply(host, new NetworkTable(extendedMesh, List.of(webRoute())));
+        List<String> stateBeforeJoin = host.networkState();
+        assertThat(host.networks().join("short67890", TIMEOUT)).isEqualTo("short");
+        assertThat(host.networkState()).contains("short");
         assertThat(host.docker("network", "inspect", "short")).contains("\"" + Mtu.OPTION + "\": \"1300\"");
-        follow(host, new NetworkTable(mesh, List.of(web())));
-        await().atMost(SOON).until(() -> !host.traces().contains("short"));
+        apply(host, new NetworkTable(mesh, List.of(webRoute())));
+        await().atMost(TIMEOUT).until(() -> !host.networkState().contains("short"));
         assertThat(host.run("ip", "route")).doesNotContain("10.64.128.");
-        assertThat(without).contains("shop", "back").doesNotContain("short");
+        assertThat(stateBeforeJoin).contains("shop", "back").doesNotContain("short");
     }
 
     /** Otherwise the network would capture packets for the existing subnet. */
     @Test
-    void aNetworkIsNotMadeWhereItsAddressesAreTaken() {
+    void doesNotCreateANetworkThatOverlapsAnExistingSubnet() {
         assertThatExceptionOfType(ContainerRuntimeException.class)
-                .isThrownBy(() -> lan.host(1).networks().join(CLASH, SOON))
+                .isThrownBy(() -> lan.host(1).networks().join(CLASH, TIMEOUT))
                 .withMessageMatching("network " + CLASH
                         + " is not on this node: 10.9.0.0/16 overlaps 10.9.1.0/24 \\(br-[0-9a-f]+\\)");
     }
 
     /** An engine identifies networks by name, and this engine already has a different network with the same name. */
     @Test
-    void aNetworkGetsAnotherNameWhereItsOwnIsTaken() throws Exception {
-        assertThat(lan.host(3).networks().join(SHOP, SOON)).isEqualTo("shop-" + SHOP);
+    void appendsTheIdWhenTheNetworkNameIsTaken() throws Exception {
+        assertThat(lan.host(3).networks().join(SHOP, TIMEOUT)).isEqualTo("shop-" + SHOP);
     }
 
     @Test
-    void nobodyNoticesThatTheAgentStartsAnew() throws Exception {
+    void anAgentRestartDoesNotInterruptTraffic() throws Exception {
         TestHost host = lan.host(1);
-        List<String> made = host.traces();
-        AtomicBoolean ended = new AtomicBoolean();
-        CompletableFuture<List<Boolean>> requests = new CompletableFuture<>();
+        List<String> stateBeforeRestart = host.networkState();
+        AtomicBoolean done = new AtomicBoolean();
+        CompletableFuture<List<Boolean>> results = new CompletableFuture<>();
         Thread.ofVirtual().start(() -> {
-            List<Boolean> answered = new ArrayList<>();
+            List<Boolean> succeeded = new ArrayList<>();
             try {
-                while (!ended.get()) {
-                    answered.add(host.ask(WEB).isPresent());
+                while (!done.get()) {
+                    succeeded.add(host.request(WEB).isPresent());
                 }
-                requests.complete(answered);
+                results.complete(succeeded);
             } catch (IOException | InterruptedException e) {
-                requests.completeExceptionally(e);
+                results.completeExceptionally(e);
             }
         });
         for (int i = 0; i < 2; i++) {
             host.restartNetworks();
-            assertThat(host.ask("shop1", SHOP2)).as("while it is away").isPresent();
-            assertThat(host.ask("attached1", "192.0.2.1", 53)).as("names while it is away").get().asString()
+            assertThat(host.request("shop1", SHOP2)).as("while it is away").isPresent();
+            assertThat(host.request("attached1", "192.0.2.1", 53)).as("names while it is away").get().asString()
                     .doesNotStartWith(host.name());
-            follow(host, new NetworkTable(mesh, List.of(web(SHOP1, SHOP2))));
-            follow(host, new NetworkTable(mesh, List.of(web(SHOP1, SHOP2))));
-            assertThat(host.networks().join(SHOP, SOON)).isEqualTo("shop");
+            apply(host, new NetworkTable(mesh, List.of(webRoute(SHOP1, SHOP2))));
+            apply(host, new NetworkTable(mesh, List.of(webRoute(SHOP1, SHOP2))));
+            assertThat(host.networks().join(SHOP, TIMEOUT)).isEqualTo("shop");
         }
-        ended.set(true);
-        assertThat(requests.get(SOON.toSeconds(), TimeUnit.SECONDS)).isNotEmpty().doesNotContain(false);
-        assertThat(host.traces()).containsExactlyElementsOf(made);
+        done.set(true);
+        assertThat(results.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isNotEmpty().doesNotContain(false);
+        assertThat(host.networkState()).containsExactlyElementsOf(stateBeforeRestart);
     }
 
     /**
@@ -440,7 +440,7 @@ class NodeNetworksTest {
     @ParameterizedTest
     @CsvSource({"10.64.0.0/20,,ip route del 10.64.0.0/20", "10.64.0.0/20,table 52,ip route flush table 52",
         "0.0.0.0/0,table 52,ip rule add priority 100 lookup main suppress_prefixlength 0"})
-    void aRouteThatTakesWhatIsMeantForOtherNodesIsTold(String range, @Nullable String table, String remedy)
+    void reportsARouteThatCapturesMeshTraffic(String range, @Nullable String table, String fix)
             throws Exception {
         TestHost host = lan.host(1);
         try {
@@ -449,13 +449,13 @@ class NodeNetworksTest {
                     "ip rule add priority 5270 lookup 52")) {
                 String _ = host.run(step.split(" ", -1));
             }
-            assertThat(host.ask("shop1", SHOP2)).isEmpty();
-            await().atMost(SOON).untilAsserted(() -> assertThat(host.networks().membership().getRangesList())
+            assertThat(host.request("shop1", SHOP2)).isEmpty();
+            await().atMost(TIMEOUT).untilAsserted(() -> assertThat(host.networks().membership().getRangesList())
                     .contains(MachineRange.newBuilder().setSubnet(range).setInterface("vpn0").setInFront(true)
                             .build()));
-            String _ = host.run(remedy.split(" ", -1));
-            assertThat(host.ask("shop1", SHOP2)).isPresent();
-            await().atMost(SOON).untilAsserted(() -> assertThat(host.networks().membership().getRangesList())
+            String _ = host.run(fix.split(" ", -1));
+            assertThat(host.request("shop1", SHOP2)).isPresent();
+            await().atMost(TIMEOUT).untilAsserted(() -> assertThat(host.networks().membership().getRangesList())
                     .noneMatch(MachineRange::getInFront));
         } finally {
             String _ = host.run("sh", "-c",
@@ -465,38 +465,38 @@ class NodeNetworksTest {
 
     /** Engines from version 28 on block traffic from other nodes into networks that an older engine created. */
     @Test
-    void aNetworkOfAnOlderEngineIsMadeAnewWhenNothingIsInIt() throws Exception {
+    void recreatesANetworkOfAnOlderEngineOnceItIsEmpty() throws Exception {
         TestHost host = lan.host(2);
-        boolean closes = host.closesOldNetworks();
-        Mesh more = mesh.toBuilder().addNetworks(network("older67890", "older", "10.64.192.0/24")).build();
+        boolean blocksOldNetworks = host.blocksOldNetworks();
+        Mesh extendedMesh = mesh.toBuilder().addNetworks(network("older67890", "older", "10.64.192.0/24")).build();
         host.networks().close();
         String before = host.docker("network", "create", "--label", "mure.network=older67890", "--subnet",
                 "10.64.192.0/24", "--ip-range", "10.64.192.33/32", "--gateway", "10.64.192.33", "-o",
                 "com.docker.network.bridge.name=mure-older67890", "older").strip();
-        host.serve("old", "older", "10.64.192.34");
-        host.prepare("next", "older", "10.64.192.35");
+        host.runServer("old", "older", "10.64.192.34");
+        host.createServer("next", "older", "10.64.192.35");
         host.restartNetworks();
-        follow(host, new NetworkTable(more, List.of(web())));
-        assertThat(host.networks().join("older67890", SOON)).isEqualTo("older");
+        apply(host, new NetworkTable(extendedMesh, List.of(webRoute())));
+        assertThat(host.networks().join("older67890", TIMEOUT)).isEqualTo("older");
         assertThat(host.networks().membership().getOutdatedNetworkIdsList())
-                .isEqualTo(closes ? List.of("older67890") : List.of());
+                .isEqualTo(blocksOldNetworks ? List.of("older67890") : List.of());
         assertThat(host.docker("network", "inspect", "older")).as("while a task is in it").contains(before);
 
         host.removeContainers("old");
-        assertThat(host.networks().join("older67890", SOON)).isEqualTo("older");
+        assertThat(host.networks().join("older67890", TIMEOUT)).isEqualTo("older");
         assertThat(host.networks().membership().getOutdatedNetworkIdsList()).isEmpty();
-        assertThat(host.docker("network", "inspect", "older").contains(before)).isEqualTo(!closes);
+        assertThat(host.docker("network", "inspect", "older").contains(before)).isEqualTo(!blocksOldNetworks);
         String _ = host.docker("start", "next");
-        await("a task that was prepared before").atMost(SOON).until(() -> host.ask("10.64.192.35").isPresent());
+        await("a task that was prepared before").atMost(TIMEOUT).until(() -> host.request("10.64.192.35").isPresent());
 
         host.removeContainers("next");
-        follow(host, new NetworkTable(mesh, List.of(web())));
-        await().atMost(SOON).until(() -> !host.traces().contains("older"));
+        apply(host, new NetworkTable(mesh, List.of(webRoute())));
+        await().atMost(TIMEOUT).until(() -> !host.networkState().contains("older"));
     }
 
     @Test
     @Order(Integer.MAX_VALUE)
-    void nothingIsLeftOfAHostThatLeaves() throws Exception {
+    void leavingRemovesAllNetworkState() throws Exception {
         for (TestHost host : lan.hosts()) {
             host.removeContainers("shop1", "shop2", "back2", "both2", "back3", "attached1");
             assertThat(host.hasKey()).isTrue();
@@ -504,6 +504,6 @@ class NodeNetworksTest {
             host.networks().leave();
             assertThat(host.hasKey()).isFalse();
         }
-        assertThat(lan.traces()).containsExactlyInAnyOrderElementsOf(before);
+        assertThat(lan.networkState()).containsExactlyInAnyOrderElementsOf(before);
     }
 }

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 @Tag("long-2")
 class PortRulesTest {
 
-    private static final Duration SOON = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final String TASK = "10.9.1.5";
 
     private static TestLan lan;
@@ -37,7 +37,7 @@ class PortRulesTest {
         lan = TestLan.startOrSkip(1);
         host = lan.host(1);
         String _ = host.docker("network", "create", "--subnet", "10.9.1.0/24", "mine");
-        host.serve("task", "mine", TASK);
+        host.runServer("task", "mine", TASK);
     }
 
     @AfterAll
@@ -47,7 +47,7 @@ class PortRulesTest {
         }
     }
 
-    private static final PortLocator PLACES = new PortLocator() {
+    private static final PortLocator LOCATOR = new PortLocator() {
 
         @Override
         public Optional<InetSocketAddress> taskAddress(String taskId, IngressPort port) {
@@ -55,13 +55,13 @@ class PortRulesTest {
         }
 
         @Override
-        public List<InetAddress> hostAddresses(String text) {
-            return List.of(InetAddress.ofLiteral(text.isEmpty() ? host.address() : text));
+        public List<InetAddress> hostAddresses(String onlyAt) {
+            return List.of(InetAddress.ofLiteral(onlyAt.isEmpty() ? host.address() : onlyAt));
         }
     };
 
     private static PortRules rules() {
-        return new PortRules(HostCommandRunner.inNamespace(host.name()), host.nodeId(), () -> false, () -> PLACES);
+        return new PortRules(HostCommandRunner.inNamespace(host.name()), host.nodeId(), () -> false, () -> LOCATOR);
     }
 
     private static IngressPort.Builder port(int published) {
@@ -75,57 +75,57 @@ class PortRulesTest {
         return new RouteTable(Map.of("web", route.build()), Set.of(), Mesh.getDefaultInstance());
     }
 
-    private static void awaitAnswer(int port, String from) {
-        await().atMost(SOON).until(() -> lan.askFromOutside(host.address(), port),
-                Optional.of("task " + from)::equals);
+    private static void awaitResponse(int port, String expectedSource) {
+        await().atMost(TIMEOUT).until(() -> lan.requestFromOutside(host.address(), port),
+                Optional.of("task " + expectedSource)::equals);
     }
 
     /** Starts a UDP echo server in the task container's network namespace. */
-    private static Process echo() throws Exception {
-        String container = host.docker("inspect", "-f", "{{.State.Pid}}", "task").strip();
-        return new ProcessBuilder("nsenter", "-n", "-t", container,
+    private static Process startUdpEcho() throws Exception {
+        String pid = host.docker("inspect", "-f", "{{.State.Pid}}", "task").strip();
+        return new ProcessBuilder("nsenter", "-n", "-t", pid,
                 ProcessHandle.current().info().command().orElseThrow(),
                 "-cp", System.getProperty("java.class.path"), UdpEcho.class.getName(), "80").inheritIO().start();
     }
 
     @Test
-    void thePortsOfAnAgentThatIsAwayLeadToTasks() throws Exception {
-        host.serveNames();
+    void publishedPortsReachTasksWhileTheAgentIsDown() throws Exception {
+        host.listenOnDnsPort();
         String _ = host.run("iptables", "-I", "INPUT", "-p", "tcp", "--dport", "8082", "-j", "REJECT", "--reject-with",
                 "tcp-reset");
-        List<String> before = host.traces();
+        List<String> before = host.networkState();
         try (PortRules rules = rules()) {
             rules.applyRoutes(routes(port(53), port(8080), port(8081).setClientAddressKept(true), port(8082),
                     port(8083).setOnlyAt(host.address()), port(8084).setOnlyAt("192.0.2.1"),
                     port(8085).setProtocol(PortConfig.Protocol.UDP)));
-            awaitAnswer(8080, "10.9.1.1");
+            awaitResponse(8080, "10.9.1.1");
             // Delete the policy routing, as systemd-networkd does when it starts.
-            int mended = rules.repairCount();
+            int repairs = rules.repairCount();
             String _ = host.run("ip", "rule", "del", "priority", "7373");
             String _ = host.run("ip", "route", "flush", "table", "7373");
-            await().atMost(SOON).until(() -> rules.repairCount() > mended);
+            await().atMost(TIMEOUT).until(() -> rules.repairCount() > repairs);
             assertThat(host.run("ip", "rule", "show", "priority", "7373")).contains("lookup 7373");
             assertThat(host.run("ip", "route", "show", "table", "7373")).contains("local default");
             // New connections bypass the listeners before the listeners are closed.
-            rules.closePorts(() -> awaitAnswer(53, "10.9.1.1"));
+            rules.closePorts(() -> awaitResponse(53, "10.9.1.1"));
         }
-        awaitAnswer(8080, "10.9.1.1");
-        awaitAnswer(8081, "192.168.77.254");
-        awaitAnswer(8083, "10.9.1.1");
-        assertThat(lan.askFromOutside(host.address(), 8082)).as("closed by the host's firewall").isEmpty();
-        assertThat(lan.askFromOutside(host.address(), 8084)).as("open elsewhere").isEmpty();
-        assertThat(lan.askFromOutside(host.address(), 53)).as("somebody listens")
+        awaitResponse(8080, "10.9.1.1");
+        awaitResponse(8081, "192.168.77.254");
+        awaitResponse(8083, "10.9.1.1");
+        assertThat(lan.requestFromOutside(host.address(), 8082)).as("closed by the host's firewall").isEmpty();
+        assertThat(lan.requestFromOutside(host.address(), 8084)).as("open elsewhere").isEmpty();
+        assertThat(lan.requestFromOutside(host.address(), 53)).as("somebody listens")
                 .contains(host.name() + " 192.168.77.254");
-        Process echo = echo();
+        Process echo = startUdpEcho();
         try {
-            await().atMost(SOON).until(() -> lan.sendFromOutside(host.address(), 8085, "ping"), "ping"::equals);
+            await().atMost(TIMEOUT).until(() -> lan.sendFromOutside(host.address(), 8085, "ping"), "ping"::equals);
             String large = "more than a packet has room for ".repeat(100);
             assertThat(lan.sendFromOutside(host.address(), 8085, large)).isEqualTo(large);
         } finally {
             echo.destroy();
         }
-        PortRules next = rules();
-        next.leave();
-        assertThat(host.traces()).containsExactlyElementsOf(before);
+        PortRules nextAgentRules = rules();
+        nextAgentRules.leave();
+        assertThat(host.networkState()).containsExactlyElementsOf(before);
     }
 }

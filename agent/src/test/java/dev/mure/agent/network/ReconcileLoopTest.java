@@ -12,41 +12,41 @@ import org.junit.jupiter.api.Test;
 
 class ReconcileLoopTest {
 
-    private static final int SOON = 20;
+    private static final int TIMEOUT_SECONDS = 20;
 
     @Test
-    void whoeverAsksDuringARoundWaitsForTheNext() throws Exception {
-        Semaphore begun = new Semaphore(0);
-        Semaphore goOn = new Semaphore(0);
-        try (ReconcileLoop rounds = ReconcileLoop.start("test", Duration.ofHours(1), () -> {
-            begun.release();
-            goOn.acquire();
+    void aRequestDuringARoundWaitsForTheNextRound() throws Exception {
+        Semaphore started = new Semaphore(0);
+        Semaphore proceed = new Semaphore(0);
+        try (ReconcileLoop loop = ReconcileLoop.start("test", Duration.ofHours(1), () -> {
+            started.release();
+            proceed.acquire();
         })) {
-            CompletableFuture<Void> first = rounds.nextPass();
-            assertThat(begun.tryAcquire(SOON, TimeUnit.SECONDS)).isTrue();
-            CompletableFuture<Void> second = rounds.nextPass();
-            CompletableFuture<Void> third = rounds.nextPass();
-            goOn.release();
-            first.get(SOON, TimeUnit.SECONDS);
-            assertThat(begun.tryAcquire(SOON, TimeUnit.SECONDS)).isTrue();
+            CompletableFuture<Void> first = loop.nextPass();
+            assertThat(started.tryAcquire(TIMEOUT_SECONDS, TimeUnit.SECONDS)).isTrue();
+            CompletableFuture<Void> second = loop.nextPass();
+            CompletableFuture<Void> third = loop.nextPass();
+            proceed.release();
+            first.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+            assertThat(started.tryAcquire(TIMEOUT_SECONDS, TimeUnit.SECONDS)).isTrue();
             assertThat(second).isNotDone();
-            goOn.release();
-            second.get(SOON, TimeUnit.SECONDS);
-            third.get(SOON, TimeUnit.SECONDS);
+            proceed.release();
+            second.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+            third.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
         }
     }
 
     @Test
-    void aFailureIsTriedAgainAndKeepsWaiting() throws Exception {
+    void retriesAFailedRoundWhileCallersKeepWaiting() throws Exception {
         AtomicInteger attempts = new AtomicInteger();
-        try (ReconcileLoop rounds = ReconcileLoop.start("test", Duration.ofHours(1), () -> {
+        try (ReconcileLoop loop = ReconcileLoop.start("test", Duration.ofHours(1), () -> {
             switch (attempts.incrementAndGet()) {
                 case 1 -> throw new IOException("no such thing");
                 case 2 -> throw new IllegalStateException("a mistake");
                 default -> {}
             }
         })) {
-            rounds.nextPass().get(SOON, TimeUnit.SECONDS);
+            loop.nextPass().get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
             assertThat(attempts).hasValue(3);
         }
     }

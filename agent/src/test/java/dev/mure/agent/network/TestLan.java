@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Assumptions;
  */
 final class TestLan {
 
-    private static final List<String> PROGRAMS =
+    private static final List<String> REQUIRED_EXECUTABLES =
             List.of("dockerd", "docker", "ip", "nft", "wg", "wireguard-go", "conntrack", "iptables", "nsenter",
                     "busybox");
 
@@ -37,13 +37,13 @@ final class TestLan {
      * {@code -Dmure.docker=required}.
      */
     static TestLan startOrSkip(int hosts) throws Exception {
-        Optional<String> obstacle = obstacle();
-        if (obstacle.isPresent()) {
-            String why = "needs hosts of its own: " + obstacle.get();
+        Optional<String> problem = missingPrerequisite();
+        if (problem.isPresent()) {
+            String message = "needs hosts of its own: " + problem.get();
             if (System.getProperty("mure.docker", "auto").equals("required")) {
-                fail(why);
+                fail(message);
             }
-            Assumptions.abort(why);
+            Assumptions.abort(message);
         }
         TestLan lan = new TestLan(Files.createTempDirectory("mure-path"));
         try {
@@ -55,9 +55,9 @@ final class TestLan {
         }
     }
 
-    private static Optional<String> obstacle() {
+    private static Optional<String> missingPrerequisite() {
         return System.getProperty("user.name").equals("root")
-                ? PROGRAMS.stream()
+                ? REQUIRED_EXECUTABLES.stream()
                         .filter(program -> !HostCommandRunner.onHost().isInstalled(program))
                         .findFirst()
                         .map(missing -> missing + " is not installed")
@@ -65,12 +65,12 @@ final class TestLan {
     }
 
     private void start(int count) throws Exception {
-        String lan = namespace("lan");
+        String lan = createNamespace("lan");
         ip("-n", lan, "link", "add", "lan", "type", "bridge");
         ip("-n", lan, "addr", "add", "192.168.77.254/24", "dev", "lan");
         ip("-n", lan, "link", "set", "lan", "up");
         for (int number = 1; number <= count; number++) {
-            String host = namespace(Integer.toString(number));
+            String host = createNamespace(Integer.toString(number));
             String port = "port" + number;
             ip("-n", lan, "link", "add", port, "type", "veth", "peer", "name", "eth0", "netns", host);
             ip("-n", lan, "link", "set", port, "master", "lan", "up");
@@ -83,25 +83,25 @@ final class TestLan {
                     + " echo 0 > ipv4/ip_forward; echo 0 > bridge/bridge-nf-call-iptables"));
             hosts.add(TestHost.start(prefix, number, directory));
         }
-        Path image = image();
+        Path image = buildImage();
         for (TestHost host : hosts) {
             host.awaitEngine(image);
         }
     }
 
-    private String namespace(String name) throws IOException, InterruptedException {
-        String whole = "mure-path-" + prefix + name;
-        ip("netns", "add", whole);
-        namespaces.add(whole);
-        ip("-n", whole, "link", "set", "lo", "up");
-        return whole;
+    private String createNamespace(String name) throws IOException, InterruptedException {
+        String fullName = "mure-path-" + prefix + name;
+        ip("netns", "add", fullName);
+        namespaces.add(fullName);
+        ip("-n", fullName, "link", "set", "lo", "up");
+        return fullName;
     }
 
-    private static void ip(String... words) throws IOException, InterruptedException {
-        String _ = TestHost.run(Stream.concat(Stream.of("ip"), Stream.of(words)).toList());
+    private static void ip(String... args) throws IOException, InterruptedException {
+        String _ = TestHost.run(Stream.concat(Stream.of("ip"), Stream.of(args)).toList());
     }
 
-    private Path image() throws IOException, InterruptedException {
+    private Path buildImage() throws IOException, InterruptedException {
         Path root = Files.createDirectories(directory.resolve("image"));
         Files.createDirectories(root.resolve("www/cgi-bin"));
         Path bin = Files.createDirectories(root.resolve("bin"));
@@ -131,38 +131,38 @@ final class TestLan {
     }
 
     /** Returns the observable network state of all hosts. */
-    List<String> traces() throws IOException, InterruptedException {
-        List<String> traces = new ArrayList<>();
+    List<String> networkState() throws IOException, InterruptedException {
+        List<String> state = new ArrayList<>();
         for (TestHost host : hosts) {
-            host.traces().forEach(trace -> traces.add(host.number() + ": " + trace));
+            host.networkState().forEach(line -> state.add(host.number() + ": " + line));
         }
-        return traces;
+        return state;
     }
 
     /** Sends an HTTP request from a host in the LAN that is not a node. */
-    Optional<String> askFromOutside(String address, int port) throws IOException, InterruptedException {
-        return TestHost.answer(List.of("ip", "netns", "exec", namespaces.getFirst()), address, port);
+    Optional<String> requestFromOutside(String address, int port) throws IOException, InterruptedException {
+        return TestHost.requestVia(List.of("ip", "netns", "exec", namespaces.getFirst()), address, port);
     }
 
     /**
      * Sends a datagram from a host that is not a node. Returns the reply, or an empty string if none arrives within a
      * second.
      */
-    String sendFromOutside(String address, int port, String text) throws IOException, InterruptedException {
+    String sendFromOutside(String address, int port, String payload) throws IOException, InterruptedException {
         return TestHost.run(List.of("ip", "netns", "exec", namespaces.getFirst(), "bash", "-c",
                 "exec 3<> /dev/udp/$0/$1; printf %s \"$2\" >&3; timeout 1 head -c ${#2} <&3 || true", address,
-                Integer.toString(port), text));
+                Integer.toString(port), payload));
     }
 
     /** Like {@link #requestFromOutside}, but routes the request through the given host. */
-    Optional<String> askFromOutsideBy(TestHost way, String address) throws IOException, InterruptedException {
-        ip("-n", namespaces.getFirst(), "route", "replace", address + "/32", "via", way.address());
-        return askFromOutside(address, 80);
+    Optional<String> requestFromOutsideVia(TestHost gateway, String address) throws IOException, InterruptedException {
+        ip("-n", namespaces.getFirst(), "route", "replace", address + "/32", "via", gateway.address());
+        return requestFromOutside(address, 80);
     }
 
     void stop() throws IOException, InterruptedException {
         for (TestHost host : hosts) {
-            host.halt();
+            host.stop();
         }
         for (TestHost host : hosts) {
             host.delete();

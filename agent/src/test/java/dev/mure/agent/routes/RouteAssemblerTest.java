@@ -15,29 +15,29 @@ import org.junit.jupiter.api.Test;
 
 class RouteAssemblerTest {
 
-    private final AtomicReference<RouteTable> told = new AtomicReference<>(RouteTable.EMPTY);
-    private final RouteAssembler book = new RouteAssembler(table -> {
-        told.set(table);
+    private final AtomicReference<RouteTable> published = new AtomicReference<>(RouteTable.EMPTY);
+    private final RouteAssembler assembler = new RouteAssembler(table -> {
+        published.set(table);
         return CompletableFuture.allOf();
     });
 
     @Test
-    void changesAddToWhatIsKnown() {
-        assertThat(ports(Routes.newBuilder().setComplete(true).addChanged(route("a", 80)))).containsExactly(80);
-        assertThat(ports(Routes.newBuilder().addChanged(route("b", 81)))).containsExactlyInAnyOrder(80, 81);
-        assertThat(ports(Routes.newBuilder().addChanged(route("a", 82)))).containsExactlyInAnyOrder(81, 82);
-        assertThat(ports(Routes.newBuilder().addRemovedServiceIds("b"))).containsExactly(82);
+    void appliesIncrementalChanges() {
+        assertThat(applyAndGetPorts(Routes.newBuilder().setComplete(true).addChanged(route("a", 80)))).containsExactly(80);
+        assertThat(applyAndGetPorts(Routes.newBuilder().addChanged(route("b", 81)))).containsExactlyInAnyOrder(80, 81);
+        assertThat(applyAndGetPorts(Routes.newBuilder().addChanged(route("a", 82)))).containsExactlyInAnyOrder(81, 82);
+        assertThat(applyAndGetPorts(Routes.newBuilder().addRemovedServiceIds("b"))).containsExactly(82);
     }
 
     @Test
-    void targetsStayUnlessTheyAreRemoved() {
-        book.accept(Routes.newBuilder().setComplete(true)
+    void keepsTargetsUntilTheyAreRemoved() {
+        assembler.accept(Routes.newBuilder().setComplete(true)
                 .addChanged(route("a", 80).addAllTargets(List.of(target(1, "n1"), target(2, "n1"), target(3, "n1"))))
                 .build());
-        book.accept(Routes.newBuilder().addChanged(route("a", 81).setTargetChanges(TargetChanges.newBuilder()
+        assembler.accept(Routes.newBuilder().addChanged(route("a", 81).setTargetChanges(TargetChanges.newBuilder()
                 .addRemovedTaskIds("t1").addRemovedTaskIds("t2").addAdded(target(1, "moved")))).build());
 
-        assertThat(told.get().services().values())
+        assertThat(published.get().services().values())
                 .containsExactly(route("a", 81).addTargets(target(1, "moved")).addTargets(target(3, "n1")).build());
     }
 
@@ -47,46 +47,46 @@ class RouteAssemblerTest {
 
     /** Otherwise services would briefly disappear at the start of each session. */
     @Test
-    void aCompleteListCountsWhenItHasComeWhole() {
-        assertThat(ports(Routes.newBuilder().setComplete(true).addChanged(route("a", 80)))).containsExactly(80);
-        assertThat(book.accept(Routes.newBuilder().setComplete(true).setMore(true).addChanged(route("b", 81)).build()))
+    void publishesACompleteListOnlyAfterItsLastPart() {
+        assertThat(applyAndGetPorts(Routes.newBuilder().setComplete(true).addChanged(route("a", 80)))).containsExactly(80);
+        assertThat(assembler.accept(Routes.newBuilder().setComplete(true).setMore(true).addChanged(route("b", 81)).build()))
                 .isEmpty();
-        assertThat(ports(Routes.newBuilder().addChanged(route("c", 82)))).containsExactlyInAnyOrder(81, 82);
+        assertThat(applyAndGetPorts(Routes.newBuilder().addChanged(route("c", 82)))).containsExactlyInAnyOrder(81, 82);
     }
 
     @Test
-    void aSessionThatBrokeOffLeavesNothing() {
-        book.accept(Routes.newBuilder().setComplete(true).setMore(true).addChanged(route("a", 80))
+    void discardsThePartialListOfABrokenSession() {
+        assembler.accept(Routes.newBuilder().setComplete(true).setMore(true).addChanged(route("a", 80))
                 .addRemovedNodeIds("n1").build());
-        assertThat(book
+        assertThat(assembler
                 .accept(Routes.newBuilder().setComplete(true).addChanged(route("b", 81)).addRemovedNodeIds("n2")
                         .build()))
                 .isPresent();
-        assertThat(told.get().services()).containsOnlyKeys("b");
-        assertThat(told.get().removedNodes()).containsExactly("n2");
+        assertThat(published.get().services()).containsOnlyKeys("b");
+        assertThat(published.get().removedNodes()).containsExactly("n2");
     }
 
     @Test
-    void networksStayUntilTheyChange() {
+    void keepsTheMeshUntilItChanges() {
         Mesh mesh = Mesh.newBuilder().setSubnet("10.127.240.0/20").build();
-        assertThat(ports(Routes.newBuilder().setComplete(true).setMesh(mesh))).isEmpty();
-        assertThat(ports(Routes.newBuilder().addChanged(route("a", 80)))).containsExactly(80);
-        assertThat(told.get().mesh()).isEqualTo(mesh);
+        assertThat(applyAndGetPorts(Routes.newBuilder().setComplete(true).setMesh(mesh))).isEmpty();
+        assertThat(applyAndGetPorts(Routes.newBuilder().addChanged(route("a", 80)))).containsExactly(80);
+        assertThat(published.get().mesh()).isEqualTo(mesh);
     }
 
     @Test
-    void routesAreTakenWhenAllGoByThem() {
+    void acknowledgesRoutesOnceAllListenersHaveAppliedThem() {
         CompletableFuture<Void> slow = new CompletableFuture<>();
-        CompletableFuture<Void> taken = new RouteAssembler(_ -> CompletableFuture.allOf(), _ -> slow)
+        CompletableFuture<Void> applied = new RouteAssembler(_ -> CompletableFuture.allOf(), _ -> slow)
                 .accept(Routes.getDefaultInstance()).orElseThrow();
-        assertThat(taken).isNotDone();
+        assertThat(applied).isNotDone();
         slow.complete(null);
-        assertThat(taken).isDone();
+        assertThat(applied).isDone();
     }
 
-    private List<Integer> ports(Routes.Builder routes) {
-        assertThat(book.accept(routes.build())).isPresent();
-        return told.get().services().values().stream().map(route -> route.getPorts(0).getPublishedPort()).toList();
+    private List<Integer> applyAndGetPorts(Routes.Builder routes) {
+        assertThat(assembler.accept(routes.build())).isPresent();
+        return published.get().services().values().stream().map(route -> route.getPorts(0).getPublishedPort()).toList();
     }
 
     private static Route.Builder route(String serviceId, int port) {
@@ -94,14 +94,14 @@ class RouteAssemblerTest {
     }
 
     @Test
-    void startingTasksStayUnlessTheyAreRemoved() {
-        book.accept(Routes.newBuilder().setComplete(true)
+    void keepsStartingTasksUntilTheyAreRemoved() {
+        assembler.accept(Routes.newBuilder().setComplete(true)
                 .addChanged(route("a", 80).addStarting(target(1, "")).addStarting(target(2, ""))).build());
-        book.accept(Routes.newBuilder().addChanged(route("a", 80)
+        assembler.accept(Routes.newBuilder().addChanged(route("a", 80)
                 .setTargetChanges(TargetChanges.newBuilder().addAdded(target(1, "n1")))
                 .setStartingChanges(TargetChanges.newBuilder().addRemovedTaskIds("t1"))).build());
 
-        assertThat(told.get().services().values())
+        assertThat(published.get().services().values())
                 .containsExactly(route("a", 80).addTargets(target(1, "n1")).addStarting(target(2, "")).build());
     }
 }

@@ -21,13 +21,13 @@ import org.junit.jupiter.api.Timeout;
 
 /** Contract tests for the behaviour that task supervision requires of every {@link ContainerRuntime}. */
 @Timeout(120)
-public abstract class ContainerRuntimeContract extends RuntimeTests {
+public abstract class ContainerRuntimeContract extends RuntimeTestBase {
 
     /**
      * Returns an image like {@link #image} with the health check {@link #HEALTH_CHECK}, which runs every 100 ms and is
      * unhealthy after two failures.
      */
-    protected abstract String imageWithCheck();
+    protected abstract String imageWithHealthCheck();
 
     /** Returns a path at which a task can write a file that no other task writes. */
     protected abstract String scratchFile();
@@ -36,7 +36,7 @@ public abstract class ContainerRuntimeContract extends RuntimeTests {
     protected abstract String missingImage();
 
     @Test
-    void limitsOfItsProcessesHold() throws Exception {
+    void appliesUlimitsAndOomScoreAdjustment() throws Exception {
         ContainerSpec.Builder spec = ContainerSpec.newBuilder()
                 .addUlimits(Ulimit.newBuilder().setName("nofile").setSoft(99).setHard(111))
                 .setOomScoreAdj(321);
@@ -49,13 +49,13 @@ public abstract class ContainerRuntimeContract extends RuntimeTests {
     }
 
     @Test
-    void saysWhatItIs() throws Exception {
+    void describesItself() throws Exception {
         assertThat(runtime.describe().runtime()).isIn("docker", "process");
         assertThat(runtime.describe().version()).isNotEmpty();
     }
 
     @Test
-    void aContainerIsCreatedRunsAndEnds() throws Exception {
+    void aContainerIsCreatedRunsAndExits() throws Exception {
         ExistingContainer prepared = prepare("exit 0");
         assertThat(prepared.state()).isEqualTo(new ContainerState.Created());
         assertThat(state(prepared)).isEqualTo(new ContainerState.Created());
@@ -67,15 +67,15 @@ public abstract class ContainerRuntimeContract extends RuntimeTests {
     }
 
     @Test
-    void theExitCodeIsKept() throws Exception {
+    void reportsTheExitCode() throws Exception {
         ExistingContainer prepared = prepare("exit 3");
         runtime.start(prepared.container());
         assertThat(runtime.await(prepared.container())).isEqualTo(new ContainerState.Exited(3, ""));
     }
 
     @Test
-    void aRunningContainerHasAProcess() throws Exception {
-        ContainerRef container = start(UNTIL_TOLD);
+    void aRunningContainerHasAPid() throws Exception {
+        ContainerRef container = start(RUN_UNTIL_STOPPED);
         assertThat(runtime.find(scope, container.taskId())).get()
                 .extracting(ExistingContainer::state)
                 .isInstanceOfSatisfying(ContainerState.Running.class,
@@ -83,7 +83,7 @@ public abstract class ContainerRuntimeContract extends RuntimeTests {
     }
 
     @Test
-    void whatIsPreparedTwiceIsOneContainer() throws Exception {
+    void prepareIsIdempotent() throws Exception {
         ContainerRequest request = request("exit 0", ContainerSpec.newBuilder());
         ExistingContainer first = runtime.prepare(scope, request);
         assertThat(runtime.prepare(scope, request)).isEqualTo(first);
@@ -91,27 +91,27 @@ public abstract class ContainerRuntimeContract extends RuntimeTests {
     }
 
     @Test
-    void startingTwiceRunsOnce() throws Exception {
-        ContainerRef container = start("echo once; " + UNTIL_TOLD);
+    void startIsIdempotent() throws Exception {
+        ContainerRef container = start("echo once; " + RUN_UNTIL_STOPPED);
         runtime.start(container);
         awaitOutput(container, "once");
-        runtime.stop(container, LONG_GRACE);
+        runtime.stop(container, LONG_GRACE_PERIOD);
         assertThat(runtime.logs(container, 10)).containsOnlyOnce("once");
     }
 
     @Test
-    void stopAsksFirst() throws Exception {
+    void stopSendsSigtermFirst() throws Exception {
         ContainerRef container = start("trap 'echo asked; exit 7' TERM; echo ready; while :; do sleep 0.1; done");
         awaitOutput(container, "ready");
 
-        runtime.stop(container, LONG_GRACE);
+        runtime.stop(container, LONG_GRACE_PERIOD);
 
         assertThat(runtime.await(container)).isEqualTo(new ContainerState.Exited(7, ""));
         assertThat(runtime.logs(container, 10)).contains("asked");
     }
 
     @Test
-    void stopKillsAfterTheGrace() throws Exception {
+    void stopKillsAfterTheGracePeriod() throws Exception {
         ContainerRef container = start("trap '' TERM; echo ready; while :; do sleep 0.1; done");
         awaitOutput(container, "ready");
 
@@ -121,7 +121,7 @@ public abstract class ContainerRuntimeContract extends RuntimeTests {
     }
 
     @Test
-    void theSpecMaySayAnotherSignal() throws Exception {
+    void stopUsesTheStopSignalOfTheSpec() throws Exception {
         ContainerRequest request = request("trap 'exit 9' USR1; echo ready; while :; do sleep 0.1; done",
                 ContainerSpec.newBuilder().setStopSignal("SIGUSR1")
                         .setStopGracePeriod(com.google.protobuf.Duration.newBuilder().setNanos(300_000_000)));
@@ -129,7 +129,7 @@ public abstract class ContainerRuntimeContract extends RuntimeTests {
         runtime.start(container);
         awaitOutput(container, "ready");
 
-        runtime.stop(container, LONG_GRACE);
+        runtime.stop(container, LONG_GRACE_PERIOD);
 
         assertThat(runtime.await(container)).isEqualTo(new ContainerState.Exited(9, ""));
     }
@@ -144,24 +144,24 @@ public abstract class ContainerRuntimeContract extends RuntimeTests {
                     .setStopSignal("SIGKILL")
                     .build())).container();
             runtime.start(container);
-            runtime.stop(container, LONG_GRACE);
+            runtime.stop(container, LONG_GRACE_PERIOD);
             assertThat(runtime.await(container)).isEqualTo(new ContainerState.Exited(137, ""));
         }
     }
 
     @Test
-    void aWaitingThreadHearsOfTheStop() throws Exception {
-        ContainerRef container = start(UNTIL_TOLD);
+    void aWaitingThreadReturnsWhenTheContainerStops() throws Exception {
+        ContainerRef container = start(RUN_UNTIL_STOPPED);
         try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            Future<ContainerState> end = threads.submit(() -> runtime.await(container));
-            runtime.stop(container, LONG_GRACE);
-            assertThat(end).succeedsWithin(SOON).isInstanceOf(ContainerState.Exited.class);
+            Future<ContainerState> exit = threads.submit(() -> runtime.await(container));
+            runtime.stop(container, LONG_GRACE_PERIOD);
+            assertThat(exit).succeedsWithin(TIMEOUT).isInstanceOf(ContainerState.Exited.class);
         }
     }
 
     @Test
-    void waitingCanBeInterrupted() throws Exception {
-        ContainerRef container = start(UNTIL_TOLD);
+    void waitingForTheExitCanBeInterrupted() throws Exception {
+        ContainerRef container = start(RUN_UNTIL_STOPPED);
         try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
             var thread = new java.util.concurrent.CompletableFuture<Thread>();
             Future<Boolean> interrupted = threads.submit(() -> {
@@ -174,7 +174,7 @@ public abstract class ContainerRuntimeContract extends RuntimeTests {
                 }
             });
             thread.get().interrupt();
-            assertThat(interrupted).succeedsWithin(SOON).isEqualTo(true);
+            assertThat(interrupted).succeedsWithin(TIMEOUT).isEqualTo(true);
         }
         assertThat(stateOf(container)).isInstanceOf(ContainerState.Running.class);
     }
@@ -197,26 +197,26 @@ public abstract class ContainerRuntimeContract extends RuntimeTests {
 
     /** Includes variables that an intermediate shell would drop or use itself. */
     @Test
-    void variablesArriveWhateverTheirNamesAndValues() throws Exception {
-        List<String> given = List.of("discovery.type=single-node", "a-b=1", "folder=/srv", "pid=7", "IFS=:", "-i=",
+    void passesVariablesWithAnyNameAndValue() throws Exception {
+        List<String> variables = List.of("discovery.type=single-node", "a-b=1", "folder=/srv", "pid=7", "IFS=:", "-i=",
                 "text=\"two\"  'words' $HOME \\n ${pid}\nand a line\n");
         ContainerSpec spec = ContainerSpec.newBuilder()
                 .setImage(image())
                 .addAllCommand(List.of("sleep", "1000"))
-                .addAllEnv(given)
+                .addAllEnv(variables)
                 .setStopSignal("SIGKILL")
                 .build();
         ContainerRef container = runtime.prepare(scope, request(spec)).container();
         runtime.start(container);
-        await().atMost(SOON).untilAsserted(() -> {
+        await().atMost(TIMEOUT).untilAsserted(() -> {
             long pid = ((ContainerState.Running) stateOf(container)).pid();
             assertThat(Files.readString(Path.of("/proc", Long.toString(pid), "environ")).split("\0", -1))
-                    .containsAll(given);
+                    .containsAll(variables);
         });
     }
 
     @Test
-    void aMissingImageIsTheImagesFault() {
+    void aMissingImageIsAnImageFailure() {
         ContainerSpec spec = ContainerSpec.newBuilder().setImage(missingImage()).build();
         assertThatExceptionOfType(ContainerRuntimeException.class)
                 .isThrownBy(() -> runtime.prepare(scope, request(spec)))
@@ -226,7 +226,7 @@ public abstract class ContainerRuntimeContract extends RuntimeTests {
     }
 
     @Test
-    void aMissingCommandIsTheApplicationsFault() throws Exception {
+    void aMissingCommandIsAnApplicationFailure() throws Exception {
         for (String command : List.of("/not/there", "not-there")) {
             ContainerSpec spec = ContainerSpec.newBuilder().setImage(image()).addCommand(command).build();
             ExistingContainer prepared = runtime.prepare(scope, request(spec));
@@ -240,31 +240,31 @@ public abstract class ContainerRuntimeContract extends RuntimeTests {
     }
 
     @Test
-    void aRestartedAgentAdoptsWhatRuns() throws Exception {
+    void aRestartedAgentAdoptsRunningContainers() throws Exception {
         ContainerRef container = start("trap 'exit 4' TERM; echo ready; while :; do sleep 0.1; done");
         awaitOutput(container, "ready");
         runtime.close();
 
-        runtime = opened(scope);
+        runtime = openTracked(scope);
 
-        assertThat(runtime.listContainers(scope)).singleElement().satisfies(held -> {
-            assertThat(held.container()).isEqualTo(container);
-            assertThat(held.state()).isInstanceOf(ContainerState.Running.class);
+        assertThat(runtime.listContainers(scope)).singleElement().satisfies(existing -> {
+            assertThat(existing.container()).isEqualTo(container);
+            assertThat(existing.state()).isInstanceOf(ContainerState.Running.class);
         });
         try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            Future<ContainerState> end = threads.submit(() -> runtime.await(container));
-            runtime.stop(container, LONG_GRACE);
-            assertThat(end).succeedsWithin(SOON).isEqualTo(new ContainerState.Exited(4, ""));
+            Future<ContainerState> exit = threads.submit(() -> runtime.await(container));
+            runtime.stop(container, LONG_GRACE_PERIOD);
+            assertThat(exit).succeedsWithin(TIMEOUT).isEqualTo(new ContainerState.Exited(4, ""));
         }
     }
 
     @Test
-    void aRestartedAgentLearnsHowATaskEndedMeanwhile() throws Exception {
+    void aRestartedAgentFindsTheExitCodeOfATaskThatExitedMeanwhile() throws Exception {
         ContainerRef container = start("sleep 0.5; exit 5");
         runtime.close();
 
-        await().atMost(SOON).untilAsserted(() -> {
-            runtime = opened(scope);
+        await().atMost(TIMEOUT).untilAsserted(() -> {
+            runtime = openTracked(scope);
             assertThat(runtime.listContainers(scope))
                     .containsExactly(new ExistingContainer(container, new ContainerState.Exited(5, "")));
         });
@@ -272,83 +272,83 @@ public abstract class ContainerRuntimeContract extends RuntimeTests {
     }
 
     @Test
-    void nodesOnOneMachineLeaveEachOthersAlone() throws Exception {
+    void nodesOnOneHostSeeOnlyTheirOwnContainers() throws Exception {
         NodeScope neighbour = new NodeScope(scope.clusterId(), "node-2");
-        NodeScope stranger = new NodeScope("cluster-" + UUID.randomUUID(), "node-1");
-        ContainerRef container = start(UNTIL_TOLD);
+        NodeScope otherCluster = new NodeScope("cluster-" + UUID.randomUUID(), "node-1");
+        ContainerRef container = start(RUN_UNTIL_STOPPED);
 
-        for (NodeScope other : List.of(neighbour, stranger)) {
-            ContainerRuntime theirs = opened(other);
-            assertThat(theirs.listContainers(other)).isEmpty();
-            assertThat(theirs.find(other, container.taskId())).isEmpty();
+        for (NodeScope other : List.of(neighbour, otherCluster)) {
+            ContainerRuntime otherRuntime = openTracked(other);
+            assertThat(otherRuntime.listContainers(other)).isEmpty();
+            assertThat(otherRuntime.find(other, container.taskId())).isEmpty();
         }
         assertThat(runtime.listContainers(scope)).hasSize(1);
     }
 
     @Test
-    void removeTakesARunningContainerAway() throws Exception {
-        ContainerRef container = start(UNTIL_TOLD);
+    void removesARunningContainer() throws Exception {
+        ContainerRef container = start(RUN_UNTIL_STOPPED);
         runtime.remove(container);
         assertThat(runtime.listContainers(scope)).isEmpty();
         assertThat(runtime.await(container)).isEqualTo(new ContainerState.Absent());
     }
 
     @Test
-    void whatIsGoneIsStoppedAndRemoved() throws Exception {
+    void stoppingOrRemovingAnAbsentContainerIsANoOp() throws Exception {
         ContainerRef container = prepare("exit 0").container();
         runtime.remove(container);
         runtime.remove(container);
-        runtime.stop(container, LONG_GRACE);
+        runtime.stop(container, LONG_GRACE_PERIOD);
         assertThat(runtime.find(scope, container.taskId())).isEmpty();
     }
 
     @Test
-    void whatWasNeverStartedCanBeStopped() throws Exception {
+    void stoppingAnUnstartedContainerIsANoOp() throws Exception {
         ExistingContainer prepared = prepare("exit 0");
-        runtime.stop(prepared.container(), LONG_GRACE);
+        runtime.stop(prepared.container(), LONG_GRACE_PERIOD);
         assertThat(state(prepared)).isEqualTo(new ContainerState.Created());
     }
 
     @Test
-    void anEndedContainerStaysUntilItIsRemoved() throws Exception {
+    void anExitedContainerStaysUntilItIsRemoved() throws Exception {
         ContainerRef container = start("echo last words; exit 1");
         runtime.await(container);
-        runtime.stop(container, LONG_GRACE);
+        runtime.stop(container, LONG_GRACE_PERIOD);
         assertThat(runtime.logs(container, 10)).containsExactly("last words");
         assertThat(stateOf(container)).isEqualTo(new ContainerState.Exited(1, ""));
     }
 
     @Test
     void aTaskIsHealthyWhenItsCheckSucceeds() throws Exception {
-        ContainerRef container = startChecked("exit 0", UNTIL_TOLD);
-        assertThat(healthUntil(container, health -> !(health instanceof ContainerHealth.Starting)))
+        ContainerRef container = startWithHealthCheck("exit 0", RUN_UNTIL_STOPPED);
+        assertThat(awaitHealthMatching(container, health -> !(health instanceof ContainerHealth.Starting)))
                 .isEqualTo(new ContainerHealth.Healthy());
         assertThat(healthOf(container)).isEqualTo(new ContainerHealth.Healthy());
     }
 
     @Test
-    void checksThatFailMakeItUnhealthyAndThatIsKept() throws Exception {
-        ContainerRef container = startChecked("echo no; echo answer; exit 1", UNTIL_TOLD);
+    void failingChecksMakeATaskUnhealthyAndTheStatusPersists() throws Exception {
+        ContainerRef container = startWithHealthCheck("echo no; echo answer; exit 1", RUN_UNTIL_STOPPED);
         ContainerHealth unhealthy = new ContainerHealth.Unhealthy("no answer");
         assertThat(runtime.awaitHealth(container, new ContainerHealth.Starting())).contains(unhealthy);
 
-        runtime.stop(container, LONG_GRACE);
+        runtime.stop(container, LONG_GRACE_PERIOD);
 
         assertThat(healthOf(container)).isEqualTo(unhealthy);
         runtime.close();
-        runtime = opened(scope);
-        assertThat(runtime.find(scope, container.taskId())).get().satisfies(held -> {
-            assertThat(held.state()).isInstanceOf(ContainerState.Exited.class);
-            assertThat(held.health()).isEqualTo(unhealthy);
+        runtime = openTracked(scope);
+        assertThat(runtime.find(scope, container.taskId())).get().satisfies(existing -> {
+            assertThat(existing.state()).isInstanceOf(ContainerState.Exited.class);
+            assertThat(existing.health()).isEqualTo(unhealthy);
         });
     }
 
     @Test
-    void whatIsHealthyMayTurnUnhealthyAndBack() throws Exception {
-        ContainerRef container = startWithImagesCheck(
-                "echo ok >>$F; sleep 2; echo bad >>$F; sleep 3; echo ok >>$F; " + UNTIL_TOLD,
+    void aHealthyTaskCanBecomeUnhealthyAndRecover() throws Exception {
+        ContainerRef container = startWithImageHealthCheck(
+                "echo ok >>$F; sleep 2; echo bad >>$F; sleep 3; echo ok >>$F; " + RUN_UNTIL_STOPPED,
                 HealthConfig.newBuilder());
-        assertThat(healthUntil(container, health -> health instanceof ContainerHealth.Healthy)).isNotNull();
+        assertThat(awaitHealthMatching(container, health -> health instanceof ContainerHealth.Healthy)).isNotNull();
         assertThat(runtime.awaitHealth(container, new ContainerHealth.Healthy()))
                 .contains(new ContainerHealth.Unhealthy("not ok: bad"));
         assertThat(runtime.awaitHealth(container, new ContainerHealth.Unhealthy("not ok: bad")))
@@ -356,30 +356,30 @@ public abstract class ContainerRuntimeContract extends RuntimeTests {
     }
 
     @Test
-    void theSpecMaySwitchTheImagesCheckOff() throws Exception {
-        ContainerRef container = startWithImagesCheck(UNTIL_TOLD, HealthConfig.newBuilder().addTest("NONE"));
+    void theSpecCanDisableTheImageHealthCheck() throws Exception {
+        ContainerRef container = startWithImageHealthCheck(RUN_UNTIL_STOPPED, HealthConfig.newBuilder().addTest("NONE"));
         assertThat(healthOf(container)).isEqualTo(new ContainerHealth.None());
     }
 
     @Test
-    void theSpecMayChangeTheTimesOfTheImagesCheck() throws Exception {
-        ContainerRef container = startWithImagesCheck(UNTIL_TOLD, HealthConfig.newBuilder().setRetries(1));
+    void theSpecCanOverrideSettingsOfTheImageHealthCheck() throws Exception {
+        ContainerRef container = startWithImageHealthCheck(RUN_UNTIL_STOPPED, HealthConfig.newBuilder().setRetries(1));
         assertThat(runtime.awaitHealth(container, new ContainerHealth.Starting())).get()
                 .isInstanceOf(ContainerHealth.Unhealthy.class);
     }
 
     @Test
     void failuresInTheStartPeriodDoNotCount() throws Exception {
-        ContainerRef container = startChecked("read n <$F; n=$((n+1)); echo $n >$F; [ $n -gt 3 ]",
-                "echo 0 >$F; " + UNTIL_TOLD,
+        ContainerRef container = startWithHealthCheck("read n <$F; n=$((n+1)); echo $n >$F; [ $n -gt 3 ]",
+                "echo 0 >$F; " + RUN_UNTIL_STOPPED,
                 check -> check.setRetries(1).setStartPeriod(seconds(60)).setStartInterval(check.getInterval()));
         assertThat(runtime.awaitHealth(container, new ContainerHealth.Starting()))
                 .contains(new ContainerHealth.Healthy());
     }
 
     @Test
-    void aCheckThatHangsHasFailed() throws Exception {
-        ContainerRef container = startChecked("sleep 1000", UNTIL_TOLD,
+    void aCheckThatTimesOutFails() throws Exception {
+        ContainerRef container = startWithHealthCheck("sleep 1000", RUN_UNTIL_STOPPED,
                 check -> check.setRetries(1).setTimeout(millis(300)));
         assertThat(runtime.awaitHealth(container, new ContainerHealth.Starting())).get()
                 .isInstanceOfSatisfying(ContainerHealth.Unhealthy.class,
@@ -387,29 +387,29 @@ public abstract class ContainerRuntimeContract extends RuntimeTests {
     }
 
     @Test
-    void aRestartedAgentFindsTheHealthAgain() throws Exception {
-        ContainerRef container = startChecked("exit 0", UNTIL_TOLD);
-        healthUntil(container, health -> health instanceof ContainerHealth.Healthy);
+    void aRestartedAgentRecoversTheHealthStatus() throws Exception {
+        ContainerRef container = startWithHealthCheck("exit 0", RUN_UNTIL_STOPPED);
+        awaitHealthMatching(container, health -> health instanceof ContainerHealth.Healthy);
         runtime.close();
 
-        runtime = opened(scope);
+        runtime = openTracked(scope);
 
         assertThat(healthOf(container)).isInstanceOfAny(ContainerHealth.Starting.class, ContainerHealth.Healthy.class);
-        assertThat(healthUntil(container, health -> !(health instanceof ContainerHealth.Starting)))
+        assertThat(awaitHealthMatching(container, health -> !(health instanceof ContainerHealth.Starting)))
                 .isEqualTo(new ContainerHealth.Healthy());
     }
 
     @Test
-    void waitingForHealthEndsWithTheContainer() throws Exception {
-        ContainerRef container = startChecked("exit 0", UNTIL_TOLD);
-        healthUntil(container, health -> health instanceof ContainerHealth.Healthy);
-        runtime.stop(container, LONG_GRACE);
+    void waitingForHealthReturnsWhenTheContainerExits() throws Exception {
+        ContainerRef container = startWithHealthCheck("exit 0", RUN_UNTIL_STOPPED);
+        awaitHealthMatching(container, health -> health instanceof ContainerHealth.Healthy);
+        runtime.stop(container, LONG_GRACE_PERIOD);
         assertThat(runtime.awaitHealth(container, new ContainerHealth.Healthy())).isEmpty();
     }
 
     @Test
     void waitingForHealthCanBeInterrupted() throws Exception {
-        ContainerRef container = startChecked("exit 0", UNTIL_TOLD, check -> check.setInterval(seconds(60)));
+        ContainerRef container = startWithHealthCheck("exit 0", RUN_UNTIL_STOPPED, check -> check.setInterval(seconds(60)));
         try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
             var thread = new java.util.concurrent.CompletableFuture<Thread>();
             Future<Boolean> interrupted = threads.submit(() -> {
@@ -422,7 +422,7 @@ public abstract class ContainerRuntimeContract extends RuntimeTests {
                 }
             });
             thread.get().interrupt();
-            assertThat(interrupted).succeedsWithin(SOON).isEqualTo(true);
+            assertThat(interrupted).succeedsWithin(TIMEOUT).isEqualTo(true);
         }
         assertThat(stateOf(container)).isInstanceOf(ContainerState.Running.class);
     }
@@ -431,16 +431,16 @@ public abstract class ContainerRuntimeContract extends RuntimeTests {
      * The check of {@link #imageWithHealthCheck}: passes while the last line of the file named by the variable F is
      * `ok`. Tests append lines, so that the check never reads a half-written file.
      */
-    public static final String CHECK =
+    public static final String HEALTH_CHECK =
             "while read line; do x=$line; done <\"$F\"; [ \"$x\" = ok ] || { echo \"not ok: $x\"; exit 1; }";
 
-    private ContainerRef startChecked(String check, String script) throws Exception {
-        return startChecked(check, script, _ -> {
+    private ContainerRef startWithHealthCheck(String check, String script) throws Exception {
+        return startWithHealthCheck(check, script, _ -> {
             // Keep the defaults.
         });
     }
 
-    private ContainerRef startChecked(String check, String script, Consumer<HealthConfig.Builder> change)
+    private ContainerRef startWithHealthCheck(String check, String script, Consumer<HealthConfig.Builder> overrides)
             throws Exception {
         HealthConfig.Builder health = HealthConfig.newBuilder()
                 .addTest("CMD-SHELL")
@@ -448,15 +448,15 @@ public abstract class ContainerRuntimeContract extends RuntimeTests {
                 .setInterval(millis(100))
                 .setTimeout(seconds(20))
                 .setRetries(2);
-        change.accept(health);
-        return started(image(), script, health.build());
+        overrides.accept(health);
+        return startContainer(image(), script, health.build());
     }
 
-    private ContainerRef startWithImagesCheck(String script, HealthConfig.Builder change) throws Exception {
-        return started(imageWithCheck(), script, change.build());
+    private ContainerRef startWithImageHealthCheck(String script, HealthConfig.Builder overrides) throws Exception {
+        return startContainer(imageWithHealthCheck(), script, overrides.build());
     }
 
-    private ContainerRef started(String image, String script, HealthConfig health) throws Exception {
+    private ContainerRef startContainer(String image, String script, HealthConfig health) throws Exception {
         ContainerSpec spec = ContainerSpec.newBuilder()
                 .setImage(image)
                 .addAllCommand(List.of("/bin/sh", "-c", script))
@@ -472,9 +472,9 @@ public abstract class ContainerRuntimeContract extends RuntimeTests {
         return runtime.find(scope, container.taskId()).orElseThrow().health();
     }
 
-    private ContainerHealth healthUntil(ContainerRef container, Predicate<ContainerHealth> wanted) throws Exception {
+    private ContainerHealth awaitHealthMatching(ContainerRef container, Predicate<ContainerHealth> condition) throws Exception {
         ContainerHealth health = healthOf(container);
-        while (!wanted.test(health)) {
+        while (!condition.test(health)) {
             health = runtime.awaitHealth(container, health).orElseThrow();
         }
         return health;
@@ -489,9 +489,9 @@ public abstract class ContainerRuntimeContract extends RuntimeTests {
     }
 
     /** A script that runs until it receives SIGTERM. */
-    protected static final String UNTIL_TOLD = "trap 'exit 0' TERM; while :; do sleep 0.1; done";
+    protected static final String RUN_UNTIL_STOPPED = "trap 'exit 0' TERM; while :; do sleep 0.1; done";
 
-    private ContainerState state(ExistingContainer held) throws Exception {
-        return stateOf(held.container());
+    private ContainerState state(ExistingContainer existing) throws Exception {
+        return stateOf(existing.container());
     }
 }

@@ -23,27 +23,27 @@ import java.util.function.Consumer;
 public final class FakeRuntime implements ContainerRuntime {
 
     // All fields are guarded by {@code this}.
-    private final Map<String, Fake> containers = new HashMap<>();
+    private final Map<String, FakeContainer> containers = new HashMap<>();
     private final List<String> calls = new ArrayList<>();
     private final Map<String, CompletableFuture<Void>> gates = new HashMap<>();
     private final Map<String, ContainerRuntimeException> failures = new HashMap<>();
 
     private final Map<String, List<String>> outputs = new HashMap<>();
-    private final Map<String, ContainerHealth> healths = new HashMap<>();
+    private final Map<String, ContainerHealth> healthByTask = new HashMap<>();
     private final Map<String, List<PortConfig>> ports = new HashMap<>();
     private final List<ContainerRequest> requests = new ArrayList<>();
     private final Map<String, String> digests = new HashMap<>();
     private final Map<String, InetSocketAddress> endpoints = new HashMap<>();
     private final Map<String, OpenConnections> connections = new HashMap<>();
-    private String registryTrouble = "";
+    private String registryProblem = "";
 
-    private static final class Fake {
+    private static final class FakeContainer {
         final NodeScope scope;
         ContainerState state = new ContainerState.Created();
         ContainerHealth health = new ContainerHealth.None();
-        CompletableFuture<ContainerState> end = new CompletableFuture<>();
+        CompletableFuture<ContainerState> exit = new CompletableFuture<>();
 
-        Fake(NodeScope scope) {
+        FakeContainer(NodeScope scope) {
             this.scope = scope;
         }
     }
@@ -56,7 +56,7 @@ public final class FakeRuntime implements ContainerRuntime {
     }
 
     /** Sets the client connections that are open to a task. */
-    public synchronized void connections(String taskId, OpenConnections open) {
+    public synchronized void setOpenConnections(String taskId, OpenConnections open) {
         connections.put(taskId, open);
     }
 
@@ -65,7 +65,7 @@ public final class FakeRuntime implements ContainerRuntime {
         gates.put(call, new CompletableFuture<>());
     }
 
-    public synchronized void open(String call) {
+    public synchronized void unblock(String call) {
         Objects.requireNonNull(gates.remove(call), call).complete(null);
     }
 
@@ -74,33 +74,33 @@ public final class FakeRuntime implements ContainerRuntime {
         failures.put(call, failure);
     }
 
-    public synchronized void heal(String call) {
+    public synchronized void clearFailure(String call) {
         failures.remove(call);
     }
 
     /** Sets the registry problem that later prepare calls report; empty for none. */
-    public synchronized void registryTrouble(String why) {
-        registryTrouble = why;
+    public synchronized void registryProblem(String problem) {
+        registryProblem = problem;
     }
 
-    private synchronized String registryTrouble() {
-        return registryTrouble;
+    private synchronized String registryProblem() {
+        return registryProblem;
     }
 
     /** Sets the digest that the registry returns for an image. */
-    public synchronized void digest(String image, String digest) {
+    public synchronized void setDigest(String image, String digest) {
         digests.put(image, digest);
     }
 
     /** Sets the log lines of the task's container. */
-    public synchronized void output(String taskId, List<String> lines) {
+    public synchronized void setOutput(String taskId, List<String> lines) {
         outputs.put(taskId, lines);
     }
 
     /** Sets the health of the task's container, effective from its start. */
-    public synchronized void health(String taskId, ContainerHealth health) {
-        healths.put(taskId, health);
-        Fake fake = containers.get(taskId);
+    public synchronized void setHealth(String taskId, ContainerHealth health) {
+        healthByTask.put(taskId, health);
+        FakeContainer fake = containers.get(taskId);
         if (fake != null) {
             fake.health = health;
         }
@@ -108,12 +108,12 @@ public final class FakeRuntime implements ContainerRuntime {
     }
 
     /** Sets the ports that the task's container publishes while it runs. */
-    public synchronized void ports(String taskId, List<PortConfig> published) {
+    public synchronized void setPorts(String taskId, List<PortConfig> published) {
         ports.put(taskId, published);
     }
 
     /** Sets the address at which a port of the task's container is reachable. */
-    public synchronized void endpoint(String taskId, int port, InetSocketAddress address) {
+    public synchronized void setEndpoint(String taskId, int port, InetSocketAddress address) {
         endpoints.put(taskId + ":" + port, address);
     }
 
@@ -123,31 +123,31 @@ public final class FakeRuntime implements ContainerRuntime {
     }
 
     /** Adds a container, as if an earlier agent had left it behind. */
-    public synchronized void put(NodeScope scope, String taskId, ContainerState state) {
-        Fake fake = new Fake(scope);
-        fake.health = healths.getOrDefault(taskId, fake.health);
+    public synchronized void addContainer(NodeScope scope, String taskId, ContainerState state) {
+        FakeContainer fake = new FakeContainer(scope);
+        fake.health = healthByTask.getOrDefault(taskId, fake.health);
         containers.put(taskId, fake);
-        become(fake, state);
+        transition(fake, state);
     }
 
     /** Makes the container exit or disappear. */
-    public synchronized void end(String taskId, ContainerState state) {
-        Fake fake = Objects.requireNonNull(containers.get(taskId), taskId);
+    public synchronized void terminate(String taskId, ContainerState state) {
+        FakeContainer fake = Objects.requireNonNull(containers.get(taskId), taskId);
         if (state instanceof ContainerState.Absent) {
             containers.remove(taskId);
         }
-        become(fake, state);
+        transition(fake, state);
     }
 
     /** Simulates an external restart of an exited container. */
     public synchronized void restart(String taskId) {
-        Fake fake = Objects.requireNonNull(containers.get(taskId), taskId);
-        fake.end = new CompletableFuture<>();
-        become(fake, new ContainerState.Running(200));
+        FakeContainer fake = Objects.requireNonNull(containers.get(taskId), taskId);
+        fake.exit = new CompletableFuture<>();
+        transition(fake, new ContainerState.Running(200));
     }
 
     public synchronized ContainerState state(String taskId) {
-        Fake fake = containers.get(taskId);
+        FakeContainer fake = containers.get(taskId);
         return fake == null ? new ContainerState.Absent() : fake.state;
     }
 
@@ -160,23 +160,23 @@ public final class FakeRuntime implements ContainerRuntime {
 
     @Override
     public synchronized List<ExistingContainer> listContainers(NodeScope scope) throws ContainerRuntimeException {
-        failIfTold("inventory");
-        List<ExistingContainer> held = new ArrayList<>();
+        throwIfConfigured("inventory");
+        List<ExistingContainer> result = new ArrayList<>();
         containers.forEach((taskId, fake) -> {
             if (fake.scope.equals(scope)) {
-                held.add(held(taskId, fake));
+                result.add(snapshot(taskId, fake));
             }
         });
-        return held;
+        return result;
     }
 
     /** Reports the volume {@code data} for each container. */
     @Override
-    public synchronized List<NeighbourContainer> listNeighbours(NodeScope own) {
+    public synchronized List<NeighbourContainer> listNeighbours(NodeScope scope) {
         List<NeighbourContainer> found = new ArrayList<>();
         containers.forEach((taskId, fake) -> {
-            if (fake.scope.clusterId().equals(own.clusterId()) && !fake.scope.equals(own)) {
-                found.add(new NeighbourContainer(fake.scope.nodeId(), held(taskId, fake).container(),
+            if (fake.scope.clusterId().equals(scope.clusterId()) && !fake.scope.equals(scope)) {
+                found.add(new NeighbourContainer(fake.scope.nodeId(), snapshot(taskId, fake).container(),
                         SlotKey.newBuilder().setServiceId("db").setSlot(1).build(), List.of("data")));
             }
         });
@@ -185,7 +185,7 @@ public final class FakeRuntime implements ContainerRuntime {
 
     @Override
     public void removeNeighbour(NeighbourContainer container) throws ContainerRuntimeException, InterruptedException {
-        enter("clear " + container.container().taskId());
+        interceptCall("clear " + container.container().taskId());
         remove(container.container());
     }
 
@@ -197,9 +197,9 @@ public final class FakeRuntime implements ContainerRuntime {
     @Override
     public synchronized Optional<ExistingContainer> find(NodeScope scope, String taskId)
             throws ContainerRuntimeException {
-        failIfTold("find " + taskId);
+        throwIfConfigured("find " + taskId);
         return Optional.ofNullable(containers.get(taskId)).filter(fake -> fake.scope.equals(scope))
-                .map(fake -> held(taskId, fake));
+                .map(fake -> snapshot(taskId, fake));
     }
 
     @Override
@@ -208,26 +208,26 @@ public final class FakeRuntime implements ContainerRuntime {
     }
 
     @Override
-    public ExistingContainer prepare(NodeScope scope, ContainerRequest request, Consumer<String> registryTrouble)
+    public ExistingContainer prepare(NodeScope scope, ContainerRequest request, Consumer<String> registryProblem)
             throws ContainerRuntimeException, InterruptedException {
-        String trouble = registryTrouble();
-        if (!trouble.isEmpty()) {
-            registryTrouble.accept(trouble);
+        String problem = registryProblem();
+        if (!problem.isEmpty()) {
+            registryProblem.accept(problem);
         }
-        enter("prepare " + request.taskId());
+        interceptCall("prepare " + request.taskId());
         synchronized (this) {
             requests.add(request);
-            return held(request.taskId(), containers.computeIfAbsent(request.taskId(), _ -> new Fake(scope)));
+            return snapshot(request.taskId(), containers.computeIfAbsent(request.taskId(), _ -> new FakeContainer(scope)));
         }
     }
 
     @Override
-    public UsageSample sampleUsage(List<ContainerRef> running, Duration limit) {
+    public UsageSample sampleUsage(List<ContainerRef> running, Duration timeout) {
         return new UsageSample(Map.of(), "these containers use nothing");
     }
 
     @Override
-    public synchronized Optional<String> resolveDigest(String image, Optional<StoredLogin> login, Duration limit)
+    public synchronized Optional<String> resolveDigest(String image, Optional<StoredLogin> login, Duration timeout)
             throws ContainerRuntimeException {
         calls.add("look up " + image);
         ContainerRuntimeException failure = failures.get("look up " + image);
@@ -240,38 +240,38 @@ public final class FakeRuntime implements ContainerRuntime {
     @Override
     public ExistingContainer start(ContainerRef container, List<TaskFile> files, NetworkAttachments attachments)
             throws ContainerRuntimeException, InterruptedException {
-        enter("start " + container.taskId());
+        interceptCall("start " + container.taskId());
         synchronized (this) {
-            Fake fake = existing(container);
-            fake.health = healths.getOrDefault(container.taskId(), fake.health);
-            become(fake, new ContainerState.Running(100));
-            return held(container.taskId(), fake);
+            FakeContainer fake = requireContainer(container);
+            fake.health = healthByTask.getOrDefault(container.taskId(), fake.health);
+            transition(fake, new ContainerState.Running(100));
+            return snapshot(container.taskId(), fake);
         }
     }
 
     @Override
     public ContainerState await(ContainerRef container) throws ContainerRuntimeException, InterruptedException {
-        CompletableFuture<ContainerState> end;
+        CompletableFuture<ContainerState> exit;
         synchronized (this) {
-            failIfTold("await " + container.taskId());
-            end = existing(container).end;
+            throwIfConfigured("await " + container.taskId());
+            exit = requireContainer(container).exit;
         }
         try {
-            return end.get();
+            return exit.get();
         } catch (ExecutionException e) {
             throw new IllegalStateException(e);
         }
     }
 
     @Override
-    public synchronized Optional<ContainerHealth> awaitHealth(ContainerRef container, ContainerHealth seen)
+    public synchronized Optional<ContainerHealth> awaitHealth(ContainerRef container, ContainerHealth lastSeen)
             throws ContainerRuntimeException, InterruptedException {
         while (true) {
-            Fake fake = existing(container);
+            FakeContainer fake = requireContainer(container);
             if (!(fake.state instanceof ContainerState.Running)) {
                 return Optional.empty();
             }
-            if (!fake.health.equals(seen)) {
+            if (!fake.health.equals(lastSeen)) {
                 return Optional.of(fake.health);
             }
             wait();
@@ -281,7 +281,7 @@ public final class FakeRuntime implements ContainerRuntime {
     @Override
     public synchronized boolean awaitRestart(ContainerRef container) throws InterruptedException {
         while (true) {
-            Fake fake = containers.get(container.taskId());
+            FakeContainer fake = containers.get(container.taskId());
             if (fake == null || fake.state instanceof ContainerState.Running) {
                 return fake != null;
             }
@@ -296,15 +296,15 @@ public final class FakeRuntime implements ContainerRuntime {
 
     @Override
     public void stop(ContainerRef container, Duration grace) throws ContainerRuntimeException, InterruptedException {
-        enter("stop " + container.taskId());
+        interceptCall("stop " + container.taskId());
         synchronized (this) {
-            become(existing(container), new ContainerState.Exited(0, ""));
+            transition(requireContainer(container), new ContainerState.Exited(0, ""));
         }
     }
 
     @Override
     public void remove(ContainerRef container) throws ContainerRuntimeException, InterruptedException {
-        enter("remove " + container.taskId());
+        interceptCall("remove " + container.taskId());
         synchronized (this) {
             containers.remove(container.taskId());
             notifyAll();
@@ -313,14 +313,14 @@ public final class FakeRuntime implements ContainerRuntime {
 
     @Override
     public void deleteVolume(String name) throws ContainerRuntimeException, InterruptedException {
-        enter("delete volume " + name);
+        interceptCall("delete volume " + name);
     }
 
     @Override
     public List<String> logs(ContainerRef container, int lines) throws ContainerRuntimeException, InterruptedException {
         CompletableFuture<Void> gate;
         synchronized (this) {
-            failIfTold("logs " + container.taskId());
+            throwIfConfigured("logs " + container.taskId());
             gate = gates.getOrDefault("logs " + container.taskId(), CompletableFuture.completedFuture(null));
         }
         try {
@@ -345,7 +345,7 @@ public final class FakeRuntime implements ContainerRuntime {
         // Nothing to release.
     }
 
-    private void enter(String call) throws ContainerRuntimeException, InterruptedException {
+    private void interceptCall(String call) throws ContainerRuntimeException, InterruptedException {
         CompletableFuture<Void> gate;
         synchronized (this) {
             calls.add(call);
@@ -357,7 +357,7 @@ public final class FakeRuntime implements ContainerRuntime {
             throw new IllegalStateException(e);
         }
         synchronized (this) {
-            failIfTold(call);
+            throwIfConfigured(call);
         }
     }
 
@@ -366,15 +366,15 @@ public final class FakeRuntime implements ContainerRuntime {
         throw new UnsupportedOperationException("nobody looks into tasks of this runtime");
     }
 
-    private void failIfTold(String call) throws ContainerRuntimeException {
+    private void throwIfConfigured(String call) throws ContainerRuntimeException {
         ContainerRuntimeException failure = failures.get(call);
         if (failure != null) {
             throw failure;
         }
     }
 
-    private Fake existing(ContainerRef container) throws ContainerRuntimeException {
-        Fake fake = containers.get(container.taskId());
+    private FakeContainer requireContainer(ContainerRef container) throws ContainerRuntimeException {
+        FakeContainer fake = containers.get(container.taskId());
         if (fake == null) {
             throw new ContainerRuntimeException(ContainerRuntimeException.Kind.NO_SUCH_CONTAINER,
                     "No such container: " + container.taskId());
@@ -382,15 +382,15 @@ public final class FakeRuntime implements ContainerRuntime {
         return fake;
     }
 
-    private void become(Fake fake, ContainerState state) {
+    private void transition(FakeContainer fake, ContainerState state) {
         fake.state = state;
         notifyAll();
         if (!(state instanceof ContainerState.Running) && !(state instanceof ContainerState.Created)) {
-            fake.end.complete(state);
+            fake.exit.complete(state);
         }
     }
 
-    private ExistingContainer held(String taskId, Fake fake) {
+    private ExistingContainer snapshot(String taskId, FakeContainer fake) {
         return new ExistingContainer(new ContainerRef(taskId, "container-" + taskId), fake.state, fake.health,
                 Optional.of("sha256:" + taskId),
                 fake.state instanceof ContainerState.Running ? ports.getOrDefault(taskId, List.of()) : List.of());

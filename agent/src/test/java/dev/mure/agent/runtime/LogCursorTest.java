@@ -20,35 +20,35 @@ class LogCursorTest {
      * Parses one chunk per line: `SECOND TEXT` for standard output, `SECOND!TEXT` for standard error. A chunk that ends
      * with / has no line terminator.
      */
-    private static List<LogLine> pieces(String log) {
+    private static List<LogLine> chunks(String log) {
         return log.lines().map(line -> {
-            int mark = line.indexOf('!') > 0 ? line.indexOf('!') : line.indexOf(' ');
-            String text = line.substring(mark + 1);
+            int separator = line.indexOf('!') > 0 ? line.indexOf('!') : line.indexOf(' ');
+            String text = line.substring(separator + 1);
             return LogLine.newBuilder()
-                    .setAt(LogCursor.timestamp(Instant.ofEpochSecond(Long.parseLong(line.substring(0, mark)))))
-                    .setErrorOutput(line.charAt(mark) == '!')
+                    .setAt(LogCursor.timestamp(Instant.ofEpochSecond(Long.parseLong(line.substring(0, separator)))))
+                    .setErrorOutput(line.charAt(separator) == '!')
                     .setText(ByteString.copyFromUtf8(
                             text.endsWith("/") ? text.substring(0, text.length() - 1) : text + "\n"))
                     .build();
         }).toList();
     }
 
-    private static List<LogLine> read(LogCursor cursor, List<LogLine> pieces) {
+    private static List<LogLine> read(LogCursor cursor, List<LogLine> chunks) {
         List<LogLine> lines = new ArrayList<>();
-        pieces.forEach(piece -> cursor.next(piece).ifPresent(lines::add));
+        chunks.forEach(chunk -> cursor.next(chunk).ifPresent(lines::add));
         lines.addAll(cursor.flush());
         return lines;
     }
 
-    private static List<LogLine> all(List<LogLine> pieces) {
-        return read(LogCursor.at(Optional.empty(), Instant.EPOCH), pieces);
+    private static List<LogLine> readAll(List<LogLine> chunks) {
+        return read(LogCursor.at(Optional.empty(), Instant.EPOCH), chunks);
     }
 
     private static List<String> texts(List<LogLine> lines) {
         return lines.stream().map(line -> line.getText().toStringUtf8().strip()).toList();
     }
 
-    private static Optional<LogPosition> place(LogLine line) {
+    private static Optional<LogPosition> positionOf(LogLine line) {
         return Optional.of(LogPosition.newBuilder().setAt(line.getAt()).setNumber(line.getNumber()).build());
     }
 
@@ -62,46 +62,46 @@ class LogCursorTest {
         "1 a\n1 b\n1!c\n2 d\n",
         "1 a/\n2!x\n1 b/\n3!y/\n1 c\n3!z\n4 end/\n",
     })
-    void fromEachPlaceTheRestFollowsOnce(String log) {
-        List<LogLine> pieces = pieces(log);
-        List<LogLine> all = all(pieces);
+    void resumesFromAnyPositionWithoutGapsOrDuplicates(String log) {
+        List<LogLine> chunks = chunks(log);
+        List<LogLine> all = readAll(chunks);
         for (int i = 0; i < all.size(); i++) {
-            assertThat(read(LogCursor.at(place(all.get(i)), Instant.EPOCH), pieces))
+            assertThat(read(LogCursor.at(positionOf(all.get(i)), Instant.EPOCH), chunks))
                     .isEqualTo(all.subList(i + 1, all.size()));
         }
     }
 
     @Test
-    void piecesOfBothOutputsMakeWholeLines() {
-        assertThat(texts(all(pieces("1 a/\n2!x\n1 b/\n3!y/\n1 c\n3!z\n4 end/\n")))).containsExactly("x", "abc", "yz",
+    void reassemblesInterleavedChunksOfBothStreams() {
+        assertThat(texts(readAll(chunks("1 a/\n2!x\n1 b/\n3!y/\n1 c\n3!z\n4 end/\n")))).containsExactly("x", "abc", "yz",
                 "end");
     }
 
     @Test
-    void aLineWithoutAnEndComesInParts() {
-        LogLine piece = LogLine.newBuilder().setText(ByteString.copyFrom(new byte[16 << 10])).build();
+    void splitsAnUnterminatedLongLineIntoParts() {
+        LogLine chunk = LogLine.newBuilder().setText(ByteString.copyFrom(new byte[16 << 10])).build();
         LogCursor cursor = LogCursor.at(Optional.empty(), Instant.EPOCH);
         int parts = 0;
         for (int i = 0; i < 160; i++) {
-            parts += cursor.next(piece).isPresent() ? 1 : 0;
+            parts += cursor.next(chunk).isPresent() ? 1 : 0;
         }
         assertThat(parts).isEqualTo(10);
     }
 
     @ParameterizedTest
     @CsvSource({"0,a b c d", "2,b c d", "3601,c d", "9999,''"})
-    void olderLinesAreLeftOutUntilOneIsNot(long since, String lines) {
+    void sinceSkipsLinesOnlyUntilTheFirstMatch(long since, String lines) {
         assertThat(String.join(" ", texts(read(LogCursor.at(Optional.empty(), Instant.ofEpochSecond(since)),
-                pieces("1 a\n2 b\n3601 c\n3 d\n"))))).isEqualTo(lines);
+                chunks("1 a\n2 b\n3601 c\n3 d\n"))))).isEqualTo(lines);
     }
 
     @ParameterizedTest
     @CsvSource({"0,''", "1,d", "2,bc d", "3,a bc d", "100,a bc d"})
-    void aTailHasWholeLines(int lines, String wanted) {
-        List<LogLine> pieces = pieces("5 a\n6 b/\n6 c\n1 d\n");
+    void tailCountsWholeLines(int lines, String expected) {
+        List<LogLine> chunks = chunks("5 a\n6 b/\n6 c\n1 d\n");
         LogTail tail = new LogTail(lines);
-        pieces.forEach(tail::next);
-        assertThat(String.join(" ", texts(read(LogCursor.at(tail.startPosition(), Instant.EPOCH), pieces))))
-                .isEqualTo(wanted);
+        chunks.forEach(tail::next);
+        assertThat(String.join(" ", texts(read(LogCursor.at(tail.startPosition(), Instant.EPOCH), chunks))))
+                .isEqualTo(expected);
     }
 }

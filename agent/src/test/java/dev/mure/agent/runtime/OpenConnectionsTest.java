@@ -16,14 +16,14 @@ import org.junit.jupiter.api.condition.OS;
 @Timeout(60)
 class OpenConnectionsTest {
 
-    private static final Path OWN = Path.of("/proc/self/net");
+    private static final Path PROC_NET = Path.of("/proc/self/net");
 
     @Test
-    void aConnectionWaitsUntilTheProgramAcceptsIt() throws Exception {
+    void aConnectionIsPendingUntilTheProcessAcceptsIt() throws Exception {
         try (ServerSocket server = listen(); ServerSocket other = listen()) {
-            OpenConnections connections = new OpenConnections(OWN, port -> port == server.getLocalPort());
+            OpenConnections connections = new OpenConnections(PROC_NET, port -> port == server.getLocalPort());
             assertThat(connections.isAcceptQueueEmpty()).isTrue();
-            try (Socket _ = call(server); Socket _ = call(other)) {
+            try (Socket _ = connect(server); Socket _ = connect(other)) {
                 assertThat(connections.isAcceptQueueEmpty()).isFalse();
                 try (Socket _ = server.accept()) {
                     assertThat(connections.isAcceptQueueEmpty()).isTrue();
@@ -33,10 +33,10 @@ class OpenConnectionsTest {
     }
 
     @Test
-    void aConnectionIsOpenUntilTheProgramHasAnsweredAll() throws Exception {
+    void aConnectionIsOpenUntilTheProcessClosesIt() throws Exception {
         try (ServerSocket server = listen(); ServerSocket other = listen()) {
-            OpenConnections connections = new OpenConnections(OWN, port -> port == server.getLocalPort());
-            try (Socket client = call(server); Socket _ = call(other)) {
+            OpenConnections connections = new OpenConnections(PROC_NET, port -> port == server.getLocalPort());
+            try (Socket client = connect(server); Socket _ = connect(other)) {
                 try (Socket _ = server.accept()) {
                     assertThat(connections.isDrained()).isFalse();
                     client.shutdownOutput();
@@ -50,24 +50,24 @@ class OpenConnectionsTest {
     }
 
     @Test
-    void whatTheProgramCallsItselfIsNotWaitedFor() throws Exception {
-        try (ServerSocket server = listen(); Socket client = call(server); Socket _ = server.accept()) {
-            assertThat(new OpenConnections(OWN, port -> port == client.getLocalPort()).isDrained()).isTrue();
+    void ignoresOutboundConnections() throws Exception {
+        try (ServerSocket server = listen(); Socket client = connect(server); Socket _ = server.accept()) {
+            assertThat(new OpenConnections(PROC_NET, port -> port == client.getLocalPort()).isDrained()).isTrue();
         }
     }
 
     @Test
-    void whatCantBeSeenIsNotWaitedFor() throws Exception {
-        OpenConnections unseen = new OpenConnections(Path.of("/nowhere"), _ -> true);
-        unseen.awaitAccepted();
-        unseen.awaitDrained(() -> Duration.ofDays(1));
+    void doesNotWaitIfTheSocketTableIsUnreadable() throws Exception {
+        OpenConnections unreadable = new OpenConnections(Path.of("/nowhere"), _ -> true);
+        unreadable.awaitAccepted();
+        unreadable.awaitDrained(() -> Duration.ofDays(1));
     }
 
     private static ServerSocket listen() throws Exception {
         return new ServerSocket(0, 5, InetAddress.getLoopbackAddress());
     }
 
-    private static Socket call(ServerSocket server) throws Exception {
+    private static Socket connect(ServerSocket server) throws Exception {
         return new Socket(server.getInetAddress(), server.getLocalPort());
     }
 }

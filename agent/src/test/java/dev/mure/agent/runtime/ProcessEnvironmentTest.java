@@ -18,15 +18,15 @@ class ProcessEnvironmentTest {
     Path dir;
 
     @Test
-    void aProcessIsKnownWhileItBecomesAnotherProgram() throws Exception {
+    void readsTheEnvironmentWhileTheProcessCallsExec() throws Exception {
         Path script = Files.writeString(dir.resolve("again.sh"), "exec /bin/sh \"$0\"\n");
         ProcessBuilder builder = new ProcessBuilder("/bin/sh", script.toString());
         builder.environment().put("WHOSE", "ours");
         Process process = builder.start();
         try {
-            Path told = Path.of("/proc", Long.toString(process.pid()));
+            Path procDirectory = Path.of("/proc", Long.toString(process.pid()));
             for (int i = 0; i < 2_000; i++) {
-                assertThat(ProcessEnvironment.of(told)).contains("WHOSE=ours");
+                assertThat(ProcessEnvironment.of(procDirectory)).contains("WHOSE=ours");
             }
         } finally {
             process.destroyForcibly();
@@ -34,7 +34,7 @@ class ProcessEnvironmentTest {
     }
 
     @Test
-    void whoIsGoneHasNone() {
+    void isEmptyForAMissingProcess() {
         assertThat(ProcessEnvironment.of(Path.of("/proc/none"))).isEmpty();
     }
 }

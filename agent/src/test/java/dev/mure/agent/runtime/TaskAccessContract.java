@@ -30,11 +30,11 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Contract tests for the logs, exec and resource usage of tasks, which every runtime must pass. */
 @Timeout(60)
-public abstract class TaskAccessContract extends RuntimeTests {
+public abstract class TaskAccessContract extends RuntimeTestBase {
 
     @Test
-    void aLogHasEachLineWithItsTime() throws Exception {
-        ContainerRef container = ended("echo one; echo two; printf three");
+    void logLinesHaveTimestamps() throws Exception {
+        ContainerRef container = runToCompletion("echo one; echo two; printf three");
 
         List<LogLine> lines = read(container, LogRange.getDefaultInstance());
 
@@ -45,19 +45,19 @@ public abstract class TaskAccessContract extends RuntimeTests {
 
     /** One child process uses the CPU and another holds the memory. */
     @Test
-    void whatAllProcessesOfATaskUseIsMeasured() throws Exception {
+    void usageCoversAllProcessesOfATask() throws Exception {
         ContainerRef idle = start("echo ready; exec sleep 1000");
         ContainerRef busy = start("(x=0123456789abcdef; for i in 1 2 3 4 5 6 7 8 9 10; do x=$x$x; x=$x$x; done;"
                 + " echo ready; sleep 1000; echo ${#x}) & (while :; do :; done) & wait");
         awaitOutput(idle, "ready");
         awaitOutput(busy, "ready");
         UsageSample.Reading first =
-                Objects.requireNonNull(runtime.sampleUsage(List.of(busy), SOON).readings().get(busy));
+                Objects.requireNonNull(runtime.sampleUsage(List.of(busy), TIMEOUT).readings().get(busy));
 
-        await().atMost(SOON).untilAsserted(() -> {
-            UsageSample now = runtime.sampleUsage(List.of(idle, busy), SOON);
-            assertThat(now.problem()).isEmpty();
-            assertThat(now.readings()).hasEntrySatisfying(busy, reading -> {
+        await().atMost(TIMEOUT).untilAsserted(() -> {
+            UsageSample sample = runtime.sampleUsage(List.of(idle, busy), TIMEOUT);
+            assertThat(sample.problem()).isEmpty();
+            assertThat(sample.readings()).hasEntrySatisfying(busy, reading -> {
                 assertThat(reading.memoryBytes()).isBetween(16L << 20, 256L << 20);
                 assertThat(reading.at()).isGreaterThan(first.at());
                 assertThat(reading.cpuTime().minus(first.cpuTime()))
@@ -67,25 +67,25 @@ public abstract class TaskAccessContract extends RuntimeTests {
     }
 
     @Test
-    void whatDoesNotRunIsLeftOutOfMeasuresWithoutAWord() throws Exception {
-        ContainerRef removed = ended("exit 0");
+    void usageSilentlyOmitsContainersThatAreNotRunning() throws Exception {
+        ContainerRef removed = runToCompletion("exit 0");
         runtime.remove(removed);
 
-        assertThat(runtime.sampleUsage(List.of(prepare("exit 0").container(), ended("exit 0"), removed), SOON))
+        assertThat(runtime.sampleUsage(List.of(prepare("exit 0").container(), runToCompletion("exit 0"), removed), TIMEOUT))
                 .isEqualTo(new UsageSample(Map.of(), ""));
     }
 
     @Test
-    void aTailHasTheLastLines() throws Exception {
-        ContainerRef container = ended("for i in 1 2 3 4 5; do echo $i; done");
+    void tailReturnsTheLastLines() throws Exception {
+        ContainerRef container = runToCompletion("for i in 1 2 3 4 5; do echo $i; done");
         assertThat(texts(read(container, LogRange.newBuilder().setTail(2).build()))).containsExactly("4\n", "5\n");
         assertThat(read(container, LogRange.newBuilder().setTail(0).build())).isEmpty();
     }
 
     @Test
-    void bothOutputsHaveAllTheirLines() throws Exception {
+    void returnsAllLinesOfBothStreams() throws Exception {
         ContainerRef container =
-                ended("i=0; while [ $i -lt 3000 ]; do i=$((i+1)); echo out $i; echo err $i >&2; done");
+                runToCompletion("i=0; while [ $i -lt 3000 ]; do i=$((i+1)); echo out $i; echo err $i >&2; done");
         List<String> lines = texts(read(container, LogRange.getDefaultInstance()));
         assertThat(lines).hasSize(6_000);
         for (String output : List.of("out", "err")) {
@@ -97,8 +97,8 @@ public abstract class TaskAccessContract extends RuntimeTests {
 
     /** Engines split long lines at 16 KB and count each chunk as a line. */
     @Test
-    void longLinesAreWhole() throws Exception {
-        ContainerRef container = ended("""
+    void reassemblesLongLines() throws Exception {
+        ContainerRef container = runToCompletion("""
                 x=xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx; for i in 1 2 3 4 5 6 7 8 9 10; do x=$x$x; done
                 for i in 1 2 3 4; do echo $i$x; done""");
         List<String> lines = Stream.of("1", "2", "3", "4").map(i -> i + "x".repeat(40 << 10) + "\n").toList();
@@ -106,52 +106,52 @@ public abstract class TaskAccessContract extends RuntimeTests {
         List<LogLine> all = read(container, LogRange.getDefaultInstance());
         assertThat(texts(all).equals(lines)).isTrue();
         assertThat(read(container, LogRange.newBuilder().setTail(3).build()).equals(all.subList(1, 4))).isTrue();
-        LogPosition place =
+        LogPosition position =
                 LogPosition.newBuilder().setAt(all.get(1).getAt()).setNumber(all.get(1).getNumber()).build();
-        assertThat(read(container, LogPart.newBuilder().setAfter(place).build()).equals(all.subList(2, 4))).isTrue();
+        assertThat(read(container, LogPart.newBuilder().setAfter(position).build()).equals(all.subList(2, 4))).isTrue();
     }
 
     @Test
-    void fromEachPlaceTheRestFollowsOnce() throws Exception {
-        ContainerRef container = ended("for i in 1 2 3 4 5; do echo $i; done");
+    void resumesFromAnyPositionWithoutGapsOrDuplicates() throws Exception {
+        ContainerRef container = runToCompletion("for i in 1 2 3 4 5; do echo $i; done");
         List<LogLine> all = read(container, LogRange.getDefaultInstance());
         for (int i = 0; i < all.size(); i++) {
-            LogPosition place =
+            LogPosition position =
                     LogPosition.newBuilder().setAt(all.get(i).getAt()).setNumber(all.get(i).getNumber()).build();
-            assertThat(read(container, LogPart.newBuilder().setAfter(place).build()))
+            assertThat(read(container, LogPart.newBuilder().setAfter(position).build()))
                     .isEqualTo(all.subList(i + 1, all.size()));
         }
     }
 
     @Test
-    void whoFollowsHearsAllUntilTheEnd() throws Exception {
+    void aFollowerReceivesAllLinesUntilTheContainerExits() throws Exception {
         ContainerRef container =
                 start("trap 'echo after; exit 0' TERM; echo before; while true; do sleep 0.05 2>/dev/null; done");
         awaitOutput(container, "before");
-        List<LogLine> heard = new CopyOnWriteArrayList<>();
+        List<LogLine> received = new CopyOnWriteArrayList<>();
         Thread follower = Thread.ofVirtual().start(() -> {
             try {
                 runtime.access().readLog(container,
                         LogPart.newBuilder().setRange(LogRange.newBuilder().setFollow(true)).build(),
-                        part -> heard.addAll(part.getLinesList()));
+                        part -> received.addAll(part.getLinesList()));
             } catch (Exception e) {
                 throw new IllegalStateException(e);
             }
         });
-        await().atMost(SOON).until(() -> texts(heard).equals(List.of("before\n")));
-        runtime.stop(container, LONG_GRACE);
-        assertThat(follower.join(SOON)).isTrue();
+        await().atMost(TIMEOUT).until(() -> texts(received).equals(List.of("before\n")));
+        runtime.stop(container, LONG_GRACE_PERIOD);
+        assertThat(follower.join(TIMEOUT)).isTrue();
         // The shell may print a message about its terminated sleep.
-        assertThat(texts(heard)).startsWith("before\n").endsWith("after\n");
+        assertThat(texts(received)).startsWith("before\n").endsWith("after\n");
     }
 
     @Test
-    void aCommandHasInputOutputsAndAnExitCode() throws Exception {
+    void aCommandHasStandardStreamsAndAnExitCode() throws Exception {
         ContainerRef container = start("sleep 1000");
         try (RunningCommand command =
                 runtime.access().exec(container, command(true, "read x; echo got $x; echo no >&2; exit 7"))) {
             command.write(input("word\n"));
-            Result result = result(command);
+            Result result = collect(command);
             assertThat(result.output).isEqualTo("got word\n");
             assertThat(result.errors).isEqualTo("no\n");
             assertThat(result.exitCode).isEqualTo(7);
@@ -159,33 +159,33 @@ public abstract class TaskAccessContract extends RuntimeTests {
     }
 
     @Test
-    void theEndOfTheInputReachesIt() throws Exception {
+    void aCommandReceivesEndOfInput() throws Exception {
         ContainerRef container = start("sleep 1000");
         try (RunningCommand command =
                 runtime.access().exec(container, command(true, "while read x; do n=$((n+1)); done; echo $n"))) {
             command.write(input("a\nb\nc\n"));
             command.write(TaskInput.newBuilder().setEnd(true).build());
-            assertThat(result(command).output).isEqualTo("3\n");
+            assertThat(collect(command).output).isEqualTo("3\n");
         }
     }
 
     @Test
-    void itSeesTheTasksVariablesAndItsOwn() throws Exception {
+    void aCommandGetsTheTaskEnvironmentAndItsOwnVariables() throws Exception {
         ContainerRef container = start("export LATER=1; sleep 1000");
-        TaskCommand wanted = command(false, "echo $OWN $PATH").toBuilder().addEnv("OWN=x").build();
-        try (RunningCommand command = runtime.access().exec(container, wanted)) {
-            assertThat(result(command).output).startsWith("x /");
+        TaskCommand request = command(false, "echo $OWN $PATH").toBuilder().addEnv("OWN=x").build();
+        try (RunningCommand command = runtime.access().exec(container, request)) {
+            assertThat(collect(command).output).startsWith("x /");
         }
     }
 
     @Test
-    void withATerminalItHasOne() throws Exception {
+    void allocatesATerminalOnRequest() throws Exception {
         ContainerRef container = start("sleep 1000");
-        TaskCommand wanted = command(true, "[ -t 0 ] && [ -t 1 ] && echo terminal").toBuilder()
+        TaskCommand request = command(true, "[ -t 0 ] && [ -t 1 ] && echo terminal").toBuilder()
                 .setTerminal(TerminalSize.newBuilder().setRows(40).setColumns(100))
                 .build();
-        try (RunningCommand command = runtime.access().exec(container, wanted)) {
-            assertThat(result(command).output).isEqualTo("terminal\r\n");
+        try (RunningCommand command = runtime.access().exec(container, request)) {
+            assertThat(collect(command).output).isEqualTo("terminal\r\n");
         }
     }
 
@@ -193,71 +193,71 @@ public abstract class TaskAccessContract extends RuntimeTests {
     @RepeatedTest(8)
     void aTerminalHasItsSizeFromTheStart() throws Exception {
         ContainerRef container = start("sleep 1000");
-        TaskCommand wanted = TaskCommand.newBuilder()
+        TaskCommand request = TaskCommand.newBuilder()
                 .addCommand("stty")
                 .addCommand("size")
                 .setInput(true)
                 .setTerminal(TerminalSize.newBuilder().setRows(50).setColumns(132))
                 .build();
-        try (RunningCommand command = runtime.access().exec(container, wanted)) {
-            assertThat(result(command)).isEqualTo(new Result("50 132\r\n", "", 0));
+        try (RunningCommand command = runtime.access().exec(container, request)) {
+            assertThat(collect(command)).isEqualTo(new Result("50 132\r\n", "", 0));
         }
     }
 
     @Test
-    void nothingIsLeftOfACommandThatNobodyUses() throws Exception {
+    void killsAllProcessesOfAnAbandonedCommand() throws Exception {
         ContainerRef container = start("sleep 1000");
         CommandProcesses processes = CommandProcesses.of("node-" + container.taskId(), "1");
-        TaskCommand wanted = command(false, "trap '' TERM; sleep 1000 & echo $!; wait").toBuilder()
+        TaskCommand request = command(false, "trap '' TERM; sleep 1000 & echo $!; wait").toBuilder()
                 .addEnv(processes.variable())
                 .build();
-        try (RunningCommand command = runtime.access().exec(container, wanted)) {
+        try (RunningCommand command = runtime.access().exec(container, request)) {
             assertThat(command.read().getData().toStringUtf8()).isNotBlank();
             // A process in the middle of an exec shows no environment, so poll.
-            await().atMost(SOON).until(() -> processes.count() == 2);
+            await().atMost(TIMEOUT).until(() -> processes.count() == 2);
         }
         CommandProcesses.ofNode("node-" + container.taskId()).terminate();
-        await().atMost(SOON).until(() -> processes.count() == 0);
+        await().atMost(TIMEOUT).until(() -> processes.count() == 0);
         assertThat(stateOf(container)).isInstanceOf(ContainerState.Running.class);
     }
 
     /** The exit codes match those of `docker exec`. */
     @ParameterizedTest
     @CsvSource({"no-such-program,127", "/no/such/program,127", "/bin,126"})
-    void aCommandThatCantBeStartedSaysWhy(String program, int exitCode) throws Exception {
+    void aCommandThatCannotStartReportsTheReason(String program, int exitCode) throws Exception {
         ContainerRef container = start("sleep 1000");
-        TaskCommand wanted = TaskCommand.newBuilder().addCommand(program).build();
-        try (RunningCommand command = runtime.access().exec(container, wanted)) {
-            Result result = result(command);
+        TaskCommand request = TaskCommand.newBuilder().addCommand(program).build();
+        try (RunningCommand command = runtime.access().exec(container, request)) {
+            Result result = collect(command);
             assertThat(result.output + result.errors).contains(program).endsWith("\n");
             assertThat(result.exitCode).isEqualTo(exitCode);
         }
     }
 
     @Test
-    void aCommandEndsWithItsTask() throws Exception {
+    void aCommandTerminatesWithItsTask() throws Exception {
         ContainerRef container = start("sleep 1000");
         CommandProcesses processes = CommandProcesses.of("node-" + container.taskId(), "1");
-        TaskCommand wanted = command(false, "trap '' TERM; sleep 1000 & echo started; wait").toBuilder()
+        TaskCommand request = command(false, "trap '' TERM; sleep 1000 & echo started; wait").toBuilder()
                 .addEnv(processes.variable())
                 .build();
-        try (RunningCommand command = runtime.access().exec(container, wanted)) {
+        try (RunningCommand command = runtime.access().exec(container, request)) {
             assertThat(command.read().getData().toStringUtf8()).isEqualTo("started\n");
             runtime.stop(container, Duration.ZERO);
-            assertThat(result(command).exitCode).isEqualTo(137);
-            await().atMost(SOON).until(() -> processes.count() == 0);
+            assertThat(collect(command).exitCode).isEqualTo(137);
+            await().atMost(TIMEOUT).until(() -> processes.count() == 0);
         }
     }
 
     @Test
-    void anEndedTaskTakesNoCommand() throws Exception {
-        ContainerRef container = ended("exit 0");
+    void rejectsACommandInAnExitedTask() throws Exception {
+        ContainerRef container = runToCompletion("exit 0");
         assertThatExceptionOfType(ContainerRuntimeException.class)
                 .isThrownBy(() -> runtime.access().exec(container, command(false, "echo")))
                 .withMessageContaining("not running");
     }
 
-    protected ContainerRef ended(String script) throws Exception {
+    protected ContainerRef runToCompletion(String script) throws Exception {
         ContainerRef container = start(script);
         runtime.await(container);
         return container;
@@ -270,9 +270,9 @@ public abstract class TaskAccessContract extends RuntimeTests {
     protected List<LogLine> read(ContainerRef container, LogPart part) throws Exception {
         List<LogLine> lines = new ArrayList<>();
         List<LogLines> parts = new ArrayList<>();
-        runtime.access().readLog(container, part, read -> {
-            parts.add(read);
-            lines.addAll(read.getLinesList());
+        runtime.access().readLog(container, part, batch -> {
+            parts.add(batch);
+            lines.addAll(batch.getLinesList());
         });
         assertThat(parts.getLast().hasCaughtUp()).isTrue();
         return lines;
@@ -292,7 +292,7 @@ public abstract class TaskAccessContract extends RuntimeTests {
 
     private record Result(String output, String errors, int exitCode) {}
 
-    private static Result result(RunningCommand command) throws Exception {
+    private static Result collect(RunningCommand command) throws Exception {
         StringBuilder output = new StringBuilder();
         StringBuilder errors = new StringBuilder();
         TaskOutput next = command.read();

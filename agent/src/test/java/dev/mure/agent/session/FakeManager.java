@@ -51,54 +51,54 @@ import java.util.concurrent.atomic.AtomicInteger;
  */
 public final class FakeManager implements AutoCloseable {
 
-    private static final Duration SOON = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final SecureRandom RANDOM = new SecureRandom();
 
     private final String address;
     private final String clusterId;
-    private final CertificateAuthority authority;
+    private final CertificateAuthority ca;
     private final Server server;
     private final BlockingQueue<FakeSession> sessions = new LinkedBlockingQueue<>();
     private final AtomicInteger attempts = new AtomicInteger();
-    private volatile Optional<Status> refusal = Optional.empty();
+    private volatile Optional<Status> rejection = Optional.empty();
 
-    private FakeManager(String address, String clusterId, CertificateAuthority authority, ServerBuilder<?> server)
+    private FakeManager(String address, String clusterId, CertificateAuthority ca, ServerBuilder<?> server)
             throws IOException {
         this.address = address;
         this.clusterId = clusterId;
-        this.authority = authority;
+        this.ca = ca;
         this.server = server.addService(new Dispatcher()).addService(new Enrolment()).build().start();
     }
 
     /** Creates a manager on the in-process gRPC transport. */
     FakeManager(String address, String clusterId) throws IOException {
-        this(address, clusterId, authority(clusterId), InProcessServerBuilder.forName(address));
+        this(address, clusterId, createCa(clusterId), InProcessServerBuilder.forName(address));
     }
 
-    private static CertificateAuthority authority(String clusterId) {
+    private static CertificateAuthority createCa(String clusterId) {
         return CertificateAuthority.create(clusterId, RANDOM, Instant.now());
     }
 
     /** Creates a manager that listens on a loopback port with TLS. */
     public static FakeManager onLoopback(String clusterId) throws IOException {
-        CertificateAuthority authority = authority(clusterId);
-        NodeTls tls = new NodeTls(Credentials.ofFirstManager(authority,
+        CertificateAuthority ca = createCa(clusterId);
+        NodeTls tls = new NodeTls(Credentials.ofFirstManager(ca,
                 new NodeIdentity("manager", NodeRole.MANAGER, clusterId), RANDOM, Instant.now()));
-        return new FakeManager("loopback", clusterId, authority,
+        return new FakeManager("loopback", clusterId, ca,
                 NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
                         .sslContext(GrpcTls.server(tls)));
     }
 
     /** Issues a certificate of this manager's cluster to the node of a data directory. */
-    public void letIn(Path dataDir) throws IOException {
-        letIn(dataDir, Instant.now());
+    public void enroll(Path dataDir) throws IOException {
+        enroll(dataDir, Instant.now());
     }
 
     /** Like {@link #enroll(Path)}, with the given time of issue. */
-    public void letIn(Path dataDir, Instant then) throws IOException {
+    public void enroll(Path dataDir, Instant issuedAt) throws IOException {
         DataDirectory directory = DataDirectory.open(dataDir);
-        new CredentialFile(directory).write(Credentials.ofFirstManager(authority,
-                new NodeIdentity(directory.nodeId(RANDOM), NodeRole.WORKER, clusterId), RANDOM, then));
+        new CredentialFile(directory).write(Credentials.ofFirstManager(ca,
+                new NodeIdentity(directory.nodeId(RANDOM), NodeRole.WORKER, clusterId), RANDOM, issuedAt));
     }
 
     /** Returns HOST:PORT. */
@@ -111,12 +111,12 @@ public final class FakeManager implements AutoCloseable {
     }
 
     /** Rejects all later streams with the given status. */
-    void refuse(Status status) {
-        refusal = Optional.of(status);
+    void reject(Status status) {
+        rejection = Optional.of(status);
     }
 
     void accept() {
-        refusal = Optional.empty();
+        rejection = Optional.empty();
     }
 
     /** Returns the number of streams opened so far, including rejected ones. */
@@ -125,8 +125,8 @@ public final class FakeManager implements AutoCloseable {
     }
 
     /** Waits for the next agent session that has completed the hello and welcome handshake. */
-    public FakeSession session() throws InterruptedException {
-        FakeSession session = sessions.poll(SOON.toSeconds(), TimeUnit.SECONDS);
+    public FakeSession awaitSession() throws InterruptedException {
+        FakeSession session = sessions.poll(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
         if (session == null) {
             throw new AssertionError("no session with " + address);
         }
@@ -148,10 +148,10 @@ public final class FakeManager implements AutoCloseable {
         private final StreamObserver<ManagerMessage> agent;
         private final Hello hello;
         private final BlockingQueue<StatusReport> reports = new LinkedBlockingQueue<>();
-        private final BlockingQueue<AgentAnswer> answers = new LinkedBlockingQueue<>();
-        private final BlockingQueue<Long> routesTaken = new LinkedBlockingQueue<>();
+        private final BlockingQueue<AgentAnswer> responses = new LinkedBlockingQueue<>();
+        private final BlockingQueue<Long> routeAcks = new LinkedBlockingQueue<>();
         private final CountDownLatch heartbeat = new CountDownLatch(1);
-        private final CountDownLatch goodbye = new CountDownLatch(1);
+        private final CountDownLatch completed = new CountDownLatch(1);
 
         FakeSession(StreamObserver<ManagerMessage> agent, Hello hello) {
             this.agent = agent;
@@ -170,7 +170,7 @@ public final class FakeManager implements AutoCloseable {
             send(ManagerMessage.newBuilder().setAssignments(assignments).build());
         }
 
-        void tellManagers(List<String> addresses) {
+        void sendManagers(List<String> addresses) {
             send(ManagerMessage.newBuilder().setManagers(ManagerList.newBuilder().addAllGrpcAddresses(addresses))
                     .build());
         }
@@ -180,34 +180,34 @@ public final class FakeManager implements AutoCloseable {
                     .build());
         }
 
-        synchronized void end(Status status) {
+        synchronized void fail(Status status) {
             agent.onError(status.asRuntimeException());
         }
 
-        public StatusReport report() throws InterruptedException {
-            StatusReport report = reports.poll(SOON.toSeconds(), TimeUnit.SECONDS);
+        public StatusReport awaitReport() throws InterruptedException {
+            StatusReport report = reports.poll(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
             if (report == null) {
                 throw new AssertionError("no report");
             }
             return report;
         }
 
-        AgentAnswer ask(AgentQuestion question) throws InterruptedException {
-            send(ManagerMessage.newBuilder().setQuestion(question).build());
-            AgentAnswer answer = answers.poll(SOON.toSeconds(), TimeUnit.SECONDS);
-            if (answer == null) {
+        AgentAnswer query(AgentQuestion query) throws InterruptedException {
+            send(ManagerMessage.newBuilder().setQuestion(query).build());
+            AgentAnswer response = responses.poll(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+            if (response == null) {
                 throw new AssertionError("no answer");
             }
-            return answer;
+            return response;
         }
 
-        public void route(Routes routes) {
+        public void sendRoutes(Routes routes) {
             send(ManagerMessage.newBuilder().setRoutes(routes).build());
         }
 
         /** Waits for the next route acknowledgement and returns its index. */
-        public long routesTaken() throws InterruptedException {
-            Long index = routesTaken.poll(SOON.toSeconds(), TimeUnit.SECONDS);
+        public long awaitRouteAck() throws InterruptedException {
+            Long index = routeAcks.poll(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
             if (index == null) {
                 throw new AssertionError("no confirmation");
             }
@@ -218,12 +218,12 @@ public final class FakeManager implements AutoCloseable {
             return !reports.isEmpty();
         }
 
-        public boolean sawHeartbeat() throws InterruptedException {
-            return heartbeat.await(SOON.toSeconds(), TimeUnit.SECONDS);
+        public boolean awaitHeartbeat() throws InterruptedException {
+            return heartbeat.await(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
         }
 
-        public boolean sawGoodbye() throws InterruptedException {
-            return goodbye.await(SOON.toSeconds(), TimeUnit.SECONDS);
+        public boolean awaitCompletion() throws InterruptedException {
+            return completed.await(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
         }
     }
 
@@ -231,8 +231,8 @@ public final class FakeManager implements AutoCloseable {
     private static final class Enrolment extends EnrolmentGrpc.EnrolmentImplBase {
 
         @Override
-        public void issueCertificate(IssueCertificateRequest request, StreamObserver<IssueCertificateResponse> node) {
-            node.onError(Status.INVALID_ARGUMENT.withDescription("a valid join token is necessary")
+        public void issueCertificate(IssueCertificateRequest request, StreamObserver<IssueCertificateResponse> responseObserver) {
+            responseObserver.onError(Status.INVALID_ARGUMENT.withDescription("a valid join token is necessary")
                     .asRuntimeException());
         }
     }
@@ -248,18 +248,18 @@ public final class FakeManager implements AutoCloseable {
                 @Override
                 public void onNext(AgentMessage message) {
                     switch (message.getKindCase()) {
-                        case HELLO -> welcome(message.getHello());
+                        case HELLO -> onHello(message.getHello());
                         case STATUSES -> session.orElseThrow().reports.add(message.getStatuses());
                         case HEARTBEAT -> session.orElseThrow().heartbeat.countDown();
-                        case ANSWER -> session.orElseThrow().answers.add(message.getAnswer());
-                        case ROUTES_TAKEN -> session.orElseThrow().routesTaken.add(message.getRoutesTaken().getIndex());
+                        case ANSWER -> session.orElseThrow().responses.add(message.getAnswer());
+                        case ROUTES_TAKEN -> session.orElseThrow().routeAcks.add(message.getRoutesTaken().getIndex());
                         case KIND_NOT_SET -> throw new AssertionError(message);
                     }
                 }
 
-                private void welcome(Hello hello) {
-                    if (refusal.isPresent()) {
-                        agent.onError(refusal.get().asRuntimeException());
+                private void onHello(Hello hello) {
+                    if (rejection.isPresent()) {
+                        agent.onError(rejection.get().asRuntimeException());
                         return;
                     }
                     FakeSession opened = new FakeSession(agent, hello);
@@ -280,7 +280,7 @@ public final class FakeManager implements AutoCloseable {
 
                 @Override
                 public void onCompleted() {
-                    session.ifPresent(open -> open.goodbye.countDown());
+                    session.ifPresent(open -> open.completed.countDown());
                     agent.onCompleted();
                 }
             };

@@ -13,10 +13,10 @@ import org.junit.jupiter.api.Test;
 class ManagerSelectorTest {
 
     @Test
-    void everyManagerComesUpOncePerRound() {
-        ManagerSelector roster = new ManagerSelector(List.of("a:1"), List.of("b:1", "c:1"), new Random(1));
+    void triesEveryManagerOncePerRound() {
+        ManagerSelector selector = new ManagerSelector(List.of("a:1"), List.of("b:1", "c:1"), new Random(1));
         for (int round = 0; round < 10; round++) {
-            assertThat(round(roster)).containsExactlyInAnyOrder("a:1", "b:1", "c:1");
+            assertThat(nextRound(selector)).containsExactlyInAnyOrder("a:1", "b:1", "c:1");
         }
     }
 
@@ -30,44 +30,44 @@ class ManagerSelectorTest {
     }
 
     @Test
-    void theOneThatServedLastIsTriedFirst() {
+    void triesTheLastConnectedManagerFirst() {
         for (int seed = 0; seed < 20; seed++) {
-            ManagerSelector roster = new ManagerSelector(List.of("a:1", "b:1", "c:1"), List.of(), new Random(seed));
-            roster.next();
-            roster.onConnected("b:1");
-            assertThat(round(roster).getFirst()).isEqualTo("b:1");
+            ManagerSelector selector = new ManagerSelector(List.of("a:1", "b:1", "c:1"), List.of(), new Random(seed));
+            selector.next();
+            selector.onConnected("b:1");
+            assertThat(nextRound(selector).getFirst()).isEqualTo("b:1");
         }
     }
 
     @Test
-    void aLostManagerIsTriedLast() {
+    void triesALostManagerLast() {
         for (int seed = 0; seed < 20; seed++) {
-            ManagerSelector roster = new ManagerSelector(List.of("a:1", "b:1", "c:1"), List.of(), new Random(seed));
-            roster.onConnected("b:1");
-            roster.onDisconnected("b:1");
-            assertThat(round(roster)).hasSize(3).last().isEqualTo("b:1");
+            ManagerSelector selector = new ManagerSelector(List.of("a:1", "b:1", "c:1"), List.of(), new Random(seed));
+            selector.onConnected("b:1");
+            selector.onDisconnected("b:1");
+            assertThat(nextRound(selector)).hasSize(3).last().isEqualTo("b:1");
         }
     }
 
     @Test
-    void learnedManagersReplaceOlderOnesButNotTheConfigured() {
-        ManagerSelector roster = new ManagerSelector(List.of("a:1"), List.of("b:1"), new Random(1));
-        roster.next();
-        roster.update(List.of("c:1"));
-        assertThat(roster.size()).isEqualTo(2);
-        round(roster);
-        assertThat(round(roster)).containsExactlyInAnyOrder("a:1", "c:1");
+    void discoveredManagersReplaceOlderOnesButNotConfiguredOnes() {
+        ManagerSelector selector = new ManagerSelector(List.of("a:1"), List.of("b:1"), new Random(1));
+        selector.next();
+        selector.update(List.of("c:1"));
+        assertThat(selector.size()).isEqualTo(2);
+        nextRound(selector);
+        assertThat(nextRound(selector)).containsExactlyInAnyOrder("a:1", "c:1");
     }
 
     @Test
-    void oneIsNeeded() {
+    void requiresAtLeastOneManager() {
         assertThatIllegalArgumentException().isThrownBy(() -> new ManagerSelector(List.of(), List.of(), new Random(1)));
     }
 
-    private static List<String> round(ManagerSelector roster) {
+    private static List<String> nextRound(ManagerSelector selector) {
         List<String> round = new ArrayList<>();
-        for (int i = 0; i < roster.size(); i++) {
-            round.add(roster.next());
+        for (int i = 0; i < selector.size(); i++) {
+            round.add(selector.next());
         }
         return round;
     }

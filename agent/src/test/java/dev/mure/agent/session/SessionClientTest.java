@@ -50,7 +50,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(60)
 class SessionClientTest {
 
-    private static final Duration SOON = Duration.ofSeconds(10);
+    private static final Duration TIMEOUT = Duration.ofSeconds(10);
     private static final Duration LONG = Duration.ofSeconds(30);
     private static final SessionSettings SETTINGS =
             new SessionSettings(Duration.ofMillis(1), Duration.ofMillis(10), LONG, LONG,
@@ -60,43 +60,43 @@ class SessionClientTest {
     Path directory;
 
     private final FakeRuntime runtime = new FakeRuntime();
-    private final List<AutoCloseable> opened = new ArrayList<>();
-    private final String one = "one-" + UUID.randomUUID();
-    private final String two = "two-" + UUID.randomUUID();
+    private final List<AutoCloseable> resources = new ArrayList<>();
+    private final String addressOne = "one-" + UUID.randomUUID();
+    private final String addressTwo = "two-" + UUID.randomUUID();
     private final ImageCleanup cleanup = new ImageCleanup(80, runtime.images(), () -> 0);
     private volatile NodeDescription description = NodeDescription.newBuilder().setRuntime("fake").build();
-    private volatile Function<RouteTable, CompletableFuture<Void>> routes =
+    private volatile Function<RouteTable, CompletableFuture<Void>> routeListener =
             _ -> CompletableFuture.allOf();
     private FakeManager manager;
-    private final List<Agent> agents = new ArrayList<>();
+    private final List<TestAgent> agents = new ArrayList<>();
 
     @BeforeEach
-    void startManager() throws Exception {
-        manager = manager(one, "cluster");
+    void startFirstManager() throws Exception {
+        manager = startManager(addressOne, "cluster");
     }
 
     @AfterEach
     void closeAll() throws Exception {
-        for (AutoCloseable resource : opened.reversed()) {
+        for (AutoCloseable resource : resources.reversed()) {
             resource.close();
         }
     }
 
     @Test
-    void helloSaysWhoItIsAndWhatItHolds() throws Exception {
-        agent(one);
-        FakeSession first = manager.session();
+    void helloIdentifiesTheNodeAndListsItsTasks() throws Exception {
+        startAgent(addressOne);
+        FakeSession first = manager.awaitSession();
         assertThat(first.hello().getNodeId()).isEqualTo("node");
         assertThat(first.hello().getNodeName()).isEqualTo("worker");
         assertThat(first.hello().getClusterId()).isEmpty();
         assertThat(first.hello().getDescription().getRuntime()).isEqualTo("fake");
         assertThat(first.hello().getHeldTaskIdsList()).isEmpty();
 
-        first.assign(run(3, 17, "a"));
+        first.assign(runAssignment(3, 17, "a"));
         awaitRunning("a");
-        first.end(Status.UNAVAILABLE);
+        first.fail(Status.UNAVAILABLE);
 
-        FakeSession second = manager.session();
+        FakeSession second = manager.awaitSession();
         assertThat(second.hello().getClusterId()).isEqualTo("cluster");
         assertThat(second.hello().getClusterEpoch()).isEqualTo(3);
         assertThat(second.hello().getAppliedIndex()).isEqualTo(17);
@@ -104,68 +104,68 @@ class SessionClientTest {
     }
 
     @Test
-    void answersWhatManagersAsk() throws Exception {
-        runtime.digest("web:1", "sha256:a");
+    void respondsToManagerQueries() throws Exception {
+        runtime.setDigest("web:1", "sha256:a");
         runtime.fail("look up web:2",
                 new ContainerRuntimeException(ContainerRuntimeException.Kind.IMAGE, "No such image: web:2"));
-        agent(one);
-        FakeSession session = manager.session();
-        assertThat(session.ask(lookUp(7, "web:1"))).isEqualTo(AgentAnswer.newBuilder()
+        startAgent(addressOne);
+        FakeSession session = manager.awaitSession();
+        assertThat(session.query(imageQuery(7, "web:1"))).isEqualTo(AgentAnswer.newBuilder()
                 .setId(7)
                 .setImageFound(ImageFound.newBuilder().setDigest("sha256:a"))
                 .build());
-        assertThat(session.ask(lookUp(8, "web:2"))).isEqualTo(AgentAnswer.newBuilder()
+        assertThat(session.query(imageQuery(8, "web:2"))).isEqualTo(AgentAnswer.newBuilder()
                 .setId(8)
                 .setError("No such image: web:2")
                 .setFailure(FailureKind.FAILURE_KIND_IMAGE)
                 .build());
-        assertThat(session.ask(AgentQuestion.newBuilder().setId(9).build()).getError())
+        assertThat(session.query(AgentQuestion.newBuilder().setId(9).build()).getError())
                 .isEqualTo("this agent is too old for the query");
     }
 
-    private static AgentQuestion lookUp(long id, String image) {
+    private static AgentQuestion imageQuery(long id, String image) {
         return AgentQuestion.newBuilder().setId(id).setLookUpImage(LookUpImage.newBuilder().setImage(image)).build();
     }
 
     /** Other nodes delay stopping a task until no connection to it is in flight. */
     @Test
-    void routesAreConfirmedWhenNoConnectionGoesByOlderOnes() throws Exception {
-        CompletableFuture<Void> arrived = new CompletableFuture<>();
-        routes = taken -> taken.removedNodes().contains("gone") ? CompletableFuture.allOf() : arrived;
-        agent(one);
-        FakeSession session = manager.session();
-        session.route(Routes.newBuilder().setIndex(1).setMore(true).build());
-        session.route(Routes.newBuilder().setIndex(2).build());
-        session.route(Routes.newBuilder().setIndex(3).addRemovedNodeIds("gone").build());
-        assertThat(session.routesTaken()).isEqualTo(3);
-        arrived.complete(null);
-        assertThat(session.routesTaken()).isEqualTo(2);
+    void acknowledgesRoutesOnceNoConnectionUsesOlderOnes() throws Exception {
+        CompletableFuture<Void> inFlightDone = new CompletableFuture<>();
+        routeListener = routeTable -> routeTable.removedNodes().contains("gone") ? CompletableFuture.allOf() : inFlightDone;
+        startAgent(addressOne);
+        FakeSession session = manager.awaitSession();
+        session.sendRoutes(Routes.newBuilder().setIndex(1).setMore(true).build());
+        session.sendRoutes(Routes.newBuilder().setIndex(2).build());
+        session.sendRoutes(Routes.newBuilder().setIndex(3).addRemovedNodeIds("gone").build());
+        assertThat(session.awaitRouteAck()).isEqualTo(3);
+        inFlightDone.complete(null);
+        assertThat(session.awaitRouteAck()).isEqualTo(2);
     }
 
     @Test
-    void anUpgradedEngineIsToldOfInANewSession() throws Exception {
-        agent(one);
-        assertThat(manager.session().hello().getDescription().getEngineVersion()).isEmpty();
+    void opensANewSessionAfterAnEngineUpgrade() throws Exception {
+        startAgent(addressOne);
+        assertThat(manager.awaitSession().hello().getDescription().getEngineVersion()).isEmpty();
 
         description = description.toBuilder().setEngineVersion("2").build();
 
-        assertThat(manager.session().hello().getDescription().getEngineVersion()).isEqualTo("2");
+        assertThat(manager.awaitSession().hello().getDescription().getEngineVersion()).isEqualTo("2");
     }
 
     @Test
     void aRestartedAgentRemembersItsClusterAndAdoptsItsContainers() throws Exception {
-        Agent before = agent(one);
-        FakeSession first = manager.session();
-        first.assign(run(1, 5, "a"));
+        TestAgent previous = startAgent(addressOne);
+        FakeSession first = manager.awaitSession();
+        first.assign(runAssignment(1, 5, "a"));
         awaitRunning("a");
-        first.tellManagers(List.of(one, two));
-        await().atMost(SOON).until(() -> cluster().record().managers().contains(two));
-        before.close();
-        runtime.put(new NodeScope("cluster", "neighbour"), "foreign", new ContainerState.Running(1));
+        first.sendManagers(List.of(addressOne, addressTwo));
+        await().atMost(TIMEOUT).until(() -> clusterFile().record().managers().contains(addressTwo));
+        previous.close();
+        runtime.addContainer(new NodeScope("cluster", "neighbour"), "foreign", new ContainerState.Running(1));
 
-        agent(two); // Unreachable; the agent has stored the first address.
+        startAgent(addressTwo); // Unreachable; the agent has stored the first address.
 
-        FakeSession second = manager.session();
+        FakeSession second = manager.awaitSession();
         assertThat(second.hello().getClusterId()).isEqualTo("cluster");
         assertThat(second.hello().getAppliedIndex()).isEqualTo(5);
         assertThat(second.hello().getHeldTaskIdsList()).containsExactly("a");
@@ -173,189 +173,189 @@ class SessionClientTest {
     }
 
     @Test
-    void statusesAreReportedOneReportAtATime() throws Exception {
-        agent(one);
-        FakeSession session = manager.session();
+    void onlyOneStatusReportIsInFlight() throws Exception {
+        startAgent(addressOne);
+        FakeSession session = manager.awaitSession();
         outbox().report("a", status(TaskState.TASK_STATE_READY), ReportPriority.IMMEDIATE);
-        StatusReport first = session.report();
+        StatusReport first = session.awaitReport();
         assertThat(states(first)).containsExactly(TaskState.TASK_STATE_READY);
 
         outbox().report("a", status(TaskState.TASK_STATE_RUNNING), ReportPriority.IMMEDIATE);
         outbox().report("a", status(TaskState.TASK_STATE_FAILED), ReportPriority.IMMEDIATE);
         outbox().report("b", status(TaskState.TASK_STATE_RUNNING), ReportPriority.IMMEDIATE);
-        assertThat(session.sawHeartbeat()).isTrue();
+        assertThat(session.awaitHeartbeat()).isTrue();
         assertThat(session.hasReport()).isFalse();
         session.acknowledge(first);
 
-        StatusReport second = session.report();
+        StatusReport second = session.awaitReport();
         assertThat(second.getSequence()).isGreaterThan(first.getSequence());
         assertThat(states(second)).containsExactly(TaskState.TASK_STATE_FAILED, TaskState.TASK_STATE_RUNNING);
     }
 
     @Test
-    void whatWasNotAcknowledgedIsRepeatedOnTheNextStream() throws Exception {
-        FakeManager other = manager(two, "cluster");
-        agent(one);
-        FakeSession first = manager.session();
-        first.tellManagers(List.of(one, two));
+    void resendsUnacknowledgedStatusesInTheNextSession() throws Exception {
+        FakeManager other = startManager(addressTwo, "cluster");
+        startAgent(addressOne);
+        FakeSession first = manager.awaitSession();
+        first.sendManagers(List.of(addressOne, addressTwo));
         outbox().report("a", status(TaskState.TASK_STATE_RUNNING), ReportPriority.IMMEDIATE);
         outbox().report("b", status(TaskState.TASK_STATE_COMPLETE), ReportPriority.IMMEDIATE);
-        StatusReport unacknowledged = first.report();
+        StatusReport unacknowledged = first.awaitReport();
         assertThat(unacknowledged.getObservationsCount()).isPositive();
         manager.close();
 
-        FakeSession second = other.session();
-        List<String> seen = new ArrayList<>();
-        while (seen.size() < 2) {
-            StatusReport report = second.report();
-            report.getObservationsList().forEach(observation -> seen.add(observation.getTaskId()));
+        FakeSession second = other.awaitSession();
+        List<String> reportedTasks = new ArrayList<>();
+        while (reportedTasks.size() < 2) {
+            StatusReport report = second.awaitReport();
+            report.getObservationsList().forEach(observation -> reportedTasks.add(observation.getTaskId()));
             second.acknowledge(report);
         }
-        assertThat(seen).containsExactlyInAnyOrder("a", "b");
-        second.end(Status.UNAVAILABLE);
+        assertThat(reportedTasks).containsExactlyInAnyOrder("a", "b");
+        second.fail(Status.UNAVAILABLE);
 
-        FakeSession third = other.session();
-        assertThat(third.sawHeartbeat()).isTrue();
+        FakeSession third = other.awaitSession();
+        assertThat(third.awaitHeartbeat()).isTrue();
         assertThat(third.hasReport()).isFalse();
     }
 
     @Test
-    void aManagerThatCanNotServeIsLeftForAnother() throws Exception {
-        FakeManager other = manager(two, "cluster");
-        manager.refuse(Status.UNAVAILABLE.withDescription("no leader"));
-        agent(one, two);
-        assertThat(other.session().hello().getNodeId()).isEqualTo("node");
+    void failsOverFromAnUnavailableManager() throws Exception {
+        FakeManager other = startManager(addressTwo, "cluster");
+        manager.reject(Status.UNAVAILABLE.withDescription("no leader"));
+        startAgent(addressOne, addressTwo);
+        assertThat(other.awaitSession().hello().getNodeId()).isEqualTo("node");
     }
 
     @Test
-    void itKeepsTryingUntilSomebodyServes() throws Exception {
-        manager.refuse(Status.UNAVAILABLE);
-        agent(one);
-        await().atMost(SOON).until(() -> manager.attempts() > 5);
+    void retriesUntilAManagerAccepts() throws Exception {
+        manager.reject(Status.UNAVAILABLE);
+        startAgent(addressOne);
+        await().atMost(TIMEOUT).until(() -> manager.attempts() > 5);
         manager.accept();
-        assertThat(manager.session().hello().getNodeId()).isEqualTo("node");
+        assertThat(manager.awaitSession().hello().getNodeId()).isEqualTo("node");
     }
 
     @Test
-    void aManagerOfAnotherClusterEndsTheAgent() throws Exception {
-        Agent agent = agent(one);
-        manager.session().assign(run(1, 1, "a"));
+    void aManagerOfAnotherClusterTerminatesTheAgent() throws Exception {
+        TestAgent agent = startAgent(addressOne);
+        manager.awaitSession().assign(runAssignment(1, 1, "a"));
         awaitRunning("a");
         agent.close();
         manager.close();
-        FakeManager other = manager(two, "another");
+        FakeManager other = startManager(addressTwo, "another");
 
-        Agent misled = agent(two);
-        assertThat(misled.end).failsWithin(SOON).withThrowableThat().havingCause()
+        TestAgent misdirected = startAgent(addressTwo);
+        assertThat(misdirected.termination).failsWithin(TIMEOUT).withThrowableThat().havingCause()
                 .isInstanceOf(WrongClusterException.class)
                 .withMessageContaining("another")
                 .withMessageContaining("cluster");
 
-        other.refuse(Status.FAILED_PRECONDITION.withDescription("not one of ours"));
-        misled.close();
-        assertThat(agent(two).end).failsWithin(SOON).withThrowableThat().havingCause()
+        other.reject(Status.FAILED_PRECONDITION.withDescription("not one of ours"));
+        misdirected.close();
+        assertThat(startAgent(addressTwo).termination).failsWithin(TIMEOUT).withThrowableThat().havingCause()
                 .isInstanceOf(WrongClusterException.class)
                 .withMessageContaining("not one of ours");
         assertThat(runtime.state("a")).isInstanceOf(ContainerState.Running.class);
     }
 
     @Test
-    void staleAssignmentsAreRefused() throws Exception {
-        agent(one);
-        FakeSession first = manager.session();
-        first.assign(run(1, 10, "a"));
+    void rejectsStaleAssignments() throws Exception {
+        startAgent(addressOne);
+        FakeSession first = manager.awaitSession();
+        first.assign(runAssignment(1, 10, "a"));
         awaitRunning("a");
-        first.assign(run(1, 9, "b"));
+        first.assign(runAssignment(1, 9, "b"));
 
-        FakeSession second = manager.session();
+        FakeSession second = manager.awaitSession();
         assertThat(second.hello().getAppliedIndex()).isEqualTo(10);
-        second.assign(run(2, 3, "c"));
+        second.assign(runAssignment(2, 3, "c"));
         awaitRunning("c");
         assertThat(runtime.calls()).doesNotContain("prepare b");
     }
 
     @Test
-    void aMissingAcknowledgementIsALostSession() throws Exception {
-        agent(new SessionSettings(Duration.ofMillis(1), Duration.ofMillis(10), LONG, LONG, LONG, Duration.ofMillis(50),
-                Duration.ZERO), one);
-        FakeSession first = manager.session();
+    void reconnectsWhenAnAcknowledgementTimesOut() throws Exception {
+        startAgent(new SessionSettings(Duration.ofMillis(1), Duration.ofMillis(10), LONG, LONG, LONG, Duration.ofMillis(50),
+                Duration.ZERO), addressOne);
+        FakeSession first = manager.awaitSession();
         outbox().report("a", status(TaskState.TASK_STATE_RUNNING), ReportPriority.IMMEDIATE);
-        first.report();
-        StatusReport again = manager.session().report();
-        assertThat(states(again)).containsExactly(TaskState.TASK_STATE_RUNNING);
+        first.awaitReport();
+        StatusReport resent = manager.awaitSession().awaitReport();
+        assertThat(states(resent)).containsExactly(TaskState.TASK_STATE_RUNNING);
     }
 
     @Test
-    void aSilentManagerIsLeft() throws Exception {
-        FakeManager other = manager(two, "cluster");
-        List<String> stalled = List.of(one);
-        agent(new SessionSettings(Duration.ofMillis(1), Duration.ofMillis(10), LONG, Duration.ofMillis(10),
+    void failsOverFromAnUnresponsiveManager() throws Exception {
+        FakeManager other = startManager(addressTwo, "cluster");
+        List<String> stalled = List.of(addressOne);
+        startAgent(new SessionSettings(Duration.ofMillis(1), Duration.ofMillis(10), LONG, Duration.ofMillis(10),
                 Duration.ofMillis(200), LONG, Duration.ZERO), address -> {
                     var channel = FakeManager.dial(address);
-                    return stalled.contains(address) ? StalledProbes.on(channel) : channel;
-                }, one);
-        manager.session().tellManagers(List.of(one, two));
-        assertThat(other.session().hello().getNodeId()).isEqualTo("node");
+                    return stalled.contains(address) ? StalledChannel.wrap(channel) : channel;
+                }, addressOne);
+        manager.awaitSession().sendManagers(List.of(addressOne, addressTwo));
+        assertThat(other.awaitSession().hello().getNodeId()).isEqualTo("node");
     }
 
     @Test
-    void aRuntimeThatCanNotTellItsContainersKeepsTheNodeAway() throws Exception {
-        Agent agent = agent(one);
-        manager.session();
+    void connectsOnlyAfterListingItsContainers() throws Exception {
+        TestAgent agent = startAgent(addressOne);
+        manager.awaitSession();
         agent.close();
         runtime.fail("inventory",
                 new ContainerRuntimeException(ContainerRuntimeException.Kind.UNREACHABLE, "no engine"));
         int attempts = manager.attempts();
-        agent(one);
-        runtime.heal("inventory");
-        manager.session();
+        startAgent(addressOne);
+        runtime.clearFailure("inventory");
+        manager.awaitSession();
         assertThat(manager.attempts()).isEqualTo(attempts + 1);
     }
 
     @Test
-    void goodbyeIsSaid() throws Exception {
-        Agent agent = agent(one);
-        FakeSession session = manager.session();
+    void completesTheStreamOnShutdown() throws Exception {
+        TestAgent agent = startAgent(addressOne);
+        FakeSession session = manager.awaitSession();
         agent.close();
-        assertThat(session.sawGoodbye()).isTrue();
+        assertThat(session.awaitCompletion()).isTrue();
     }
 
     @Test
-    void manyMessagesAreTakenInOrder() throws Exception {
-        agent(one);
-        FakeSession session = manager.session();
+    void appliesManyMessagesInOrder() throws Exception {
+        startAgent(addressOne);
+        FakeSession session = manager.awaitSession();
         for (int i = 1; i <= 500; i++) {
             session.assign(Assignments.newBuilder().setClusterEpoch(1).setAppliedIndex(i).build());
         }
-        await().atMost(SOON).until(() -> cluster().record().index() == 500);
+        await().atMost(TIMEOUT).until(() -> clusterFile().record().index() == 500);
     }
 
-    private final class Agent {
+    private final class TestAgent {
 
-        final CompletableFuture<Void> end = new CompletableFuture<>();
+        final CompletableFuture<Void> termination = new CompletableFuture<>();
         private final Thread thread;
         private final ClusterFile file;
         private final StatusOutbox outbox;
-        private final TaskRegistry table;
+        private final TaskRegistry registry;
 
-        Agent(SessionSettings settings, java.util.function.Function<String, io.grpc.ManagedChannel> dial,
+        TestAgent(SessionSettings settings, java.util.function.Function<String, io.grpc.ManagedChannel> dialer,
                 String... join)
                 throws Exception {
             file = ClusterFile.open(directory);
             outbox = new StatusOutbox(settings.linger());
-            table = new TaskRegistry("node", runtime, NetworkAccess.NONE, outbox, SupervisionSettings.defaults());
+            registry = new TaskRegistry("node", runtime, NetworkAccess.NONE, outbox, SupervisionSettings.defaults());
             SessionClient client = new SessionClient("node", "worker",
-                    () -> description, List.of(join), file, table, outbox,
-                    new QueryHandler(runtime, new TaskStreams(runtime, () -> new NodeScope("cluster", "node"), dial),
-                            table),
-                    cleanup, new RouteAssembler(taken -> routes.apply(taken)), dial,
+                    () -> description, List.of(join), file, registry, outbox,
+                    new QueryHandler(runtime, new TaskStreams(runtime, () -> new NodeScope("cluster", "node"), dialer),
+                            registry),
+                    cleanup, new RouteAssembler(routeTable -> routeListener.apply(routeTable)), dialer,
                     settings,
                     new Random(1), _ -> {}, () -> "", Optional::empty);
             thread = Thread.ofVirtual().name("agent").start(() -> {
                 try {
                     client.run();
                 } catch (Exception e) {
-                    end.completeExceptionally(e);
+                    termination.completeExceptionally(e);
                 }
             });
         }
@@ -363,24 +363,24 @@ class SessionClientTest {
         void close() throws Exception {
             thread.interrupt();
             thread.join();
-            table.close();
+            registry.close();
             file.close();
         }
     }
 
-    private Agent agent(String... join) throws Exception {
-        return agent(SETTINGS, join);
+    private TestAgent startAgent(String... join) throws Exception {
+        return startAgent(SETTINGS, join);
     }
 
-    private Agent agent(SessionSettings settings, String... join) throws Exception {
-        return agent(settings, FakeManager::dial, join);
+    private TestAgent startAgent(SessionSettings settings, String... join) throws Exception {
+        return startAgent(settings, FakeManager::dial, join);
     }
 
-    private Agent agent(SessionSettings settings, java.util.function.Function<String, io.grpc.ManagedChannel> dial,
+    private TestAgent startAgent(SessionSettings settings, java.util.function.Function<String, io.grpc.ManagedChannel> dialer,
             String... join) throws Exception {
-        Agent agent = new Agent(settings, dial, join);
+        TestAgent agent = new TestAgent(settings, dialer, join);
         agents.add(agent);
-        opened.add(agent::close);
+        resources.add(agent::close);
         return agent;
     }
 
@@ -388,21 +388,21 @@ class SessionClientTest {
         return agents.getLast().outbox;
     }
 
-    private ClusterFile cluster() {
+    private ClusterFile clusterFile() {
         return agents.getLast().file;
     }
 
-    private FakeManager manager(String address, String clusterId) throws Exception {
-        FakeManager made = new FakeManager(address, clusterId);
-        opened.add(made);
-        return made;
+    private FakeManager startManager(String address, String clusterId) throws Exception {
+        FakeManager created = new FakeManager(address, clusterId);
+        resources.add(created);
+        return created;
     }
 
     private void awaitRunning(String taskId) {
-        await().atMost(SOON).until(() -> runtime.state(taskId) instanceof ContainerState.Running);
+        await().atMost(TIMEOUT).until(() -> runtime.state(taskId) instanceof ContainerState.Running);
     }
 
-    private static Assignments run(long epoch, long index, String taskId) {
+    private static Assignments runAssignment(long epoch, long index, String taskId) {
         return Assignments.newBuilder()
                 .setClusterEpoch(epoch)
                 .setAppliedIndex(index)

@@ -9,12 +9,12 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class SessionSettingsTest {
 
-    private static final Duration GRACE_OF_A_NEW_LEADER = Duration.ofSeconds(5);
+    private static final Duration NEW_LEADER_GRACE_PERIOD = Duration.ofSeconds(5);
 
     private final SessionSettings settings = SessionSettings.defaults();
 
     @Test
-    void pausesGrowWithEveryRoundOfManagers() {
+    void backoffGrowsWithEveryRoundOfManagers() {
         assertThat(settings.maxRetryDelay(1, 3)).isEqualTo(settings.minRetryDelay());
         assertThat(settings.maxRetryDelay(2, 3)).isEqualTo(settings.minRetryDelay());
         assertThat(settings.maxRetryDelay(3, 3)).isEqualTo(settings.minRetryDelay().multipliedBy(2));
@@ -24,8 +24,8 @@ class SessionSettingsTest {
     /** Otherwise the node would be marked down while its agent still tries managers that are gone. */
     @ParameterizedTest
     @ValueSource(ints = {1, 3, 5, 7})
-    void afterALongOutageAllManagersAreTriedTwiceWithinTheGrace(int managers) {
+    void afterALongOutageTriesAllManagersTwiceWithinTheGracePeriod(int managers) {
         Duration round = settings.maxRetryDelay(1_000_000, managers).multipliedBy(managers);
-        assertThat(round).isLessThanOrEqualTo(GRACE_OF_A_NEW_LEADER.dividedBy(2));
+        assertThat(round).isLessThanOrEqualTo(NEW_LEADER_GRACE_PERIOD.dividedBy(2));
     }
 }

@@ -15,117 +15,117 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(30)
 class StatusOutboxTest {
 
-    private static final Duration NOW = Duration.ZERO;
+    private static final Duration NO_WAIT = Duration.ZERO;
     private static final Duration LONG = Duration.ofDays(1);
 
     private final StatusOutbox outbox = new StatusOutbox(LONG);
 
     @Test
-    void nothingIsSentWhenThereIsNothing() throws Exception {
-        assertThat(outbox.awaitReport(NOW)).isEmpty();
+    void sendsNothingWhenEmpty() throws Exception {
+        assertThat(outbox.awaitReport(NO_WAIT)).isEmpty();
         assertThat(outbox.unacknowledgedFor()).isZero();
     }
 
     @Test
-    void theFurthestStateOfATaskIsSent() throws Exception {
+    void sendsOnlyTheMostAdvancedStateOfATask() throws Exception {
         report("a", TaskState.TASK_STATE_READY);
         report("a", TaskState.TASK_STATE_FAILED);
         report("a", TaskState.TASK_STATE_RUNNING);
-        assertThat(text(outbox.awaitReport(NOW))).isEqualTo("1: a FAILED");
+        assertThat(format(outbox.awaitReport(NO_WAIT))).isEqualTo("1: a FAILED");
     }
 
     @Test
-    void onlyOneReportIsOnItsWay() throws Exception {
+    void onlyOneReportIsInFlight() throws Exception {
         report("a", TaskState.TASK_STATE_RUNNING);
-        assertThat(text(outbox.awaitReport(NOW))).isEqualTo("1: a RUNNING");
+        assertThat(format(outbox.awaitReport(NO_WAIT))).isEqualTo("1: a RUNNING");
         report("b", TaskState.TASK_STATE_RUNNING);
-        assertThat(outbox.awaitReport(NOW)).isEmpty();
+        assertThat(outbox.awaitReport(NO_WAIT)).isEmpty();
         assertThat(outbox.unacknowledgedFor()).isPositive();
         outbox.acknowledge(7);
-        assertThat(outbox.awaitReport(NOW)).isEmpty();
+        assertThat(outbox.awaitReport(NO_WAIT)).isEmpty();
         outbox.acknowledge(1);
-        assertThat(text(outbox.awaitReport(NOW))).isEqualTo("2: b RUNNING");
+        assertThat(format(outbox.awaitReport(NO_WAIT))).isEqualTo("2: b RUNNING");
         outbox.acknowledge(2);
-        assertThat(outbox.awaitReport(NOW)).isEmpty();
+        assertThat(outbox.awaitReport(NO_WAIT)).isEmpty();
     }
 
     @Test
-    void whatChangedOnTheWayIsSentAgain() throws Exception {
+    void resendsAStatusThatChangedWhileInFlight() throws Exception {
         report("a", TaskState.TASK_STATE_READY);
         report("b", TaskState.TASK_STATE_READY);
-        assertThat(text(outbox.awaitReport(NOW))).isEqualTo("1: a READY, b READY");
+        assertThat(format(outbox.awaitReport(NO_WAIT))).isEqualTo("1: a READY, b READY");
         report("a", TaskState.TASK_STATE_RUNNING);
         outbox.acknowledge(1);
-        assertThat(text(outbox.awaitReport(NOW))).isEqualTo("2: a RUNNING");
+        assertThat(format(outbox.awaitReport(NO_WAIT))).isEqualTo("2: a RUNNING");
     }
 
     @Test
-    void aNewStreamSendsAllThatWasNotAcknowledged() throws Exception {
+    void aNewStreamResendsAllUnacknowledgedStatuses() throws Exception {
         report("a", TaskState.TASK_STATE_COMPLETE);
-        assertThat(outbox.awaitReport(NOW)).isPresent();
+        assertThat(outbox.awaitReport(NO_WAIT)).isPresent();
         report("b", TaskState.TASK_STATE_RUNNING);
         outbox.reset();
-        assertThat(text(outbox.awaitReport(NOW))).isEqualTo("1: a COMPLETE, b RUNNING");
+        assertThat(format(outbox.awaitReport(NO_WAIT))).isEqualTo("1: a COMPLETE, b RUNNING");
     }
 
     @Test
-    void whatNobodyWaitsForLingersButGoesAlong() throws Exception {
-        lingering("a", TaskState.TASK_STATE_PREPARING);
-        assertThat(outbox.awaitReport(NOW)).isEmpty();
-        lingering("b", TaskState.TASK_STATE_STARTING);
-        assertThat(outbox.awaitReport(NOW)).isEmpty();
+    void deferredStatusesPiggybackOnAnImmediateOne() throws Exception {
+        reportDeferred("a", TaskState.TASK_STATE_PREPARING);
+        assertThat(outbox.awaitReport(NO_WAIT)).isEmpty();
+        reportDeferred("b", TaskState.TASK_STATE_STARTING);
+        assertThat(outbox.awaitReport(NO_WAIT)).isEmpty();
         report("c", TaskState.TASK_STATE_RUNNING);
-        assertThat(text(outbox.awaitReport(NOW))).isEqualTo("1: a PREPARING, b STARTING, c RUNNING");
+        assertThat(format(outbox.awaitReport(NO_WAIT))).isEqualTo("1: a PREPARING, b STARTING, c RUNNING");
     }
 
     @Test
-    void whatLingersIsSentWhenAnEarlierStatusOfItsTaskWasDue() throws Exception {
+    void aDeferredStatusThatReplacesAnImmediateOneIsSentImmediately() throws Exception {
         report("a", TaskState.TASK_STATE_RUNNING);
-        lingering("a", TaskState.TASK_STATE_SHUTDOWN);
-        assertThat(text(outbox.awaitReport(NOW))).isEqualTo("1: a SHUTDOWN");
+        reportDeferred("a", TaskState.TASK_STATE_SHUTDOWN);
+        assertThat(format(outbox.awaitReport(NO_WAIT))).isEqualTo("1: a SHUTDOWN");
     }
 
     @Test
-    void whatLingersIsNotHurriedByAStatusThatIsOnItsWay() throws Exception {
+    void aStatusInFlightDoesNotExpediteADeferredOne() throws Exception {
         report("a", TaskState.TASK_STATE_READY);
-        assertThat(outbox.awaitReport(NOW)).isPresent();
-        lingering("a", TaskState.TASK_STATE_STARTING);
+        assertThat(outbox.awaitReport(NO_WAIT)).isPresent();
+        reportDeferred("a", TaskState.TASK_STATE_STARTING);
         outbox.acknowledge(1);
-        assertThat(outbox.awaitReport(NOW)).isEmpty();
+        assertThat(outbox.awaitReport(NO_WAIT)).isEmpty();
     }
 
     @Test
-    void lingeringEnds() throws Exception {
-        StatusOutbox soon = new StatusOutbox(Duration.ofMillis(1));
-        soon.report("a", TaskStatus.newBuilder().setState(TaskState.TASK_STATE_PREPARING).build(),
+    void sendsADeferredStatusAfterTheLingerTime() throws Exception {
+        StatusOutbox shortLinger = new StatusOutbox(Duration.ofMillis(1));
+        shortLinger.report("a", TaskStatus.newBuilder().setState(TaskState.TASK_STATE_PREPARING).build(),
                 ReportPriority.DEFERRED);
-        assertThat(text(soon.awaitReport(LONG))).isEqualTo("1: a PREPARING");
+        assertThat(format(shortLinger.awaitReport(LONG))).isEqualTo("1: a PREPARING");
     }
 
     @Test
-    void aReportIsBounded() throws Exception {
+    void limitsTheSizeOfAReport() throws Exception {
         for (int i = 0; i < 1_500; i++) {
             report("t" + i, TaskState.TASK_STATE_RUNNING);
         }
-        assertThat(outbox.awaitReport(NOW)).get().extracting(StatusReport::getObservationsCount).isEqualTo(1_000);
+        assertThat(outbox.awaitReport(NO_WAIT)).get().extracting(StatusReport::getObservationsCount).isEqualTo(1_000);
         outbox.acknowledge(1);
-        assertThat(outbox.awaitReport(NOW)).get().extracting(StatusReport::getObservationsCount).isEqualTo(500);
+        assertThat(outbox.awaitReport(NO_WAIT)).get().extracting(StatusReport::getObservationsCount).isEqualTo(500);
     }
 
     private void report(String taskId, TaskState state) {
         outbox.report(taskId, TaskStatus.newBuilder().setState(state).build(), ReportPriority.IMMEDIATE);
     }
 
-    private void lingering(String taskId, TaskState state) {
+    private void reportDeferred(String taskId, TaskState state) {
         outbox.report(taskId, TaskStatus.newBuilder().setState(state).build(), ReportPriority.DEFERRED);
     }
 
-    private static String text(Optional<StatusReport> report) {
+    private static String format(Optional<StatusReport> report) {
         return report.map(sent -> sent.getSequence() + ": " + String.join(", ",
-                sent.getObservationsList().stream().map(StatusOutboxTest::text).toList())).orElse("nothing");
+                sent.getObservationsList().stream().map(StatusOutboxTest::format).toList())).orElse("nothing");
     }
 
-    private static String text(TaskObservation observation) {
+    private static String format(TaskObservation observation) {
         return observation.getTaskId() + " "
                 + observation.getStatus().getState().name().substring("TASK_STATE_".length());
     }

@@ -18,28 +18,28 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class UsageCollectorTest {
 
-    private static final Duration LIMIT = Duration.ofSeconds(3);
+    private static final Duration TIMEOUT = Duration.ofSeconds(3);
     private static final ContainerRef A = new ContainerRef("a", "1");
     private static final ContainerRef B = new ContainerRef("b", "2");
 
     private final List<ContainerRef> running = new ArrayList<>(List.of(A));
-    private final List<List<ContainerRef>> read = new ArrayList<>();
+    private final List<List<ContainerRef>> samples = new ArrayList<>();
     private Duration now = Duration.ZERO;
-    private Duration engineAhead = Duration.ZERO;
+    private Duration engineClockOffset = Duration.ZERO;
     private Duration cpuTime = Duration.ofHours(1);
-    private Duration readingTakes = Duration.ZERO;
-    private String trouble = "";
-    private final UsageCollector meter =
-            new UsageCollector(this::counters, () -> running, () -> now.toNanos(), this::busyFor);
+    private Duration sampleDuration = Duration.ZERO;
+    private String error = "";
+    private final UsageCollector collector =
+            new UsageCollector(this::sample, () -> running, () -> now.toNanos(), this::busyFor);
 
-    private UsageSample counters(List<ContainerRef> containers, Duration limit) {
-        assertThat(limit).isBetween(Duration.ZERO, LIMIT);
-        read.add(List.copyOf(containers));
-        busyFor(readingTakes);
+    private UsageSample sample(List<ContainerRef> containers, Duration timeout) {
+        assertThat(timeout).isBetween(Duration.ZERO, TIMEOUT);
+        samples.add(List.copyOf(containers));
+        busyFor(sampleDuration);
         return new UsageSample(containers.stream()
-                .filter(container -> trouble.isEmpty() || container.equals(A))
-                .collect(Collectors.toMap(each -> each, _ -> new Reading(1_000, cpuTime, now.plus(engineAhead)))),
-                trouble);
+                .filter(container -> error.isEmpty() || container.equals(A))
+                .collect(Collectors.toMap(container -> container, _ -> new Reading(1_000, cpuTime, now.plus(engineClockOffset)))),
+                error);
     }
 
     /** Advances the clock, with the task using half a core. */
@@ -49,70 +49,70 @@ class UsageCollectorTest {
     }
 
     @Test
-    void theFirstQuestionReadsTwice() throws InterruptedException {
-        assertThat(read).isEmpty();
+    void theFirstQuerySamplesTwice() throws InterruptedException {
+        assertThat(samples).isEmpty();
 
-        assertThat(meter.measure(LIMIT).getTasksList()).containsExactly(TaskMeasure.newBuilder().setTaskId("a")
+        assertThat(collector.measure(TIMEOUT).getTasksList()).containsExactly(TaskMeasure.newBuilder().setTaskId("a")
                 .setMemoryBytes(1_000).setNanoCpus(500_000_000).setCpuNanos(cpuTime.toNanos()).build());
-        assertThat(read).hasSize(2);
+        assertThat(samples).hasSize(2);
     }
 
     @Test
-    void theNextGetsTheMeanSinceThenAndReadsOnlyNewTasksTwice() throws InterruptedException {
-        meter.measure(LIMIT);
-        read.clear();
+    void aLaterQueryAveragesSinceTheLastAndSamplesOnlyNewTasksTwice() throws InterruptedException {
+        collector.measure(TIMEOUT);
+        samples.clear();
         running.add(B);
         busyFor(Duration.ofSeconds(10));
         now = now.plusSeconds(40);
 
-        assertThat(meter.measure(LIMIT).getTasksList()).extracting(TaskMeasure::getTaskId, TaskMeasure::getNanoCpus)
+        assertThat(collector.measure(TIMEOUT).getTasksList()).extracting(TaskMeasure::getTaskId, TaskMeasure::getNanoCpus)
                 .containsExactly(tuple("a", 100_000_000L), tuple("b", 500_000_000L));
-        assertThat(read).containsExactly(List.of(A, B), List.of(B));
+        assertThat(samples).containsExactly(List.of(A, B), List.of(B));
     }
 
     @Test
-    void managersThatAskTogetherShareAnAnswer() throws InterruptedException {
-        TasksMeasured first = meter.measure(LIMIT);
+    void queriesInQuickSuccessionShareAResult() throws InterruptedException {
+        TasksMeasured first = collector.measure(TIMEOUT);
         busyFor(Duration.ofMillis(900));
 
-        assertThat(meter.measure(LIMIT)).isEqualTo(first);
-        assertThat(read).hasSize(2);
+        assertThat(collector.measure(TIMEOUT)).isEqualTo(first);
+        assertThat(samples).hasSize(2);
     }
 
     @ParameterizedTest
     @CsvSource({"121, 0", "10, -3600", "10, 3600"})
-    void aReadingOfLongAgoOrOfAnotherClockIsNotUsed(long idleSeconds, long clockSetBy) throws InterruptedException {
-        meter.measure(LIMIT);
+    void discardsASampleThatIsStaleOrPrecedesAClockChange(long idleSeconds, long clockOffsetSeconds) throws InterruptedException {
+        collector.measure(TIMEOUT);
         now = now.plusSeconds(idleSeconds);
-        engineAhead = Duration.ofSeconds(clockSetBy);
+        engineClockOffset = Duration.ofSeconds(clockOffsetSeconds);
 
-        assertThat(meter.measure(LIMIT).getTasks(0).getNanoCpus()).isEqualTo(500_000_000);
+        assertThat(collector.measure(TIMEOUT).getTasks(0).getNanoCpus()).isEqualTo(500_000_000);
     }
 
     @Test
-    void timeThatWentWithAProcessIsNoLoad() throws InterruptedException {
-        meter.measure(LIMIT);
+    void decreasingCpuTimeCountsAsZeroLoad() throws InterruptedException {
+        collector.measure(TIMEOUT);
         now = now.plusSeconds(10);
         cpuTime = cpuTime.minusSeconds(5);
 
-        assertThat(meter.measure(LIMIT).getTasks(0).getNanoCpus()).isZero();
+        assertThat(collector.measure(TIMEOUT).getTasks(0).getNanoCpus()).isZero();
     }
 
     @Test
-    void aSlowEngineIsMeasuredByTheSecondQuestion() throws InterruptedException {
-        readingTakes = Duration.ofMillis(2_600);
-        assertThat(meter.measure(LIMIT).getTrouble()).isEqualTo("there was no time for a second sample: try again");
+    void aSlowEngineIsMeasuredByTheSecondQuery() throws InterruptedException {
+        sampleDuration = Duration.ofMillis(2_600);
+        assertThat(collector.measure(TIMEOUT).getTrouble()).isEqualTo("there was no time for a second sample: try again");
         busyFor(Duration.ofSeconds(5));
 
-        assertThat(meter.measure(LIMIT).getTasks(0).getNanoCpus()).isEqualTo(500_000_000);
+        assertThat(collector.measure(TIMEOUT).getTasks(0).getNanoCpus()).isEqualTo(500_000_000);
     }
 
     @Test
-    void whatWasReadIsToldWithWhyTheRestWasNot() throws InterruptedException {
+    void returnsPartialResultsWithTheError() throws InterruptedException {
         running.add(B);
-        trouble = "too late";
+        error = "too late";
 
-        TasksMeasured measured = meter.measure(LIMIT);
+        TasksMeasured measured = collector.measure(TIMEOUT);
 
         assertThat(measured.getTasksList()).extracting(TaskMeasure::getTaskId).containsExactly("a");
         assertThat(measured.getTrouble()).isEqualTo("too late");

@@ -19,9 +19,9 @@ class ClusterFileFuzzTest {
     Path directory;
 
     @Test
-    void damagedFiles() {
-        byte[] good = "cluster=c1\nepoch=3\nindex=17\nmanagers=a:1,b:2\n".getBytes(StandardCharsets.UTF_8);
-        Fuzz.allowing(IOException.class).fuzzBytes(List.of(good), Fuzz.runs() / 4, bytes -> {
+    void corruptFiles() {
+        byte[] seed = "cluster=c1\nepoch=3\nindex=17\nmanagers=a:1,b:2\n".getBytes(StandardCharsets.UTF_8);
+        Fuzz.allowing(IOException.class).fuzzBytes(List.of(seed), Fuzz.runs() / 4, bytes -> {
             Files.write(directory.resolve("cluster"), bytes);
             ClusterFile.open(directory).close();
         });

@@ -18,7 +18,7 @@ class ClusterFileTest {
     Path directory;
 
     @Test
-    void theClusterIsRemembered() throws Exception {
+    void persistsTheClusterRecord() throws Exception {
         try (ClusterFile file = ClusterFile.open(directory)) {
             assertThat(file.record()).isEqualTo(ClusterRecord.NONE);
             file.update(
@@ -34,7 +34,7 @@ class ClusterFileTest {
 
     /** Otherwise an upgraded agent would be treated as a newly joined node. */
     @Test
-    void theFileOfAnAgentThatDidNotAskWhatOthersLeftIsOfASettledNode() throws Exception {
+    void aFileOfAnOlderVersionCountsAsCleanedUp() throws Exception {
         Files.writeString(directory.resolve("cluster"), "cluster=c\nepoch=2\nindex=30\nmanagers=a:1,b:2\n");
         try (ClusterFile file = ClusterFile.open(directory)) {
             assertThat(file.record().isCleanedUp("n1")).isTrue();
@@ -44,7 +44,7 @@ class ClusterFileTest {
     }
 
     @Test
-    void changesReachTheDiskByThemselves() throws Exception {
+    void writesChangesWithoutAnExplicitFlush() throws Exception {
         try (ClusterFile file = ClusterFile.open(directory)) {
             file.update(record -> record.withAppliedIndex(1, 7));
             await().atMost(Duration.ofSeconds(10)).untilAsserted(
@@ -53,7 +53,7 @@ class ClusterFileTest {
     }
 
     @Test
-    void aDamagedClusterFileIsNamed() throws Exception {
+    void namesACorruptClusterFile() throws Exception {
         Files.writeString(directory.resolve("cluster"), "epoch=x\n");
         assertThatIOException().isThrownBy(() -> ClusterFile.open(directory))
                 .withMessageContaining("cluster is damaged");

@@ -13,105 +13,105 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** Tests task supervision with an engine that rejects calls or does not respond. */
-class FailingEngineTest extends SupervisedTasks {
+class FailingEngineTest extends SupervisionTestBase {
 
     /** The agent restarts while its engine is unreachable, which may last a long time. */
     @Test
-    void whatRunsIsLeftAloneUntilTheEngineAnswers() throws Exception {
-        ContainerRuntimeException away =
+    void leavesRunningContainersAloneUntilTheEngineResponds() throws Exception {
+        ContainerRuntimeException unreachable =
                 new ContainerRuntimeException(ContainerRuntimeException.Kind.UNREACHABLE, "no engine");
         List<String> calls = List.of("inventory", "find lives", "find ended", "await lives");
-        calls.forEach(call -> runtime.fail(call, away));
-        runtime.put(SCOPE, "lives", new ContainerState.Running(42));
-        runtime.put(SCOPE, "ended", new ContainerState.Exited(0, ""));
-        runtime.put(SCOPE, "forgotten", new ContainerState.Running(44));
-        table.close();
-        table = newTable(IMPATIENT);
-        assertThatThrownBy(() -> table.adopt("cluster")).isEqualTo(away);
-        assertThat(table.isAdopted()).isFalse();
+        calls.forEach(call -> runtime.fail(call, unreachable));
+        runtime.addContainer(SCOPE, "lives", new ContainerState.Running(42));
+        runtime.addContainer(SCOPE, "ended", new ContainerState.Exited(0, ""));
+        runtime.addContainer(SCOPE, "forgotten", new ContainerState.Running(44));
+        registry.close();
+        registry = newRegistry(SHORT_TIMEOUT_SETTINGS);
+        assertThatThrownBy(() -> registry.adopt("cluster")).isEqualTo(unreachable);
+        assertThat(registry.isAdopted()).isFalse();
 
-        table.apply(Assignments.newBuilder().setComplete(true).addChanged(reported("lives", 42))
-                .addChanged(reported("ended", 43)).build());
+        registry.apply(Assignments.newBuilder().setComplete(true).addChanged(observedRunning("lives", 42))
+                .addChanged(observedRunning("ended", 43)).build());
 
         awaitState("ended", TaskState.TASK_STATE_FAILED);
-        assertThat(last("ended").getFailure()).isEqualTo(FailureKind.FAILURE_KIND_INFRASTRUCTURE);
-        calls.forEach(runtime::heal);
-        table.adopt("cluster");
-        assertThat(table.taskIdsWithContainer()).containsExactly("ended", "forgotten", "lives");
+        assertThat(lastStatus("ended").getFailure()).isEqualTo(FailureKind.FAILURE_KIND_INFRASTRUCTURE);
+        calls.forEach(runtime::clearFailure);
+        registry.adopt("cluster");
+        assertThat(registry.taskIdsWithContainer()).containsExactly("ended", "forgotten", "lives");
         assertThat(states("lives")).isEmpty();
-        runtime.end("lives", new ContainerState.Exited(3, ""));
+        runtime.terminate("lives", new ContainerState.Exited(3, ""));
         awaitState("lives", TaskState.TASK_STATE_FAILED);
-        assertThat(last("lives").getError()).isEqualTo("task: non-zero exit (3)");
+        assertThat(lastStatus("lives").getError()).isEqualTo("task: non-zero exit (3)");
         assertThat(runtime.calls()).isEmpty();
     }
 
     @Test
     void aMissingImageRejectsTheTask() throws Exception {
-        table.adopt("cluster");
+        registry.adopt("cluster");
         runtime.fail("prepare a",
                 new ContainerRuntimeException(ContainerRuntimeException.Kind.IMAGE, "No such image: web:9"));
-        order("a", TaskState.TASK_STATE_RUNNING);
+        assign("a", TaskState.TASK_STATE_RUNNING);
 
         awaitState("a", TaskState.TASK_STATE_REJECTED);
-        assertThat(last("a").getError()).isEqualTo("No such image: web:9");
-        assertThat(last("a").getFailure()).isEqualTo(FailureKind.FAILURE_KIND_IMAGE);
-        order("a", TaskState.TASK_STATE_REMOVE);
+        assertThat(lastStatus("a").getError()).isEqualTo("No such image: web:9");
+        assertThat(lastStatus("a").getFailure()).isEqualTo(FailureKind.FAILURE_KIND_IMAGE);
+        assign("a", TaskState.TASK_STATE_REMOVE);
         assertThat(runtime.calls()).containsExactly("prepare a");
     }
 
     @Test
-    void aRefusedStartFailsTheTaskWhichThenCountsAsEnded() throws Exception {
-        table.adopt("cluster");
+    void aRejectedStartFailsTheTaskAndUnblocksItsSuccessor() throws Exception {
+        registry.adopt("cluster");
         runtime.fail("start a", new ContainerRuntimeException(ContainerRuntimeException.Kind.APPLICATION,
                 "starting container failed: no"));
-        order("a", TaskState.TASK_STATE_RUNNING);
+        assign("a", TaskState.TASK_STATE_RUNNING);
         awaitState("a", TaskState.TASK_STATE_FAILED);
-        table.apply(changed(after("b", "a")));
+        registry.apply(changed(successor("b", "a")));
         awaitState("b", TaskState.TASK_STATE_RUNNING);
     }
 
     @Test
-    void anEngineThatDoesNotAnswerIsTriedAgain() throws Exception {
-        table.adopt("cluster");
+    void retriesWhileTheEngineIsUnreachable() throws Exception {
+        registry.adopt("cluster");
         ContainerRuntimeException unreachable =
                 new ContainerRuntimeException(ContainerRuntimeException.Kind.UNREACHABLE, "no answer");
         runtime.fail("start a", unreachable);
-        order("a", TaskState.TASK_STATE_RUNNING);
-        await().atMost(SOON).until(() -> runtime.calls().stream().filter("start a"::equals).count() > 1);
-        runtime.heal("start a");
+        assign("a", TaskState.TASK_STATE_RUNNING);
+        await().atMost(TIMEOUT).until(() -> runtime.calls().stream().filter("start a"::equals).count() > 1);
+        runtime.clearFailure("start a");
         awaitState("a", TaskState.TASK_STATE_RUNNING);
 
         runtime.fail("stop a", unreachable);
-        order("a", TaskState.TASK_STATE_SHUTDOWN);
-        await().atMost(SOON).until(() -> runtime.calls().stream().filter("stop a"::equals).count() > 2);
-        assertThat(last("a").getState()).isEqualTo(TaskState.TASK_STATE_RUNNING);
-        runtime.heal("stop a");
+        assign("a", TaskState.TASK_STATE_SHUTDOWN);
+        await().atMost(TIMEOUT).until(() -> runtime.calls().stream().filter("stop a"::equals).count() > 2);
+        assertThat(lastStatus("a").getState()).isEqualTo(TaskState.TASK_STATE_RUNNING);
+        runtime.clearFailure("stop a");
         awaitState("a", TaskState.TASK_STATE_SHUTDOWN);
     }
 
     @Test
-    void anEngineThatNeverAnswersIsGivenUp() throws Exception {
-        table.close();
-        table = newTable(IMPATIENT);
-        table.adopt("cluster");
+    void rejectsTheTaskIfTheEngineStaysUnreachable() throws Exception {
+        registry.close();
+        registry = newRegistry(SHORT_TIMEOUT_SETTINGS);
+        registry.adopt("cluster");
         ContainerRuntimeException unreachable =
                 new ContainerRuntimeException(ContainerRuntimeException.Kind.UNREACHABLE, "no answer");
         runtime.fail("prepare a", unreachable);
         runtime.fail("find a", unreachable);
-        order("a", TaskState.TASK_STATE_RUNNING);
+        assign("a", TaskState.TASK_STATE_RUNNING);
         awaitState("a", TaskState.TASK_STATE_REJECTED);
-        assertThat(last("a").getFailure()).isEqualTo(FailureKind.FAILURE_KIND_INFRASTRUCTURE);
+        assertThat(lastStatus("a").getFailure()).isEqualTo(FailureKind.FAILURE_KIND_INFRASTRUCTURE);
     }
 
     /** A nightly `docker container prune` removes containers that are waiting to be started. */
     @Test
-    void aContainerThatWasTakenAwayBeforeItsStartIsMadeAnew() throws Exception {
-        table.adopt("cluster");
-        order("a", TaskState.TASK_STATE_READY);
+    void recreatesAContainerRemovedBeforeItsStart() throws Exception {
+        registry.adopt("cluster");
+        assign("a", TaskState.TASK_STATE_READY);
         awaitState("a", TaskState.TASK_STATE_READY);
-        runtime.end("a", new ContainerState.Absent());
+        runtime.terminate("a", new ContainerState.Absent());
 
-        order("a", TaskState.TASK_STATE_RUNNING);
+        assign("a", TaskState.TASK_STATE_RUNNING);
 
         awaitState("a", TaskState.TASK_STATE_RUNNING);
         assertThat(runtime.calls()).containsExactly("prepare a", "start a", "prepare a", "start a");
@@ -120,9 +120,9 @@ class FailingEngineTest extends SupervisedTasks {
     }
 
     @Test
-    void aNetworkThatWasTakenAwayIsMadeAnewBeforeTheStart() throws Exception {
-        table.adopt("cluster");
-        onMissingNetwork = () -> runtime.heal("start a");
+    void recreatesAMissingNetworkBeforeTheStart() throws Exception {
+        registry.adopt("cluster");
+        onMissingNetwork = () -> runtime.clearFailure("start a");
         runtime.fail("start a", new ContainerRuntimeException(ContainerRuntimeException.Kind.NO_SUCH_NETWORK,
                 "network shop not found"));
         run("a");
@@ -131,56 +131,56 @@ class FailingEngineTest extends SupervisedTasks {
     }
 
     @Test
-    void waitingForAnEndSurvivesARestartOfTheEngine() throws Exception {
-        table.adopt("cluster");
+    void waitingForAnExitSurvivesAnEngineRestart() throws Exception {
+        registry.adopt("cluster");
         runtime.fail("await a", new ContainerRuntimeException(ContainerRuntimeException.Kind.UNREACHABLE, "no answer"));
         run("a");
-        runtime.end("a", new ContainerState.Exited(2, ""));
-        runtime.heal("await a");
+        runtime.terminate("a", new ContainerState.Exited(2, ""));
+        runtime.clearFailure("await a");
         awaitState("a", TaskState.TASK_STATE_FAILED);
     }
 
     /** Containers keep running while an engine with live-restore is upgraded. */
     @Test
-    void whileTheEngineIsAwayTheProcessTellsWhetherAContainerRuns() throws Exception {
+    void watchesTheProcessWhileTheEngineIsUnreachable() throws Exception {
         Process process = new ProcessBuilder("sleep", "100000").start();
         try {
-            runtime.put(SCOPE, "a", new ContainerState.Running(process.pid()));
+            runtime.addContainer(SCOPE, "a", new ContainerState.Running(process.pid()));
             runtime.fail("await a",
                     new ContainerRuntimeException(ContainerRuntimeException.Kind.UNREACHABLE, "no answer"));
-            table.adopt("cluster");
-            order("a", TaskState.TASK_STATE_RUNNING);
+            registry.adopt("cluster");
+            assign("a", TaskState.TASK_STATE_RUNNING);
             awaitState("a", TaskState.TASK_STATE_RUNNING);
         } finally {
             process.destroyForcibly();
         }
         awaitState("a", TaskState.TASK_STATE_FAILED);
-        assertThat(last("a").getError())
+        assertThat(lastStatus("a").getError())
                 .isEqualTo("task: its container ended while the container engine did not answer");
-        assertThat(last("a").getFailure()).isEqualTo(FailureKind.FAILURE_KIND_INFRASTRUCTURE);
+        assertThat(lastStatus("a").getFailure()).isEqualTo(FailureKind.FAILURE_KIND_INFRASTRUCTURE);
     }
 
     @Test
-    void anEngineThatDoesNotSayTheLastLinesDoesNotHoldUpTheStatus() throws Exception {
-        table.adopt("cluster");
+    void unavailableLogsDoNotDelayTheStatus() throws Exception {
+        registry.adopt("cluster");
         runtime.block("logs slow");
         runtime.fail("logs broken",
                 new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE, "no logs"));
         for (String task : List.of("slow", "broken")) {
             run(task);
-            runtime.end(task, new ContainerState.Exited(1, ""));
+            runtime.terminate(task, new ContainerState.Exited(1, ""));
             awaitState(task, TaskState.TASK_STATE_FAILED);
-            assertThat(last(task).getError()).isEqualTo("task: non-zero exit (1)");
-            assertThat(last(task).getLastOutputList()).isEmpty();
+            assertThat(lastStatus(task).getError()).isEqualTo("task: non-zero exit (1)");
+            assertThat(lastStatus(task).getLastOutputList()).isEmpty();
         }
     }
 
     @Test
-    void aContainerThatSomebodyRemovedIsAFailure() throws Exception {
-        table.adopt("cluster");
+    void anExternallyRemovedContainerFailsItsTask() throws Exception {
+        registry.adopt("cluster");
         run("a");
-        runtime.end("a", new ContainerState.Absent());
+        runtime.terminate("a", new ContainerState.Absent());
         awaitState("a", TaskState.TASK_STATE_FAILED);
-        assertThat(last("a").getError()).isEqualTo("task: container was removed");
+        assertThat(lastStatus("a").getError()).isEqualTo("task: container was removed");
     }
 }

@@ -9,49 +9,49 @@ import dev.mure.v1.TaskState;
 import org.junit.jupiter.api.Test;
 
 /** Tests tasks that start only after their predecessor has terminated. */
-class PredecessorTest extends SupervisedTasks {
+class PredecessorTest extends SupervisionTestBase {
 
     @Test
-    void theLastLinesDoNotHoldUpASuccessor() throws Exception {
-        table.adopt("cluster");
+    void readingTheLastLogLinesDoesNotDelayASuccessor() throws Exception {
+        registry.adopt("cluster");
         run("old");
-        table.apply(changed(after("new", "old")));
+        registry.apply(changed(successor("new", "old")));
         awaitState("new", TaskState.TASK_STATE_READY);
         runtime.block("logs old");
-        runtime.end("old", new ContainerState.Exited(1, ""));
-        await().atMost(SOON).until(() -> runtime.calls().contains("start new"));
-        assertThat(last("old").getState()).isEqualTo(TaskState.TASK_STATE_RUNNING);
-        runtime.open("logs old");
+        runtime.terminate("old", new ContainerState.Exited(1, ""));
+        await().atMost(TIMEOUT).until(() -> runtime.calls().contains("start new"));
+        assertThat(lastStatus("old").getState()).isEqualTo(TaskState.TASK_STATE_RUNNING);
+        runtime.unblock("logs old");
         awaitState("old", TaskState.TASK_STATE_FAILED);
     }
 
     @Test
-    void aSuccessorStartsWhenTheEndIsKnownAlthoughTheStopIsNotAnswered() throws Exception {
-        table.adopt("cluster");
+    void aSuccessorStartsOnTheExitEvenIfTheStopCallHangs() throws Exception {
+        registry.adopt("cluster");
         run("old");
         runtime.block("stop old");
-        table.apply(Assignments.newBuilder()
-                .addChanged(after("new", "old"))
+        registry.apply(Assignments.newBuilder()
+                .addChanged(successor("new", "old"))
                 .addChanged(assignment("old", TaskState.TASK_STATE_SHUTDOWN))
                 .build());
-        await().atMost(SOON).until(() -> runtime.calls().contains("stop old"));
-        runtime.end("old", new ContainerState.Exited(0, ""));
+        await().atMost(TIMEOUT).until(() -> runtime.calls().contains("stop old"));
+        runtime.terminate("old", new ContainerState.Exited(0, ""));
         awaitState("new", TaskState.TASK_STATE_RUNNING);
         awaitState("old", TaskState.TASK_STATE_SHUTDOWN);
-        runtime.open("stop old");
+        runtime.unblock("stop old");
     }
 
     @Test
-    void onlyAnEndThatSomebodyElsewhereMayWaitForIsUrgent() throws Exception {
-        table.adopt("cluster");
+    void aShutdownIsReportedImmediatelyOnlyWithoutALocalSuccessor() throws Exception {
+        registry.adopt("cluster");
         run("old");
-        table.apply(changed(after("new", "old")));
+        registry.apply(changed(successor("new", "old")));
         awaitState("new", TaskState.TASK_STATE_READY);
-        order("old", TaskState.TASK_STATE_SHUTDOWN);
+        assign("old", TaskState.TASK_STATE_SHUTDOWN);
         awaitState("new", TaskState.TASK_STATE_RUNNING);
-        order("new", TaskState.TASK_STATE_SHUTDOWN);
+        assign("new", TaskState.TASK_STATE_SHUTDOWN);
         awaitState("new", TaskState.TASK_STATE_SHUTDOWN);
-        assertThat(urgencies).containsEntry("old TASK_STATE_SHUTDOWN", ReportPriority.DEFERRED)
+        assertThat(priorities).containsEntry("old TASK_STATE_SHUTDOWN", ReportPriority.DEFERRED)
                 .containsEntry("new TASK_STATE_STARTING", ReportPriority.DEFERRED)
                 .containsEntry("new TASK_STATE_READY", ReportPriority.IMMEDIATE)
                 .containsEntry("new TASK_STATE_RUNNING", ReportPriority.IMMEDIATE)
@@ -59,47 +59,47 @@ class PredecessorTest extends SupervisedTasks {
     }
 
     @Test
-    void aTaskStartsWhenItsPredecessorHasEndedWithoutAnotherOrder() throws Exception {
-        table.adopt("cluster");
+    void aSuccessorStartsAfterItsPredecessorWithoutANewAssignment() throws Exception {
+        registry.adopt("cluster");
         run("old");
         runtime.block("stop old");
 
-        table.apply(Assignments.newBuilder()
-                .addChanged(after("new", "old"))
+        registry.apply(Assignments.newBuilder()
+                .addChanged(successor("new", "old"))
                 .addChanged(assignment("old", TaskState.TASK_STATE_SHUTDOWN))
                 .build());
         awaitState("new", TaskState.TASK_STATE_READY);
-        await().atMost(SOON).until(() -> runtime.calls().contains("stop old"));
+        await().atMost(TIMEOUT).until(() -> runtime.calls().contains("stop old"));
         assertThat(runtime.calls()).doesNotContain("start new");
-        runtime.open("stop old");
+        runtime.unblock("stop old");
 
         awaitState("new", TaskState.TASK_STATE_RUNNING);
         assertThat(runtime.calls()).containsSubsequence("stop old", "start new");
-        assertThat(last("old").getState()).isEqualTo(TaskState.TASK_STATE_SHUTDOWN);
+        assertThat(lastStatus("old").getState()).isEqualTo(TaskState.TASK_STATE_SHUTDOWN);
     }
 
     @Test
-    void aPredecessorThatFailsByItselfMakesRoomToo() throws Exception {
-        table.adopt("cluster");
+    void aFailedPredecessorAlsoUnblocksItsSuccessor() throws Exception {
+        registry.adopt("cluster");
         run("old");
-        table.apply(changed(after("new", "old")));
+        registry.apply(changed(successor("new", "old")));
         awaitState("new", TaskState.TASK_STATE_READY);
-        runtime.end("old", new ContainerState.Exited(1, ""));
+        runtime.terminate("old", new ContainerState.Exited(1, ""));
         awaitState("new", TaskState.TASK_STATE_RUNNING);
     }
 
     @Test
-    void aPredecessorThatIsGoneIsNotWaitedFor() throws Exception {
-        table.adopt("cluster");
-        table.apply(changed(after("new", "forgotten")));
+    void doesNotWaitForAnUnknownPredecessor() throws Exception {
+        registry.adopt("cluster");
+        registry.apply(changed(successor("new", "forgotten")));
         awaitState("new", TaskState.TASK_STATE_RUNNING);
     }
 
     @Test
-    void aPredecessorOfTheSameMessageThatNeverRanIsOver() throws Exception {
-        table.adopt("cluster");
-        table.apply(Assignments.newBuilder()
-                .addChanged(after("new", "old"))
+    void doesNotWaitForAPredecessorThatNeverRan() throws Exception {
+        registry.adopt("cluster");
+        registry.apply(Assignments.newBuilder()
+                .addChanged(successor("new", "old"))
                 .addChanged(assignment("old", TaskState.TASK_STATE_SHUTDOWN))
                 .build());
         awaitState("old", TaskState.TASK_STATE_SHUTDOWN);

@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 class ShutdownDelayTimerTest {
 
     @Test
-    void measuresFromTheFirstDelayedAssignmentToTheStopOrder() {
+    void measuresFromTheFirstDelayedAssignmentToTheFirstUndelayedOne() {
         ShutdownDelayTimer timer = new ShutdownDelayTimer();
         timer.update(false, 1);
         timer.update(true, 10);

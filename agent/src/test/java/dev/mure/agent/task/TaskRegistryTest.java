@@ -32,52 +32,52 @@ import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Test;
 
 /** Tests that the agent carries out assignments despite restarts, races and external interference. */
-class TaskRegistryTest extends SupervisedTasks {
+class TaskRegistryTest extends SupervisionTestBase {
 
     /** Otherwise two processes might write to the same volume. */
     @Test
-    void nothingStartsBeforeWhatIsLeftOfFormerNodesHasEnded() throws Exception {
-        runtime.put(new NodeScope("cluster", "old"), "old-db", new ContainerState.Running(7));
-        runtime.put(new NodeScope("cluster", "beside"), "other", new ContainerState.Running(8));
-        runtime.put(new NodeScope("elsewhere", "old"), "foreign", new ContainerState.Running(9));
-        AtomicInteger settled = new AtomicInteger();
-        try (TaskRegistry arriving = newTable(SETTINGS, false, settled::incrementAndGet)) {
-            arriving.adopt("cluster");
-            assertThat(arriving.predecessors().neighbours()).extracting(Neighbour::getNodeId)
+    void startsNothingUntilContainersOfFormerNodesAreRemoved() throws Exception {
+        runtime.addContainer(new NodeScope("cluster", "old"), "old-db", new ContainerState.Running(7));
+        runtime.addContainer(new NodeScope("cluster", "beside"), "other", new ContainerState.Running(8));
+        runtime.addContainer(new NodeScope("elsewhere", "old"), "foreign", new ContainerState.Running(9));
+        AtomicInteger cleanups = new AtomicInteger();
+        try (TaskRegistry joining = newRegistry(SETTINGS, false, cleanups::incrementAndGet)) {
+            joining.adopt("cluster");
+            assertThat(joining.predecessors().neighbours()).extracting(Neighbour::getNodeId)
                     .containsExactly("beside", "old");
             runtime.block("clear old-db");
-            arriving.apply(Assignments.newBuilder()
+            joining.apply(Assignments.newBuilder()
                     .setComplete(true)
                     .addFormerNodeIds("old")
                     .addChanged(assignment("db", TaskState.TASK_STATE_RUNNING))
                     .build());
             awaitState("db", TaskState.TASK_STATE_READY);
-            assertThat(settled).hasValue(0);
+            assertThat(cleanups).hasValue(0);
 
-            runtime.open("clear old-db");
+            runtime.unblock("clear old-db");
             awaitState("db", TaskState.TASK_STATE_RUNNING);
             assertThat(runtime.calls()).containsSubsequence("clear old-db", "remove old-db", "start db");
             assertThat(runtime.state("other")).isEqualTo(new ContainerState.Running(8));
             assertThat(runtime.state("foreign")).isEqualTo(new ContainerState.Running(9));
-            assertThat(settled).hasValue(1);
-            assertThat(arriving.predecessors().neighbours()).isEmpty();
+            assertThat(cleanups).hasValue(1);
+            assertThat(joining.predecessors().neighbours()).isEmpty();
         }
     }
 
     @Test
     void aTaskIsPreparedStartedStoppedAndRemoved() throws Exception {
-        table.adopt("cluster");
+        registry.adopt("cluster");
 
-        order("a", TaskState.TASK_STATE_READY);
+        assign("a", TaskState.TASK_STATE_READY);
         awaitState("a", TaskState.TASK_STATE_READY);
-        order("a", TaskState.TASK_STATE_RUNNING);
+        assign("a", TaskState.TASK_STATE_RUNNING);
         awaitState("a", TaskState.TASK_STATE_RUNNING);
-        assertThat(last("a").getContainer().getId()).isEqualTo("container-a");
-        assertThat(last("a").getContainer().getPid()).isEqualTo(100);
-        order("a", TaskState.TASK_STATE_SHUTDOWN);
+        assertThat(lastStatus("a").getContainer().getId()).isEqualTo("container-a");
+        assertThat(lastStatus("a").getContainer().getPid()).isEqualTo(100);
+        assign("a", TaskState.TASK_STATE_SHUTDOWN);
         awaitState("a", TaskState.TASK_STATE_SHUTDOWN);
-        order("a", TaskState.TASK_STATE_REMOVE);
-        await().atMost(SOON).until(() -> table.taskIdsWithContainer().isEmpty());
+        assign("a", TaskState.TASK_STATE_REMOVE);
+        await().atMost(TIMEOUT).until(() -> registry.taskIdsWithContainer().isEmpty());
 
         assertThat(runtime.calls()).containsExactly("prepare a", "start a", "stop a", "remove a");
         assertThat(states("a")).containsExactly(TaskState.TASK_STATE_PREPARING, TaskState.TASK_STATE_READY,
@@ -89,21 +89,21 @@ class TaskRegistryTest extends SupervisedTasks {
     /** Agents of other nodes can reach only these ports. */
     @Test
     void aTaskServesAtItsPublishedPortsWhileItRuns() throws Exception {
-        table.adopt("cluster");
+        registry.adopt("cluster");
         run("a");
-        assertThat(table.servingContainer("a", PortConfig.Protocol.TCP, 80)).isEmpty();
+        assertThat(registry.servingContainer("a", PortConfig.Protocol.TCP, 80)).isEmpty();
         Assignment running = assignment("a", TaskState.TASK_STATE_RUNNING);
-        table.apply(changed(running.toBuilder()
+        registry.apply(changed(running.toBuilder()
                 .addEndpointPorts(IngressPort.newBuilder().setTargetPort(80))
                 .addEndpointPorts(IngressPort.newBuilder().setTargetPort(53).setProtocol(PortConfig.Protocol.UDP))
                 .build()));
-        assertThat(table.servingContainer("a", PortConfig.Protocol.TCP, 80))
+        assertThat(registry.servingContainer("a", PortConfig.Protocol.TCP, 80))
                 .contains(new ContainerRef("a", "container-a"));
-        assertThat(table.servingContainer("a", PortConfig.Protocol.TCP, 53)).isEmpty();
-        assertThat(table.servingContainer("a", PortConfig.Protocol.UDP, 53)).isPresent();
-        assertThat(table.servingContainer("b", PortConfig.Protocol.TCP, 80)).isEmpty();
-        runtime.end("a", new ContainerState.Exited(0, ""));
-        await().atMost(SOON).until(() -> table.servingContainer("a", PortConfig.Protocol.TCP, 80).isEmpty());
+        assertThat(registry.servingContainer("a", PortConfig.Protocol.TCP, 53)).isEmpty();
+        assertThat(registry.servingContainer("a", PortConfig.Protocol.UDP, 53)).isPresent();
+        assertThat(registry.servingContainer("b", PortConfig.Protocol.TCP, 80)).isEmpty();
+        runtime.terminate("a", new ContainerState.Exited(0, ""));
+        await().atMost(TIMEOUT).until(() -> registry.servingContainer("a", PortConfig.Protocol.TCP, 80).isEmpty());
     }
 
     private static Assignment withLogin(String password) {
@@ -112,97 +112,97 @@ class TaskRegistryTest extends SupervisedTasks {
     }
 
     @Test
-    void aTaskThatWaitsForARegistrySaysSoAndTriesAgainAtOnceWithANewLogin() throws Exception {
-        table.adopt("cluster");
-        runtime.registryTrouble("registry r is busy");
+    void reportsARegistryProblemAndRetriesImmediatelyWithANewLogin() throws Exception {
+        registry.adopt("cluster");
+        runtime.registryProblem("registry r is busy");
         runtime.block("prepare a");
-        table.apply(changed(withLogin("old")));
-        await().atMost(SOON).until(() -> reports.containsKey("a") && !last("a").getError().isEmpty());
-        assertThat(last("a").getState()).isEqualTo(TaskState.TASK_STATE_PREPARING);
-        assertThat(last("a").getError()).isEqualTo("registry r is busy");
-        assertThat(last("a").getRegistryTrouble()).isTrue();
+        registry.apply(changed(withLogin("old")));
+        await().atMost(TIMEOUT).until(() -> reports.containsKey("a") && !lastStatus("a").getError().isEmpty());
+        assertThat(lastStatus("a").getState()).isEqualTo(TaskState.TASK_STATE_PREPARING);
+        assertThat(lastStatus("a").getError()).isEqualTo("registry r is busy");
+        assertThat(lastStatus("a").getRegistryTrouble()).isTrue();
 
-        table.apply(changed(withLogin("old")));
-        runtime.registryTrouble("");
-        table.apply(changed(withLogin("new")));
-        await().atMost(SOON).until(() -> runtime.calls().equals(List.of("prepare a", "prepare a")));
-        runtime.open("prepare a");
+        registry.apply(changed(withLogin("old")));
+        runtime.registryProblem("");
+        registry.apply(changed(withLogin("new")));
+        await().atMost(TIMEOUT).until(() -> runtime.calls().equals(List.of("prepare a", "prepare a")));
+        runtime.unblock("prepare a");
         awaitState("a", TaskState.TASK_STATE_READY);
         assertThat(runtime.requests()).last()
                 .satisfies(request -> assertThat(request.login()).map(StoredLogin::password).contains("new"));
-        assertThat(last("a").getRegistryTrouble()).isFalse();
+        assertThat(lastStatus("a").getRegistryTrouble()).isFalse();
     }
 
     @Test
-    void endsAreReportedWithTheirExitCode() throws Exception {
-        table.adopt("cluster");
+    void reportsExitsWithTheirExitCode() throws Exception {
+        registry.adopt("cluster");
         run("a");
         run("b");
-        runtime.end("a", new ContainerState.Exited(0, ""));
-        runtime.end("b", new ContainerState.Exited(3, ""));
+        runtime.terminate("a", new ContainerState.Exited(0, ""));
+        runtime.terminate("b", new ContainerState.Exited(3, ""));
 
         awaitState("a", TaskState.TASK_STATE_COMPLETE);
-        assertThat(last("a").getMessage()).isEqualTo("finished");
+        assertThat(lastStatus("a").getMessage()).isEqualTo("finished");
         awaitState("b", TaskState.TASK_STATE_FAILED);
-        assertThat(last("b").getError()).isEqualTo("task: non-zero exit (3)");
-        assertThat(last("b").getContainer().getExitCode()).isEqualTo(3);
-        assertThat(last("b").getFailure()).isEqualTo(FailureKind.FAILURE_KIND_APPLICATION);
+        assertThat(lastStatus("b").getError()).isEqualTo("task: non-zero exit (3)");
+        assertThat(lastStatus("b").getContainer().getExitCode()).isEqualTo(3);
+        assertThat(lastStatus("b").getFailure()).isEqualTo(FailureKind.FAILURE_KIND_APPLICATION);
     }
 
     /** Simulates `docker restart`. */
     @Test
-    void aContainerThatSomebodyStartsAgainIsStopped() throws Exception {
-        table.adopt("cluster");
+    void stopsAnExternallyRestartedContainer() throws Exception {
+        registry.adopt("cluster");
         run("a");
-        runtime.end("a", new ContainerState.Exited(0, ""));
+        runtime.terminate("a", new ContainerState.Exited(0, ""));
         awaitState("a", TaskState.TASK_STATE_COMPLETE);
         for (int restarts = 0; restarts < 2; restarts++) {
             runtime.restart("a");
-            await().atMost(SOON).until(() -> runtime.state("a") instanceof ContainerState.Exited);
+            await().atMost(TIMEOUT).until(() -> runtime.state("a") instanceof ContainerState.Exited);
         }
-        order("a", TaskState.TASK_STATE_REMOVE);
-        await().atMost(SOON).until(() -> table.taskIdsWithContainer().isEmpty());
+        assign("a", TaskState.TASK_STATE_REMOVE);
+        await().atMost(TIMEOUT).until(() -> registry.taskIdsWithContainer().isEmpty());
         assertThat(runtime.calls()).containsExactly("prepare a", "start a", "stop a", "stop a", "remove a");
         assertThat(states("a")).endsWith(TaskState.TASK_STATE_RUNNING, TaskState.TASK_STATE_COMPLETE);
     }
 
     @Test
-    void aRestartedAgentStopsWhatSomebodyStartedAgainMeanwhile() throws Exception {
-        runtime.put(SCOPE, "a", new ContainerState.Exited(0, ""));
-        table.adopt("cluster");
-        order("a", TaskState.TASK_STATE_SHUTDOWN);
+    void stopsAnAdoptedContainerThatIsRestartedExternally() throws Exception {
+        runtime.addContainer(SCOPE, "a", new ContainerState.Exited(0, ""));
+        registry.adopt("cluster");
+        assign("a", TaskState.TASK_STATE_SHUTDOWN);
         awaitState("a", TaskState.TASK_STATE_SHUTDOWN);
         runtime.restart("a");
-        await().atMost(SOON).until(() -> runtime.state("a") instanceof ContainerState.Exited);
+        await().atMost(TIMEOUT).until(() -> runtime.state("a") instanceof ContainerState.Exited);
         assertThat(runtime.calls()).containsExactly("stop a");
     }
 
     /** The managers were restored from a backup that is older than the report. */
     @Test
-    void managersThatKnowLessThanTheyWereToldAreToldAgain() throws Exception {
-        table.adopt("cluster");
+    void resendsStatusesThatTheManagersLost() throws Exception {
+        registry.adopt("cluster");
         run("a");
         run("b");
-        order("b", TaskState.TASK_STATE_SHUTDOWN);
+        assign("b", TaskState.TASK_STATE_SHUTDOWN);
         awaitState("b", TaskState.TASK_STATE_SHUTDOWN);
         reports.clear();
 
-        table.apply(changed(known("a", TaskState.TASK_STATE_RUNNING)));
-        table.apply(Assignments.newBuilder()
+        registry.apply(changed(observedAs("a", TaskState.TASK_STATE_RUNNING)));
+        registry.apply(Assignments.newBuilder()
                 .setComplete(true)
-                .addChanged(known("a", TaskState.TASK_STATE_STARTING))
-                .addChanged(known("b", TaskState.TASK_STATE_RUNNING))
+                .addChanged(observedAs("a", TaskState.TASK_STATE_STARTING))
+                .addChanged(observedAs("b", TaskState.TASK_STATE_RUNNING))
                 .build());
         awaitState("a", TaskState.TASK_STATE_RUNNING);
-        assertThat(last("a").getContainer().getId()).isEqualTo("container-a");
+        assertThat(lastStatus("a").getContainer().getId()).isEqualTo("container-a");
         awaitState("b", TaskState.TASK_STATE_SHUTDOWN);
         assertThat(states("a")).hasSize(1);
         assertThat(states("b")).hasSize(1);
 
-        table.apply(Assignments.newBuilder()
+        registry.apply(Assignments.newBuilder()
                 .setComplete(true)
-                .addChanged(known("a", TaskState.TASK_STATE_RUNNING))
-                .addChanged(known("b", TaskState.TASK_STATE_SHUTDOWN))
+                .addChanged(observedAs("a", TaskState.TASK_STATE_RUNNING))
+                .addChanged(observedAs("b", TaskState.TASK_STATE_SHUTDOWN))
                 .build());
         assertThat(states("a")).hasSize(1);
         assertThat(states("b")).hasSize(1);
@@ -210,37 +210,37 @@ class TaskRegistryTest extends SupervisedTasks {
     }
 
     @Test
-    void aListOfTasksMayComeInParts() throws Exception {
-        table.adopt("cluster");
+    void aCompleteAssignmentListMayArriveInParts() throws Exception {
+        registry.adopt("cluster");
         run("a");
         run("b");
         run("c");
         reports.clear();
 
-        table.apply(Assignments.newBuilder().setComplete(true).setMore(true)
-                .addChanged(known("a", TaskState.TASK_STATE_STARTING)).build());
-        table.apply(Assignments.newBuilder().setMore(true)
-                .addChanged(known("b", TaskState.TASK_STATE_STARTING)).build());
-        table.apply(changed(known("c", TaskState.TASK_STATE_STARTING)));
+        registry.apply(Assignments.newBuilder().setComplete(true).setMore(true)
+                .addChanged(observedAs("a", TaskState.TASK_STATE_STARTING)).build());
+        registry.apply(Assignments.newBuilder().setMore(true)
+                .addChanged(observedAs("b", TaskState.TASK_STATE_STARTING)).build());
+        registry.apply(changed(observedAs("c", TaskState.TASK_STATE_STARTING)));
         for (String task : List.of("a", "b", "c")) {
             awaitState(task, TaskState.TASK_STATE_RUNNING);
         }
         reports.clear();
-        table.apply(changed(known("c", TaskState.TASK_STATE_STARTING)));
+        registry.apply(changed(observedAs("c", TaskState.TASK_STATE_STARTING)));
         assertThat(states("c")).isEmpty();
     }
 
     @Test
-    void theyAreToldOfAnEndThatAnEarlierAgentReported() throws Exception {
-        table.adopt("cluster");
-        table.apply(Assignments.newBuilder()
+    void resendsATerminalStateThatAnEarlierAgentReported() throws Exception {
+        registry.adopt("cluster");
+        registry.apply(Assignments.newBuilder()
                 .setComplete(true)
-                .addChanged(known("a", TaskState.TASK_STATE_SHUTDOWN))
+                .addChanged(observedAs("a", TaskState.TASK_STATE_SHUTDOWN))
                 .build());
         assertThat(reports).isEmpty();
-        table.apply(Assignments.newBuilder()
+        registry.apply(Assignments.newBuilder()
                 .setComplete(true)
-                .addChanged(known("a", TaskState.TASK_STATE_RUNNING))
+                .addChanged(observedAs("a", TaskState.TASK_STATE_RUNNING))
                 .build());
         awaitState("a", TaskState.TASK_STATE_SHUTDOWN);
         assertThat(runtime.calls()).isEmpty();
@@ -248,87 +248,87 @@ class TaskRegistryTest extends SupervisedTasks {
 
     @Test
     void aFailedTaskReportsItsLastLines() throws Exception {
-        table.adopt("cluster");
+        registry.adopt("cluster");
         List<String> lines = new ArrayList<>();
         for (int i = 0; i < 12; i++) {
             lines.add("\u001B[31mline " + i);
         }
-        runtime.output("a", lines);
+        runtime.setOutput("a", lines);
         run("a");
-        runtime.end("a", new ContainerState.Exited(1, ""));
+        runtime.terminate("a", new ContainerState.Exited(1, ""));
         awaitState("a", TaskState.TASK_STATE_FAILED);
-        assertThat(last("a").getLastOutputList()).hasSize(10).startsWith("line 2").endsWith("line 11");
+        assertThat(lastStatus("a").getLastOutputList()).hasSize(10).startsWith("line 2").endsWith("line 11");
 
         run("b");
-        runtime.end("b", new ContainerState.Exited(0, ""));
+        runtime.terminate("b", new ContainerState.Exited(0, ""));
         awaitState("b", TaskState.TASK_STATE_COMPLETE);
-        assertThat(last("b").getLastOutputList()).isEmpty();
+        assertThat(lastStatus("b").getLastOutputList()).isEmpty();
     }
 
     @Test
     void anExecFormatErrorBecomesPartOfTheError() throws Exception {
-        table.adopt("cluster");
-        runtime.output("a", List.of("exec /bin/app: exec format error"));
+        registry.adopt("cluster");
+        runtime.setOutput("a", List.of("exec /bin/app: exec format error"));
         run("a");
-        runtime.end("a", new ContainerState.Exited(255, ""));
+        runtime.terminate("a", new ContainerState.Exited(255, ""));
         awaitState("a", TaskState.TASK_STATE_FAILED);
-        assertThat(last("a").getError()).startsWith("task: non-zero exit (255): exec format error: the node is linux/");
+        assertThat(lastStatus("a").getError()).startsWith("task: non-zero exit (255): exec format error: the node is linux/");
     }
 
     @Test
     void imageAndPortsAreReported() throws Exception {
-        table.adopt("cluster");
+        registry.adopt("cluster");
         PortConfig port = PortConfig.newBuilder().setTargetPort(80).setPublishedPort(32_768).build();
-        runtime.ports("a", List.of(port));
-        table.apply(
+        runtime.setPorts("a", List.of(port));
+        registry.apply(
                 changed(assignment("a", TaskState.TASK_STATE_READY).toBuilder().setImageDigest("sha256:b").build()));
         awaitState("a", TaskState.TASK_STATE_READY);
-        assertThat(last("a").getContainer().getImageDigest()).isEqualTo("sha256:a");
-        assertThat(last("a").getContainer().getPortsList()).isEmpty();
+        assertThat(lastStatus("a").getContainer().getImageDigest()).isEqualTo("sha256:a");
+        assertThat(lastStatus("a").getContainer().getPortsList()).isEmpty();
         assertThat(runtime.requests()).singleElement().satisfies(
                 request -> assertThat(request.imageDigest()).contains("sha256:b"));
         run("a");
-        assertThat(last("a").getContainer().getImageDigest()).isEqualTo("sha256:a");
-        assertThat(last("a").getContainer().getPortsList()).containsExactly(port);
+        assertThat(lastStatus("a").getContainer().getImageDigest()).isEqualTo("sha256:a");
+        assertThat(lastStatus("a").getContainer().getPortsList()).containsExactly(port);
     }
 
     @Test
-    void anOrderToStopBreaksOffALongPull() throws Exception {
-        table.adopt("cluster");
+    void aShutdownAssignmentCancelsALongPull() throws Exception {
+        registry.adopt("cluster");
         runtime.block("prepare a");
-        order("a", TaskState.TASK_STATE_RUNNING);
-        await().atMost(SOON).until(() -> runtime.calls().contains("prepare a"));
+        assign("a", TaskState.TASK_STATE_RUNNING);
+        await().atMost(TIMEOUT).until(() -> runtime.calls().contains("prepare a"));
 
-        order("a", TaskState.TASK_STATE_SHUTDOWN);
+        assign("a", TaskState.TASK_STATE_SHUTDOWN);
 
         awaitState("a", TaskState.TASK_STATE_SHUTDOWN);
         assertThat(runtime.calls()).containsExactly("prepare a");
     }
 
     @Test
-    void anOrderToRemoveDuringAStopIsFollowedAfterwards() throws Exception {
-        table.adopt("cluster");
+    void appliesARemoveAssignmentAfterTheStopInProgress() throws Exception {
+        registry.adopt("cluster");
         run("a");
         runtime.block("stop a");
-        order("a", TaskState.TASK_STATE_SHUTDOWN);
-        await().atMost(SOON).until(() -> runtime.calls().contains("stop a"));
-        order("a", TaskState.TASK_STATE_REMOVE);
-        runtime.open("stop a");
+        assign("a", TaskState.TASK_STATE_SHUTDOWN);
+        await().atMost(TIMEOUT).until(() -> runtime.calls().contains("stop a"));
+        assign("a", TaskState.TASK_STATE_REMOVE);
+        runtime.unblock("stop a");
 
-        await().atMost(SOON).until(() -> runtime.calls().contains("remove a"));
+        await().atMost(TIMEOUT).until(() -> runtime.calls().contains("remove a"));
         assertThat(states("a")).endsWith(TaskState.TASK_STATE_SHUTDOWN).containsOnlyOnce(TaskState.TASK_STATE_SHUTDOWN);
     }
 
     @Test
-    void aRestartedAgentAdoptsAndDoesNotStartAgain() throws Exception {
-        runtime.put(SCOPE, "runs", new ContainerState.Running(42));
-        runtime.put(SCOPE, "ended", new ContainerState.Exited(4, ""));
-        runtime.put(SCOPE, "created", new ContainerState.Created());
-        runtime.put(new NodeScope("cluster", "neighbour"), "foreign", new ContainerState.Running(43));
-        table.adopt("cluster");
-        assertThat(table.taskIdsWithContainer()).containsExactly("created", "ended", "runs");
+    void aRestartedAgentAdoptsContainersWithoutRestartingThem() throws Exception {
+        runtime.addContainer(SCOPE, "runs", new ContainerState.Running(42));
+        runtime.addContainer(SCOPE, "ended", new ContainerState.Exited(4, ""));
+        runtime.addContainer(SCOPE, "created", new ContainerState.Created());
+        runtime.addContainer(new NodeScope("cluster", "neighbour"), "foreign", new ContainerState.Running(43));
+        registry.adopt("cluster");
+        assertThat(registry.taskIdsWithContainer()).containsExactly("created", "ended", "runs");
 
-        table.apply(Assignments.newBuilder()
+        registry.apply(Assignments.newBuilder()
                 .setComplete(true)
                 .addChanged(assignment("runs", TaskState.TASK_STATE_RUNNING).toBuilder()
                         .setObserved(TaskState.TASK_STATE_STARTING))
@@ -345,9 +345,9 @@ class TaskRegistryTest extends SupervisedTasks {
     }
 
     @Test
-    void whatTheManagersKnowToHaveEndedIsNotStarted() throws Exception {
-        table.adopt("cluster");
-        table.apply(changed(assignment("a", TaskState.TASK_STATE_RUNNING).toBuilder()
+    void doesNotStartATaskWithATerminalObservedState() throws Exception {
+        registry.adopt("cluster");
+        registry.apply(changed(assignment("a", TaskState.TASK_STATE_RUNNING).toBuilder()
                 .setObserved(TaskState.TASK_STATE_FAILED)
                 .build()));
         run("b");
@@ -356,111 +356,111 @@ class TaskRegistryTest extends SupervisedTasks {
     }
 
     @Test
-    void absenceIsNoOrder() throws Exception {
-        runtime.put(SCOPE, "a", new ContainerState.Running(42));
-        table.adopt("cluster");
-        table.apply(Assignments.newBuilder().setComplete(true).build());
+    void doesNotStopATaskMissingFromTheAssignments() throws Exception {
+        runtime.addContainer(SCOPE, "a", new ContainerState.Running(42));
+        registry.adopt("cluster");
+        registry.apply(Assignments.newBuilder().setComplete(true).build());
         run("b");
-        table.apply(Assignments.newBuilder().setComplete(true).build());
-        assertThat(table.taskIdsWithContainer()).containsExactly("a", "b");
+        registry.apply(Assignments.newBuilder().setComplete(true).build());
+        assertThat(registry.taskIdsWithContainer()).containsExactly("a", "b");
         assertThat(runtime.state("a")).isInstanceOf(ContainerState.Running.class);
         assertThat(runtime.calls()).doesNotContain("stop a", "remove a");
     }
 
     @Test
-    void aCondemnedContainerIsStoppedAndRemoved() throws Exception {
-        runtime.put(SCOPE, "a", new ContainerState.Running(42));
-        table.adopt("cluster");
-        table.apply(changed(Assignment.newBuilder()
+    void stopsAndRemovesAContainerWithDesiredStateRemove() throws Exception {
+        runtime.addContainer(SCOPE, "a", new ContainerState.Running(42));
+        registry.adopt("cluster");
+        registry.apply(changed(Assignment.newBuilder()
                 .setTaskId("a")
                 .setDesired(DesiredState.newBuilder().setState(TaskState.TASK_STATE_REMOVE))
                 .build()));
         awaitState("a", TaskState.TASK_STATE_SHUTDOWN);
-        await().atMost(SOON).until(() -> table.taskIdsWithContainer().isEmpty());
+        await().atMost(TIMEOUT).until(() -> registry.taskIdsWithContainer().isEmpty());
         assertThat(runtime.calls()).containsExactly("stop a", "remove a");
     }
 
     @Test
-    void aForgottenTaskLosesItsContainerWithoutAWord() throws Exception {
-        runtime.put(SCOPE, "a", new ContainerState.Exited(0, ""));
-        table.adopt("cluster");
-        table.apply(Assignments.newBuilder().addForgottenTaskIds("a").addForgottenTaskIds("never heard of").build());
-        await().atMost(SOON).until(() -> table.taskIdsWithContainer().isEmpty());
+    void removesTheContainerOfADeletedTaskWithoutAReport() throws Exception {
+        runtime.addContainer(SCOPE, "a", new ContainerState.Exited(0, ""));
+        registry.adopt("cluster");
+        registry.apply(Assignments.newBuilder().addForgottenTaskIds("a").addForgottenTaskIds("never heard of").build());
+        await().atMost(TIMEOUT).until(() -> registry.taskIdsWithContainer().isEmpty());
         assertThat(runtime.calls()).containsExactly("remove a");
         assertThat(reports).isEmpty();
     }
 
     @Test
-    void aTaskThatComesBackAfterItWasForgottenIsSupervisedAnew() throws Exception {
-        table.adopt("cluster");
+    void supervisesADeletedTaskAgainIfItIsReassigned() throws Exception {
+        registry.adopt("cluster");
         run("a");
-        order("a", TaskState.TASK_STATE_REMOVE);
-        await().atMost(SOON).until(() -> runtime.calls().contains("remove a"));
-        table.apply(Assignments.newBuilder().addForgottenTaskIds("a").build());
+        assign("a", TaskState.TASK_STATE_REMOVE);
+        await().atMost(TIMEOUT).until(() -> runtime.calls().contains("remove a"));
+        registry.apply(Assignments.newBuilder().addForgottenTaskIds("a").build());
         reports.clear();
-        order("a", TaskState.TASK_STATE_REMOVE);
-        await().atMost(SOON).until(() -> reports.containsKey("a") || !table.taskIdsWithContainer().contains("a"));
+        assign("a", TaskState.TASK_STATE_REMOVE);
+        await().atMost(TIMEOUT).until(() -> reports.containsKey("a") || !registry.taskIdsWithContainer().contains("a"));
     }
 
     @Test
-    void aClosedTableLeavesContainersAlone() throws Exception {
-        table.adopt("cluster");
+    void closingTheRegistryLeavesContainersRunning() throws Exception {
+        registry.adopt("cluster");
         run("a");
-        table.close();
+        registry.close();
         assertThat(runtime.state("a")).isInstanceOf(ContainerState.Running.class);
 
-        table = newTable();
-        table.adopt("cluster");
-        order("a", TaskState.TASK_STATE_SHUTDOWN);
+        registry = newRegistry();
+        registry.adopt("cluster");
+        assign("a", TaskState.TASK_STATE_SHUTDOWN);
         awaitState("a", TaskState.TASK_STATE_SHUTDOWN);
     }
 
     @Test
-    void errorsAreCut() throws Exception {
-        table.adopt("cluster");
+    void truncatesLongErrors() throws Exception {
+        registry.adopt("cluster");
         runtime.fail("prepare a",
                 new ContainerRuntimeException(ContainerRuntimeException.Kind.IMAGE, "x".repeat(5_000)));
-        order("a", TaskState.TASK_STATE_RUNNING);
+        assign("a", TaskState.TASK_STATE_RUNNING);
         awaitState("a", TaskState.TASK_STATE_REJECTED);
-        assertThat(last("a").getError()).hasSize(1_000).endsWith("…");
+        assertThat(lastStatus("a").getError()).hasSize(1_000).endsWith("…");
     }
 
     /** The stop assignments race with every stage of a task's startup. */
     @RepeatedTest(20)
     void aThousandTasksRunAndStop() throws Exception {
-        table.adopt("cluster");
+        registry.adopt("cluster");
         List<Assignment> start = new ArrayList<>();
         List<Assignment> stop = new ArrayList<>();
         for (int i = 0; i < 1_000; i++) {
             start.add(assignment("t" + i, TaskState.TASK_STATE_RUNNING));
             stop.add(assignment("t" + i, TaskState.TASK_STATE_SHUTDOWN));
         }
-        table.apply(Assignments.newBuilder().addAllChanged(start).build());
-        table.apply(Assignments.newBuilder().addAllChanged(stop).build());
-        await().atMost(SOON).until(() -> reports.values().stream()
-                .filter(all -> all.getLast().getState() == TaskState.TASK_STATE_SHUTDOWN).count() == 1_000);
+        registry.apply(Assignments.newBuilder().addAllChanged(start).build());
+        registry.apply(Assignments.newBuilder().addAllChanged(stop).build());
+        await().atMost(TIMEOUT).until(() -> reports.values().stream()
+                .filter(statuses -> statuses.getLast().getState() == TaskState.TASK_STATE_SHUTDOWN).count() == 1_000);
         for (int i = 0; i < 1_000; i++) {
             assertThat(runtime.state("t" + i)).isNotInstanceOf(ContainerState.Running.class);
         }
     }
 
     @Test
-    void aTaskHasItsDrainPeriodForOpenConnections() throws Exception {
-        table.adopt("cluster");
+    void waitsUpToTheDrainPeriodForOpenConnections() throws Exception {
+        registry.adopt("cluster");
         try (ServerSocket server = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
-            CountDownLatch looks = new CountDownLatch(5);
+            CountDownLatch polls = new CountDownLatch(5);
             OpenConnections open = new OpenConnections(Path.of("/proc/self/net"), port -> {
-                looks.countDown();
+                polls.countDown();
                 return port == server.getLocalPort();
             });
             List.of("a", "b").forEach(task -> {
-                runtime.connections(task, open);
+                runtime.setOpenConnections(task, open);
                 run(task);
             });
             try (Socket _ = new Socket(server.getInetAddress(), server.getLocalPort()); Socket _ = server.accept()) {
                 drain("a", 3_600);
                 drain("b", 3_600);
-                assertThat(looks.await(SOON.toMillis(), TimeUnit.MILLISECONDS)).isTrue();
+                assertThat(polls.await(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)).isTrue();
                 drain("b", 0);
                 awaitState("b", TaskState.TASK_STATE_SHUTDOWN);
                 assertThat(runtime.calls()).doesNotContain("stop a");
@@ -470,24 +470,24 @@ class TaskRegistryTest extends SupervisedTasks {
     }
 
     private void drain(String taskId, int seconds) {
-        table.apply(changed(assignment(taskId, TaskState.TASK_STATE_SHUTDOWN).toBuilder()
+        registry.apply(changed(assignment(taskId, TaskState.TASK_STATE_SHUTDOWN).toBuilder()
                 .addEndpointPorts(IngressPort.newBuilder().setTargetPort(80))
                 .setDrainPeriod(com.google.protobuf.Duration.newBuilder().setSeconds(seconds))
                 .build()));
     }
 
     @Test
-    void aVolumeIsDeletedAsSoonAsNothingKeepsIt() throws Exception {
-        table.adopt("cluster");
+    void deletesAVolumeAsSoonAsItIsUnused() throws Exception {
+        registry.adopt("cluster");
         runtime.fail("delete volume data",
                 new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE, "volume is in use"));
-        table.apply(Assignments.newBuilder().addVolumesToDelete("data").addVolumesToDelete("log").build());
+        registry.apply(Assignments.newBuilder().addVolumesToDelete("data").addVolumesToDelete("log").build());
         // Repeat the request while the first deletion is still pending.
-        table.apply(Assignments.newBuilder().addVolumesToDelete("data").build());
-        await().atMost(SOON).until(() -> runtime.calls().stream().filter("delete volume data"::equals).count() > 2);
-        await().atMost(SOON).untilAsserted(
-                () -> assertThat(volumes).containsExactlyInAnyOrder("data: volume is in use", "log: "));
-        runtime.heal("delete volume data");
-        await().atMost(SOON).untilAsserted(() -> assertThat(volumes).last().isEqualTo("data: "));
+        registry.apply(Assignments.newBuilder().addVolumesToDelete("data").build());
+        await().atMost(TIMEOUT).until(() -> runtime.calls().stream().filter("delete volume data"::equals).count() > 2);
+        await().atMost(TIMEOUT).untilAsserted(
+                () -> assertThat(volumeReports).containsExactlyInAnyOrder("data: volume is in use", "log: "));
+        runtime.clearFailure("delete volume data");
+        await().atMost(TIMEOUT).untilAsserted(() -> assertThat(volumeReports).last().isEqualTo("data: "));
     }
 }

@@ -124,44 +124,44 @@ class TaskStateMachineTest {
             NEW,        NEW,       running,    true,       -,                 WAIT
             NEW,        NEW,       exit 3,     true,       -,                 WAIT
             """)
-    void rule(String desired, String observed, String container, boolean mayStart, String report, Action action) {
-        TaskAction step = TaskStateMachine.next(
+    void followsTheTransitionTable(String desired, String observed, String container, boolean mayStart, String report, Action action) {
+        TaskAction next = TaskStateMachine.next(
                 new TaskSnapshot(state(desired), state(observed), container(container), container.equals("never ran"),
                         health(container), mayStart,
                         Optional.empty()));
 
-        assertThat(step.report().map(TaskAction.Report::state))
+        assertThat(next.report().map(TaskAction.Report::state))
                 .isEqualTo(Optional.ofNullable(report).map(TaskStateMachineTest::state));
-        assertThat(step.action()).isEqualTo(action);
+        assertThat(next.action()).isEqualTo(action);
     }
 
     @Test
-    void aFailureSaysWhatHappenedAndWhoIsToBlame() {
-        assertThat(failure(new ContainerState.Exited(1, "")))
+    void aFailureReportsItsCauseAndKind() {
+        assertThat(failureReport(new ContainerState.Exited(1, "")))
                 .isEqualTo(new TaskAction.Report(TaskState.TASK_STATE_FAILED, "started", "task: non-zero exit (1)",
                         FailureKind.FAILURE_KIND_APPLICATION));
-        assertThat(failure(new ContainerState.Exited(137, "out of memory")).error())
+        assertThat(failureReport(new ContainerState.Exited(137, "out of memory")).error())
                 .isEqualTo("task: non-zero exit (137): out of memory");
-        assertThat(failure(new ContainerState.Lost("the shim was killed")))
+        assertThat(failureReport(new ContainerState.Lost("the shim was killed")))
                 .isEqualTo(new TaskAction.Report(TaskState.TASK_STATE_FAILED, "started", "task: the shim was killed",
                         FailureKind.FAILURE_KIND_INFRASTRUCTURE));
-        assertThat(failure(new ContainerState.Absent()).error()).isEqualTo("task: container was removed");
-        assertThat(failure(new ContainerState.Exited(0, ""), new ContainerHealth.Unhealthy("no answer")))
+        assertThat(failureReport(new ContainerState.Absent()).error()).isEqualTo("task: container was removed");
+        assertThat(failureReport(new ContainerState.Exited(0, ""), new ContainerHealth.Unhealthy("no answer")))
                 .isEqualTo(new TaskAction.Report(TaskState.TASK_STATE_FAILED, "started",
                         "task: unhealthy container: no answer", FailureKind.FAILURE_KIND_APPLICATION));
-        assertThat(failure(new ContainerState.Exited(137, ""), new ContainerHealth.Unhealthy("")).error())
+        assertThat(failureReport(new ContainerState.Exited(137, ""), new ContainerHealth.Unhealthy("")).error())
                 .isEqualTo("task: unhealthy container");
     }
 
     @Test
-    void whatCanNotBePreparedIsRejectedAndWhatCanNotBeStartedFails() {
-        Optional<TaskFailure> fault =
+    void aPrepareFailureRejectsTheTaskAndAStartFailureFailsIt() {
+        Optional<TaskFailure> failure =
                 Optional.of(new TaskFailure("No such image: a:1", FailureKind.FAILURE_KIND_IMAGE));
         for (ContainerState container : CONTAINERS) {
             TaskAction rejected =
                     TaskStateMachine.next(
                             new TaskSnapshot(TaskState.TASK_STATE_RUNNING, TaskState.TASK_STATE_PREPARING, container,
-                                    false, new ContainerHealth.None(), true, fault));
+                                    false, new ContainerHealth.None(), true, failure));
             assertThat(rejected)
                     .isEqualTo(TaskAction.of(new TaskAction.Report(TaskState.TASK_STATE_REJECTED, "preparing",
                             "No such image: a:1", FailureKind.FAILURE_KIND_IMAGE), WAIT));
@@ -169,14 +169,14 @@ class TaskStateMachineTest {
             TaskAction failed =
                     TaskStateMachine.next(
                             new TaskSnapshot(TaskState.TASK_STATE_RUNNING, TaskState.TASK_STATE_STARTING, container,
-                                    false, new ContainerHealth.None(), true, fault));
+                                    false, new ContainerHealth.None(), true, failure));
             assertThat(failed.report().map(TaskAction.Report::state)).contains(TaskState.TASK_STATE_FAILED);
             assertThat(failed.report().map(TaskAction.Report::message)).contains("starting");
         }
     }
 
     @Test
-    void anOrderToStopBreaksOffPreparingAndNothingElse() {
+    void aStopRequestCancelsOnlyPreparing() {
         for (Action action : Action.values()) {
             assertThat(TaskStateMachine.shouldAbort(TaskState.TASK_STATE_SHUTDOWN, action))
                     .isEqualTo(action == PREPARE);
@@ -187,41 +187,41 @@ class TaskStateMachineTest {
     }
 
     @Test
-    void invariantsHoldForAllFacts() {
-        allFacts().forEach(facts -> {
-            TaskAction step = TaskStateMachine.next(facts);
-            String what = facts + " -> " + step;
-            boolean stops = TaskStateOrder.requiresStop(facts.desired());
-            boolean unhealthy = facts.health() instanceof ContainerHealth.Unhealthy;
-            assertThat(step.action() == STOP && !stops && !unhealthy && !facts.isTerminal()).as(what).isFalse();
-            assertThat(step.action() == STOP && !stops && facts.observed() == TaskState.TASK_STATE_ORPHANED).as(what)
+    void invariantsHoldForAllSnapshots() {
+        allSnapshots().forEach(snapshot -> {
+            TaskAction next = TaskStateMachine.next(snapshot);
+            String description = snapshot + " -> " + next;
+            boolean stops = TaskStateOrder.requiresStop(snapshot.desired());
+            boolean unhealthy = snapshot.health() instanceof ContainerHealth.Unhealthy;
+            assertThat(next.action() == STOP && !stops && !unhealthy && !snapshot.isTerminal()).as(description).isFalse();
+            assertThat(next.action() == STOP && !stops && snapshot.observed() == TaskState.TASK_STATE_ORPHANED).as(description)
                     .isFalse();
-            assertThat(step.action() == REMOVE && facts.desired() != TaskState.TASK_STATE_REMOVE).as(what).isFalse();
-            assertThat(step.action() == START && (stops || facts.isTerminal() || !facts.mayStart())).as(what).isFalse();
-            assertThat(step.action() == START && !(facts.container() instanceof ContainerState.Created)).as(what)
+            assertThat(next.action() == REMOVE && snapshot.desired() != TaskState.TASK_STATE_REMOVE).as(description).isFalse();
+            assertThat(next.action() == START && (stops || snapshot.isTerminal() || !snapshot.mayStart())).as(description).isFalse();
+            assertThat(next.action() == START && !(snapshot.container() instanceof ContainerState.Created)).as(description)
                     .isFalse();
-            assertThat(step.action() == PREPARE && (stops || facts.isTerminal())).as(what).isFalse();
-            assertThat(step.action() == STOP && !(facts.container() instanceof ContainerState.Running)).as(what)
+            assertThat(next.action() == PREPARE && (stops || snapshot.isTerminal())).as(description).isFalse();
+            assertThat(next.action() == STOP && !(snapshot.container() instanceof ContainerState.Running)).as(description)
                     .isFalse();
-            assertThat(step.action() != WAIT && facts.desired() == TaskState.TASK_STATE_NEW).as(what).isFalse();
-            assertThat(step.action() == LOOK && !(facts.container() instanceof ContainerState.Unknown)).as(what)
+            assertThat(next.action() != WAIT && snapshot.desired() == TaskState.TASK_STATE_NEW).as(description).isFalse();
+            assertThat(next.action() == LOOK && !(snapshot.container() instanceof ContainerState.Unknown)).as(description)
                     .isFalse();
             // States only move forward, and a terminal state is reported only once.
-            step.report().ifPresent(
-                    report -> assertThat(TaskStateOrder.isBefore(facts.observed(), report.state())).as(what).isTrue());
-            step.report().ifPresent(_ -> assertThat(facts.isTerminal()).as(what).isFalse());
+            next.report().ifPresent(
+                    report -> assertThat(TaskStateOrder.isBefore(snapshot.observed(), report.state())).as(description).isTrue());
+            next.report().ifPresent(_ -> assertThat(snapshot.isTerminal()).as(description).isFalse());
             // After a report, evaluating again produces no further report.
-            step.report().ifPresent(report -> assertThat(TaskStateMachine
-                    .next(new TaskSnapshot(facts.desired(), report.state(),
-                            facts.container(), facts.neverRan(), facts.health(), facts.mayStart(), facts.failure()))
+            next.report().ifPresent(report -> assertThat(TaskStateMachine
+                    .next(new TaskSnapshot(snapshot.desired(), report.state(),
+                            snapshot.container(), snapshot.neverRan(), snapshot.health(), snapshot.mayStart(), snapshot.failure()))
                     .report())
-                    .as(what)
+                    .as(description)
                     .isEmpty());
         });
     }
 
-    private static Stream<TaskSnapshot> allFacts() {
-        List<Optional<TaskFailure>> faults = List.of(Optional.empty(),
+    private static Stream<TaskSnapshot> allSnapshots() {
+        List<Optional<TaskFailure>> failures = List.of(Optional.empty(),
                 Optional.of(new TaskFailure("no", FailureKind.FAILURE_KIND_APPLICATION)));
         return Stream.of("NEW", "READY", "RUNNING", "SHUTDOWN", "REMOVE")
                 .flatMap(desired -> Stream.of(TaskState.values())
@@ -229,19 +229,19 @@ class TaskStateMachineTest {
                         .flatMap(observed -> CONTAINERS.stream()
                                 .flatMap(container -> HEALTHS.stream()
                                         .flatMap(health -> Stream.of(true, false)
-                                                .flatMap(flag -> faults.stream()
-                                                        .flatMap(fault -> Stream.of(true, false)
+                                                .flatMap(mayStart -> failures.stream()
+                                                        .flatMap(failure -> Stream.of(true, false)
                                                                 .map(neverRan -> new TaskSnapshot(state(desired),
                                                                         observed,
-                                                                        container, neverRan, health, flag,
-                                                                        fault))))))));
+                                                                        container, neverRan, health, mayStart,
+                                                                        failure))))))));
     }
 
-    private static TaskAction.Report failure(ContainerState container) {
-        return failure(container, new ContainerHealth.None());
+    private static TaskAction.Report failureReport(ContainerState container) {
+        return failureReport(container, new ContainerHealth.None());
     }
 
-    private static TaskAction.Report failure(ContainerState container, ContainerHealth health) {
+    private static TaskAction.Report failureReport(ContainerState container, ContainerHealth health) {
         return TaskStateMachine
                 .next(new TaskSnapshot(TaskState.TASK_STATE_RUNNING, TaskState.TASK_STATE_RUNNING, container,
                         false, health, true, Optional.empty()))

@@ -32,27 +32,27 @@ class DatagramFramesTest {
     }
 
     @Test
-    void eachArrivesWholeHoweverItComes() {
+    void reassemblesFramesThatArriveByteByByte() {
         for (String text : List.of("one", "", "three")) {
             writer.writeOutbound(new Datagram(7, Unpooled.copiedBuffer(text, StandardCharsets.UTF_8)));
         }
-        for (ByteBuf part = writer.readOutbound(); part != null; part = writer.readOutbound()) {
-            while (part.isReadable()) {
-                reader.writeInbound(part.readBytes(1));
+        for (ByteBuf encoded = writer.readOutbound(); encoded != null; encoded = writer.readOutbound()) {
+            while (encoded.isReadable()) {
+                reader.writeInbound(encoded.readBytes(1));
             }
-            part.release();
+            encoded.release();
         }
-        List<String> heard = new ArrayList<>();
+        List<String> received = new ArrayList<>();
         for (Datagram datagram = reader.readInbound(); datagram != null; datagram = reader.readInbound()) {
-            heard.add(datagram.flow() + ":" + datagram.content().toString(StandardCharsets.UTF_8));
+            received.add(datagram.flow() + ":" + datagram.content().toString(StandardCharsets.UTF_8));
             datagram.content().release();
         }
-        assertThat(heard).containsExactly("7:one", "7:", "7:three");
+        assertThat(received).containsExactly("7:one", "7:", "7:three");
     }
 
     @ParameterizedTest
     @ValueSource(ints = {-1, 0, 3, 65_540, Integer.MAX_VALUE})
-    void whatIsNoDatagramEndsTheConnection(int length) {
+    void rejectsAnInvalidFrameLength(int length) {
         assertThatExceptionOfType(DecoderException.class)
                 .isThrownBy(() -> reader.writeInbound(Unpooled.buffer().writeInt(length).writeInt(1)))
                 .withMessageContaining("a frame of " + length + " bytes");

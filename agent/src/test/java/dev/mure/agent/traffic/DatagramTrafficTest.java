@@ -32,97 +32,97 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(120)
 class DatagramTrafficTest {
 
-    private static final InetAddress LOCAL = InetAddress.getLoopbackAddress();
-    private static final int MILLIS = 20_000;
+    private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
+    private static final int TIMEOUT_MILLIS = 20_000;
     /** Timeout for a response that is not expected, or whose request is resent if it is lost. */
-    private static final int SHORT_MILLIS = 200;
+    private static final int SHORT_TIMEOUT_MILLIS = 200;
 
     private final TestNodes cluster = new TestNodes();
-    private final List<AutoCloseable> opened = new ArrayList<>();
-    private TestNode here;
-    private TestNode there;
+    private final List<AutoCloseable> resources = new ArrayList<>();
+    private TestNode local;
+    private TestNode remote;
     private IngressPort port;
 
     @BeforeEach
     void startNodes() throws Exception {
-        opened.add(cluster);
-        here = cluster.node("here");
-        there = cluster.node("there");
+        resources.add(cluster);
+        local = cluster.node("here");
+        remote = cluster.node("there");
         port = TestNodes.port().toBuilder().setProtocol(PortConfig.Protocol.UDP).build();
     }
 
     @AfterEach
     void closeAll() throws Exception {
-        for (AutoCloseable resource : opened.reversed()) {
+        for (AutoCloseable resource : resources.reversed()) {
             resource.close();
         }
     }
 
     private UdpTestServer server(String name) throws IOException {
-        return opened(new UdpTestServer(name));
+        return closeLater(new UdpTestServer(name));
     }
 
-    private UdpTestClient caller() throws IOException {
-        return opened(new UdpTestClient(LOCAL, port.getPublishedPort()));
+    private UdpTestClient newClient() throws IOException {
+        return closeLater(new UdpTestClient(LOOPBACK, port.getPublishedPort()));
     }
 
-    private <T extends AutoCloseable> T opened(T resource) {
-        opened.add(resource);
+    private <T extends AutoCloseable> T closeLater(T resource) {
+        resources.add(resource);
         return resource;
     }
 
-    private void open(Route.Builder route) {
-        here.follow(route).join();
+    private void publish(Route.Builder route) {
+        local.applyRoute(route).join();
         awaitOpen();
     }
 
     private void awaitOpen() {
-        await().atMost(TestNodes.SOON).ignoreExceptions().until(() -> {
-            try (UdpTestClient client = new UdpTestClient(LOCAL, port.getPublishedPort())) {
-                return client.ask("open?", SHORT_MILLIS).isPresent();
+        await().atMost(TestNodes.TIMEOUT).ignoreExceptions().until(() -> {
+            try (UdpTestClient client = new UdpTestClient(LOOPBACK, port.getPublishedPort())) {
+                return client.request("open?", SHORT_TIMEOUT_MILLIS).isPresent();
             }
         });
     }
 
     @Test
-    void aClientStaysWithItsTask() throws Exception {
+    void aClientSticksToItsTask() throws Exception {
         UdpTestServer a = server("a");
         UdpTestServer b = server("b");
-        open(route(port, here.runs("a", a.address()), there.runs("b", b.address())));
-        int before = b.clients();
-        Set<String> answers = new HashSet<>();
+        publish(route(port, local.addTask("a", a.address()), remote.addTask("b", b.address())));
+        int before = b.clientCount();
+        Set<String> responses = new HashSet<>();
         for (int i = 0; i < 6; i++) {
-            UdpTestClient client = caller();
-            String first = client.ask("", MILLIS).orElseThrow();
+            UdpTestClient client = newClient();
+            String first = client.request("", TIMEOUT_MILLIS).orElseThrow();
             for (int j = 0; j < 5; j++) {
-                assertThat(client.ask("", MILLIS)).as("an empty one").contains(first);
+                assertThat(client.request("", TIMEOUT_MILLIS)).as("an empty one").contains(first);
             }
-            assertThat(client.ask("nothing", MILLIS)).contains("");
-            answers.add(first);
+            assertThat(client.request("nothing", TIMEOUT_MILLIS)).contains("");
+            responses.add(first);
         }
-        assertThat(answers).containsExactlyInAnyOrder("a: ", "b: ");
-        assertThat(b.clients() - before).as("clients that the task of the other node tells apart").isEqualTo(3);
+        assertThat(responses).containsExactlyInAnyOrder("a: ", "b: ");
+        assertThat(b.clientCount() - before).as("clients that the task of the other node tells apart").isEqualTo(3);
     }
 
     @Test
-    void theLargestArriveWhole() throws Exception {
+    void deliversDatagramsOfMaximumSize() throws Exception {
         String largest = "x".repeat(65_507);
-        for (TestNode node : List.of(here, there)) {
-            open(route(port, node.runs("a", server("a").address())));
-            assertThat(caller().ask(largest, MILLIS)).contains(largest);
+        for (TestNode node : List.of(local, remote)) {
+            publish(route(port, node.addTask("a", server("a").address())));
+            assertThat(newClient().request(largest, TIMEOUT_MILLIS)).contains(largest);
         }
     }
 
     /** A client accepts responses only from the address that it sent to, and most hosts have several addresses. */
     @Test
-    void answersComeFromTheAddressThatWasAsked() throws Exception {
+    void responsesComeFromTheAddressThatTheClientUsed() throws Exception {
         port = port.toBuilder().clearOnlyAt().build();
-        open(route(port, here.runs("a", server("a").address())));
+        publish(route(port, local.addTask("a", server("a").address())));
         for (InetAddress address : LocalAddresses.of("")) {
-            UdpTestClient client = opened(new UdpTestClient(address, port.getPublishedPort()));
-            await().atMost(TestNodes.SOON).ignoreExceptions()
+            UdpTestClient client = closeLater(new UdpTestClient(address, port.getPublishedPort()));
+            await().atMost(TestNodes.TIMEOUT).ignoreExceptions()
                     .until(() -> isGone(address)
-                            || client.ask("hello", SHORT_MILLIS).equals(Optional.of("a: hello")));
+                            || client.request("hello", SHORT_TIMEOUT_MILLIS).equals(Optional.of("a: hello")));
         }
     }
 
@@ -135,77 +135,77 @@ class DatagramTrafficTest {
     }
 
     @Test
-    void whenItsTaskLeavesAClientGetsAnotherOneAtOnce() throws Exception {
-        List<RouteTarget> targets = new ArrayList<>(List.of(run(0)));
-        open(route(port, targets.toArray(RouteTarget[]::new)));
-        UdpTestClient client = caller();
+    void aClientMovesToAnotherTaskAsSoonAsItsTaskLeaves() throws Exception {
+        List<RouteTarget> targets = new ArrayList<>(List.of(startTask(0)));
+        publish(route(port, targets.toArray(RouteTarget[]::new)));
+        UdpTestClient client = newClient();
         for (int i = 0; i < 20; i++) {
-            assertThat(client.ask("hello", MILLIS)).contains("task" + i + ": hello");
-            RouteTarget next = run(i + 1);
-            here.follow(route(port, next)).join();
+            assertThat(client.request("hello", TIMEOUT_MILLIS)).contains("task" + i + ": hello");
+            RouteTarget next = startTask(i + 1);
+            local.applyRoute(route(port, next)).join();
         }
     }
 
     /** A task finishes the requests that it has already received. */
     @Test
-    void theAnswerOfATaskThatLeftStillComes() throws Exception {
-        try (DatagramSocket slow = new DatagramSocket(0, LOCAL)) {
-            for (TestNode node : List.of(here, there)) {
-                here.follow(route(port, node.runs("slow", (InetSocketAddress) slow.getLocalSocketAddress())))
+    void deliversALateResponseOfATaskThatLeft() throws Exception {
+        try (DatagramSocket slow = new DatagramSocket(0, LOOPBACK)) {
+            for (TestNode node : List.of(local, remote)) {
+                local.applyRoute(route(port, node.addTask("slow", (InetSocketAddress) slow.getLocalSocketAddress())))
                         .join();
-                UdpTestClient client = caller();
-                DatagramPacket question = new DatagramPacket(new byte[100], 100);
-                slow.setSoTimeout(SHORT_MILLIS);
-                await().atMost(TestNodes.SOON).ignoreExceptions().until(() -> {
-                    assertThat(client.ask("slow?", 1)).isEmpty();
-                    slow.receive(question);
+                UdpTestClient client = newClient();
+                DatagramPacket request = new DatagramPacket(new byte[100], 100);
+                slow.setSoTimeout(SHORT_TIMEOUT_MILLIS);
+                await().atMost(TestNodes.TIMEOUT).ignoreExceptions().until(() -> {
+                    assertThat(client.request("slow?", 1)).isEmpty();
+                    slow.receive(request);
                     return true;
                 });
-                here.follow(route(port, here.runs("next", server("next").address()))).join();
-                assertThat(client.ask("hello", MILLIS)).contains("next: hello");
+                local.applyRoute(route(port, local.addTask("next", server("next").address()))).join();
+                assertThat(client.request("hello", TIMEOUT_MILLIS)).contains("next: hello");
                 slow.send(
-                        new DatagramPacket("late".getBytes(StandardCharsets.US_ASCII), 4, question.getSocketAddress()));
-                assertThat(client.hear(MILLIS)).contains("late");
+                        new DatagramPacket("late".getBytes(StandardCharsets.US_ASCII), 4, request.getSocketAddress()));
+                assertThat(client.receive(TIMEOUT_MILLIS)).contains("late");
             }
         }
     }
 
     @Test
-    void aTaskThatTakesNoneIsLeft() throws Exception {
-        for (TestNode node : List.of(here, there)) {
-            UdpTestServer ends = server("ends");
-            open(route(port, node.runs("ends", ends.address())));
-            UdpTestClient client = caller();
-            assertThat(client.ask("hello", MILLIS)).contains("ends: hello");
-            here.follow(route(port, node.runs("ends", ends.address()), there.runs("b", server("b").address()))).join();
-            assertThat(client.ask("hello", MILLIS)).contains("ends: hello");
-            ends.close();
-            await().atMost(TestNodes.SOON).until(() -> client.ask("hello", SHORT_MILLIS),
+    void failsOverFromATaskThatClosedItsSocket() throws Exception {
+        for (TestNode node : List.of(local, remote)) {
+            UdpTestServer exiting = server("ends");
+            publish(route(port, node.addTask("ends", exiting.address())));
+            UdpTestClient client = newClient();
+            assertThat(client.request("hello", TIMEOUT_MILLIS)).contains("ends: hello");
+            local.applyRoute(route(port, node.addTask("ends", exiting.address()), remote.addTask("b", server("b").address()))).join();
+            assertThat(client.request("hello", TIMEOUT_MILLIS)).contains("ends: hello");
+            exiting.close();
+            await().atMost(TestNodes.TIMEOUT).until(() -> client.request("hello", SHORT_TIMEOUT_MILLIS),
                     Optional.of("b: hello")::equals);
         }
     }
 
     @Test
-    void whatIsSaidWhileNoTaskServesWaitsForTheNext() throws Exception {
-        open(route(port, here.runs("a", server("a").address())));
-        here.follow(route(port).setTasksExpected(true)).join();
-        UdpTestClient client = caller();
-        assertThat(client.ask("hello", SHORT_MILLIS)).isEmpty();
-        here.follow(route(port, there.runs("b", server("b").address()))).join();
-        assertThat(client.hear(MILLIS)).contains("b: hello");
+    void buffersDatagramsUntilAnExpectedTaskIsAvailable() throws Exception {
+        publish(route(port, local.addTask("a", server("a").address())));
+        local.applyRoute(route(port).setTasksExpected(true)).join();
+        UdpTestClient client = newClient();
+        assertThat(client.request("hello", SHORT_TIMEOUT_MILLIS)).isEmpty();
+        local.applyRoute(route(port, remote.addTask("b", server("b").address()))).join();
+        assertThat(client.receive(TIMEOUT_MILLIS)).contains("b: hello");
     }
 
     @Test
-    void theSameNumberOverTcpIsAnotherPort() throws Exception {
+    void tcpAndUdpPortsWithTheSameNumberAreIndependent() throws Exception {
         IngressPort tcp = port.toBuilder().setProtocol(PortConfig.Protocol.TCP).build();
-        TestServer web = opened(TestServer.named("web"));
-        here.open(route(tcp, here.runs("w", web.address())).setServiceId("web"));
-        open(route(port, here.runs("a", server("a").address())).setServiceId("dns"));
-        assertThat(TestServer.ask(TestNodes.connect(tcp), "hello")).isEqualTo("web: hello");
-        assertThat(caller().ask("hello", MILLIS)).contains("a: hello");
+        TestServer web = closeLater(TestServer.named("web"));
+        local.publish(route(tcp, local.addTask("w", web.address())).setServiceId("web"));
+        publish(route(port, local.addTask("a", server("a").address())).setServiceId("dns"));
+        assertThat(TestServer.request(TestNodes.connect(tcp), "hello")).isEqualTo("web: hello");
+        assertThat(newClient().request("hello", TIMEOUT_MILLIS)).contains("a: hello");
     }
 
-    private RouteTarget run(int number) throws IOException {
-        return (number % 2 == 0 ? here : there).runs("task" + number, server("task" + number).address());
+    private RouteTarget startTask(int number) throws IOException {
+        return (number % 2 == 0 ? local : remote).addTask("task" + number, server("task" + number).address());
     }
 }

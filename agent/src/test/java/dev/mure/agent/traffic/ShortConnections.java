@@ -24,7 +24,7 @@ final class ShortConnections {
      * Sets up the namespace. Uses non-loopback addresses, because on loopback the kernel reuses ports in TIME_WAIT by
      * itself.
      */
-    static final String MACHINE = """
+    static final String SETUP_SCRIPT = """
             set -e
             ip link set lo up
             ip route add local 10.73.0.0/16 dev lo
@@ -33,11 +33,11 @@ final class ShortConnections {
             exec "$@"
             """;
 
-    private static final int EACH = 300;
-    private static final int FIRST_PORT = 10_000;
+    private static final int CONNECTIONS_PER_PATH = 300;
+    private static final int FIRST_CLIENT_PORT = 10_000;
 
     /** Needs no rules, because every address in the namespace is local. */
-    private static final TransparentReturnPath COME_BACK = new TransparentReturnPath() {
+    private static final TransparentReturnPath RETURN_PATH = new TransparentReturnPath() {
 
         @Override
         public boolean isActive() {
@@ -58,21 +58,21 @@ final class ShortConnections {
     private ShortConnections() {}
 
     /** Prints the number of connections served for each kind of proxying. */
-    public static void main(String[] words) throws Exception {
+    public static void main(String[] args) throws Exception {
         try (TestNodes cluster = new TestNodes();
-                ServerSocket server = new ServerSocket(80, EACH, InetAddress.ofLiteral("10.73.0.2"))) {
+                ServerSocket server = new ServerSocket(80, CONNECTIONS_PER_PATH, InetAddress.ofLiteral("10.73.0.2"))) {
             Thread.ofVirtual().start(() -> serve(server));
-            TestNode here = cluster.node("here", COME_BACK, FileDescriptorBudget.ofThisProcess());
-            TestNode there = cluster.node("there");
+            TestNode local = cluster.node("here", RETURN_PATH, FileDescriptorBudget.ofThisProcess());
+            TestNode remote = cluster.node("there");
             IngressPort port = TestNodes.port();
-            int client = FIRST_PORT;
-            for (IngressPort each : List.of(port, port.toBuilder().setClientAddressKept(true).build())) {
-                for (TestNode node : each.getClientAddressKept() ? List.of(here) : List.of(here, there)) {
-                    here.open(route(each, node.runs("a", (InetSocketAddress) server.getLocalSocketAddress()))
+            int client = FIRST_CLIENT_PORT;
+            for (IngressPort published : List.of(port, port.toBuilder().setClientAddressKept(true).build())) {
+                for (TestNode node : published.getClientAddressKept() ? List.of(local) : List.of(local, remote)) {
+                    local.publish(route(published, node.addTask("a", (InetSocketAddress) server.getLocalSocketAddress()))
                             .setTasksExpected(true)); // Connecting may be slow on a busy host.
                     int served = 0;
-                    for (int i = 0; i < EACH; i++) {
-                        served += isServed(each, client++) ? 1 : 0;
+                    for (int i = 0; i < CONNECTIONS_PER_PATH; i++) {
+                        served += isServed(published, client++) ? 1 : 0;
                     }
                     System.out.println(served);
                 }
@@ -91,12 +91,12 @@ final class ShortConnections {
         }
     }
 
-    private static boolean isServed(IngressPort port, int from) throws Exception {
+    private static boolean isServed(IngressPort port, int sourcePort) throws Exception {
         try (Socket socket = new Socket()) {
-            socket.bind(new InetSocketAddress(InetAddress.ofLiteral("10.73.1.1"), from));
+            socket.bind(new InetSocketAddress(InetAddress.ofLiteral("10.73.1.1"), sourcePort));
             socket.setSoTimeout(20_000);
             socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port.getPublishedPort()));
-            return TestServer.ask(socket, "hello").equals("hello");
+            return TestServer.request(socket, "hello").equals("hello");
         } catch (IOException e) {
             return false;
         }

@@ -42,15 +42,15 @@ public final class TestNodes implements AutoCloseable {
 
     static final int TARGET_PORT = 80;
     private static final String CLUSTER = "0cluster00000000000000000";
-    static final Duration SOON = Duration.ofSeconds(20);
+    static final Duration TIMEOUT = Duration.ofSeconds(20);
 
     private final SecureRandom random = new SecureRandom();
-    private final CertificateAuthority authority = CertificateAuthority.create(CLUSTER, random, Instant.now());
+    private final CertificateAuthority ca = CertificateAuthority.create(CLUSTER, random, Instant.now());
     private final List<TestNode> nodes = new ArrayList<>();
 
     public NodeTls tls(String nodeId) {
         return new NodeTls(
-                Credentials.ofFirstManager(authority, new NodeIdentity(nodeId, NodeRole.WORKER, CLUSTER), random,
+                Credentials.ofFirstManager(ca, new NodeIdentity(nodeId, NodeRole.WORKER, CLUSTER), random,
                         Instant.now()));
     }
 
@@ -58,9 +58,9 @@ public final class TestNodes implements AutoCloseable {
         return node(id, TransparentReturnPath.NONE, FileDescriptorBudget.ofThisProcess());
     }
 
-    public TestNode node(String id, TransparentReturnPath answers, FileDescriptorBudget files)
+    public TestNode node(String id, TransparentReturnPath returnPath, FileDescriptorBudget budget)
             throws InterruptedException {
-        TestNode node = new TestNode(id, tls(id), answers, files);
+        TestNode node = new TestNode(id, tls(id), returnPath, budget);
         nodes.add(node);
         return node;
     }
@@ -87,32 +87,32 @@ public final class TestNodes implements AutoCloseable {
     @Override
     public void close() {
         for (TestNode node : nodes) {
-            node.traffic.close();
+            node.proxy.close();
         }
     }
 
     public static final class TestNode {
 
         final String id;
-        public final IngressProxy traffic;
+        public final IngressProxy proxy;
         public final RouteAssembler routes;
         private final Map<String, InetSocketAddress> tasks = new ConcurrentHashMap<>();
         volatile Set<Integer> enginePorts = Set.of();
         /** Called before each lookup of a task's address. */
-        public volatile Runnable search = () -> {};
+        public volatile Runnable onTaskLookup = () -> {};
 
-        private TestNode(String id, NodeTls tls, TransparentReturnPath answers, FileDescriptorBudget files)
+        private TestNode(String id, NodeTls tls, TransparentReturnPath returnPath, FileDescriptorBudget budget)
                 throws InterruptedException {
             this.id = id;
-            traffic = new IngressProxy(id, tls, new LocalTaskDialer(this::container, (task, _, _) -> {
-                search.run();
+            proxy = new IngressProxy(id, tls, new LocalTaskDialer(this::container, (task, _, _) -> {
+                onTaskLookup.run();
                 return Optional.ofNullable(tasks.get(task.taskId()));
             }, _ -> enginePorts),
                     new TunnelOptions(Optional.of("127.0.0.1"), Optional.empty(),
                             Optional.of(new NodeAddress("127.0.0.1", 0))),
-                    List::of, answers, files);
-            routes = new RouteAssembler(traffic);
-            traffic.start();
+                    List::of, returnPath, budget);
+            routes = new RouteAssembler(proxy);
+            proxy.start();
         }
 
         private Optional<ContainerRef> container(String taskId, PortConfig.Protocol protocol, int port) {
@@ -121,7 +121,7 @@ public final class TestNodes implements AutoCloseable {
         }
 
         /** Registers a task that listens at the given address, and returns its route target. */
-        public RouteTarget runs(String taskId, InetSocketAddress address) {
+        public RouteTarget addTask(String taskId, InetSocketAddress address) {
             tasks.put(taskId, address);
             return target(taskId);
         }
@@ -130,19 +130,19 @@ public final class TestNodes implements AutoCloseable {
             return RouteTarget.newBuilder()
                     .setTaskId(taskId)
                     .setNodeId(id)
-                    .setTrafficAddress(traffic.tunnelAddress())
+                    .setTrafficAddress(proxy.tunnelAddress())
                     .setDatagrams(true)
                     .build();
         }
 
-        CompletableFuture<Void> follow(Route.Builder route) {
+        CompletableFuture<Void> applyRoute(Route.Builder route) {
             return routes.accept(Routes.newBuilder().addChanged(route).build()).orElseThrow();
         }
 
         /** Applies the route and waits until its port is open. */
-        void open(Route.Builder route) {
-            follow(route).join();
-            await().atMost(SOON).ignoreExceptions().until(() -> {
+        void publish(Route.Builder route) {
+            applyRoute(route).join();
+            await().atMost(TIMEOUT).ignoreExceptions().until(() -> {
                 connect(route.getPorts(0)).close();
                 return true;
             });
@@ -151,7 +151,7 @@ public final class TestNodes implements AutoCloseable {
 
     static Socket connect(IngressPort port) throws IOException {
         Socket socket = new Socket(InetAddress.getLoopbackAddress(), port.getPublishedPort());
-        socket.setSoTimeout(Math.toIntExact(SOON.toMillis()));
+        socket.setSoTimeout(Math.toIntExact(TIMEOUT.toMillis()));
         return socket;
     }
 }

@@ -11,21 +11,21 @@ import java.util.concurrent.atomic.AtomicInteger;
 /** A TCP server on the loopback interface, with a thread per connection. */
 public final class TestServer implements AutoCloseable {
 
-    interface Talk {
-        void with(Socket client) throws Exception;
+    interface Handler {
+        void handle(Socket client) throws Exception;
     }
 
     private final ServerSocket socket = new ServerSocket(0, 1_000, InetAddress.getLoopbackAddress());
-    private final AtomicInteger heard = new AtomicInteger();
+    private final AtomicInteger requestCount = new AtomicInteger();
 
-    TestServer(Talk talk) throws IOException {
+    TestServer(Handler handler) throws IOException {
         Thread.ofVirtual().name("server").start(() -> {
             while (!socket.isClosed()) {
                 try {
                     Socket client = socket.accept();
                     Thread.ofVirtual().start(() -> {
                         try (client) {
-                            talk.with(client);
+                            handler.handle(client);
                         } catch (Exception e) {
                             // The test observes the failure on its side of the connection.
                         }
@@ -39,15 +39,15 @@ public final class TestServer implements AutoCloseable {
 
     /** Starts a server that reads until end of stream, and then responds with its name and the request. */
     public static TestServer named(String name) throws IOException {
-        TestServer[] made = new TestServer[1];
-        made[0] = new TestServer(client -> {
-            String said = new String(client.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-            if (!said.isEmpty()) {
-                made[0].heard.incrementAndGet();
+        TestServer[] holder = new TestServer[1];
+        holder[0] = new TestServer(client -> {
+            String request = new String(client.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+            if (!request.isEmpty()) {
+                holder[0].requestCount.incrementAndGet();
             }
-            client.getOutputStream().write((name + ": " + said).getBytes(StandardCharsets.UTF_8));
+            client.getOutputStream().write((name + ": " + request).getBytes(StandardCharsets.UTF_8));
         });
-        return made[0];
+        return holder[0];
     }
 
     public InetSocketAddress address() {
@@ -55,8 +55,8 @@ public final class TestServer implements AutoCloseable {
     }
 
     /** Returns the number of non-empty requests received. */
-    int heard() {
-        return heard.get();
+    int requestCount() {
+        return requestCount.get();
     }
 
     @Override
@@ -65,9 +65,9 @@ public final class TestServer implements AutoCloseable {
     }
 
     /** Sends a request, half-closes the socket, and returns the whole response. */
-    static String ask(Socket server, String question) throws IOException {
+    static String request(Socket server, String message) throws IOException {
         try (server) {
-            server.getOutputStream().write(question.getBytes(StandardCharsets.UTF_8));
+            server.getOutputStream().write(message.getBytes(StandardCharsets.UTF_8));
             server.shutdownOutput();
             return new String(server.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         }

@@ -21,23 +21,23 @@ final class UdpTestClient implements AutoCloseable {
     }
 
     /** Sends one datagram and returns the response; empty on timeout. */
-    Optional<String> ask(String question, int millis) throws IOException {
-        socket.send(new DatagramPacket(question.getBytes(StandardCharsets.US_ASCII), question.length(), server));
-        return hear(millis);
+    Optional<String> request(String message, int timeoutMillis) throws IOException {
+        socket.send(new DatagramPacket(message.getBytes(StandardCharsets.US_ASCII), message.length(), server));
+        return receive(timeoutMillis);
     }
 
-    Optional<String> hear(int millis) throws IOException {
-        DatagramPacket answer = new DatagramPacket(new byte[UdpTestServer.LARGEST], UdpTestServer.LARGEST);
-        socket.setSoTimeout(millis);
+    Optional<String> receive(int timeoutMillis) throws IOException {
+        DatagramPacket response = new DatagramPacket(new byte[UdpTestServer.MAX_DATAGRAM_SIZE], UdpTestServer.MAX_DATAGRAM_SIZE);
+        socket.setSoTimeout(timeoutMillis);
         try {
-            socket.receive(answer);
+            socket.receive(response);
         } catch (SocketTimeoutException e) {
             return Optional.empty();
         }
-        if (!answer.getSocketAddress().equals(server)) {
-            throw new IllegalStateException(answer.getSocketAddress() + " answers for " + server);
+        if (!response.getSocketAddress().equals(server)) {
+            throw new IllegalStateException(response.getSocketAddress() + " answers for " + server);
         }
-        return Optional.of(new String(answer.getData(), 0, answer.getLength(), StandardCharsets.US_ASCII));
+        return Optional.of(new String(response.getData(), 0, response.getLength(), StandardCharsets.US_ASCII));
     }
 
     @Override

@@ -16,7 +16,7 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 final class UdpTestServer implements AutoCloseable {
 
-    static final int LARGEST = 65_507;
+    static final int MAX_DATAGRAM_SIZE = 65_507;
 
     private final DatagramSocket socket =
             new DatagramSocket(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
@@ -24,17 +24,17 @@ final class UdpTestServer implements AutoCloseable {
 
     UdpTestServer(String name) throws IOException {
         Thread.ofPlatform().daemon().name("datagrams-" + name).start(() -> {
-            byte[] buffer = new byte[LARGEST];
+            byte[] buffer = new byte[MAX_DATAGRAM_SIZE];
             while (!socket.isClosed()) {
                 try {
                     DatagramPacket packet = new DatagramPacket(buffer, buffer.length);
                     socket.receive(packet);
                     clients.add(packet.getSocketAddress());
-                    String said = new String(buffer, 0, packet.getLength(), StandardCharsets.US_ASCII);
-                    String answer = said.length() > 100 || said.equals("nothing")
-                            ? said.replace("nothing", "")
-                            : name + ": " + said;
-                    socket.send(new DatagramPacket(answer.getBytes(StandardCharsets.US_ASCII), answer.length(),
+                    String request = new String(buffer, 0, packet.getLength(), StandardCharsets.US_ASCII);
+                    String response = request.length() > 100 || request.equals("nothing")
+                            ? request.replace("nothing", "")
+                            : name + ": " + request;
+                    socket.send(new DatagramPacket(response.getBytes(StandardCharsets.US_ASCII), response.length(),
                             packet.getSocketAddress()));
                 } catch (IOException e) {
                     return; // The socket was closed.
@@ -48,7 +48,7 @@ final class UdpTestServer implements AutoCloseable {
     }
 
     /** Returns the number of distinct client addresses seen. */
-    int clients() {
+    int clientCount() {
         return clients.size();
     }
 

@@ -76,7 +76,7 @@ class ControlClientTest {
         return new ControlClient(endpoints, time);
     }
 
-    private static StubHttpManager.Answer raw(String text) {
+    private static StubHttpManager.Response raw(String text) {
         return (out, _) -> out.write(text.getBytes(StandardCharsets.US_ASCII));
     }
 
@@ -119,7 +119,7 @@ class ControlClientTest {
 
     @Test
     void speaksConnectOverAUnixSocket() throws IOException {
-        StubHttpManager manager = unix("m").answer("ListServices", LISTED);
+        StubHttpManager manager = unix("m").respond("ListServices", LISTED);
 
         assertThat(client(manager.address()).call(LIST, ListServicesResponse.getDefaultInstance())).isEqualTo(LISTED);
 
@@ -133,7 +133,7 @@ class ControlClientTest {
 
     @Test
     void speaksConnectOverTcpAndReadsChunks() throws IOException {
-        StubHttpManager manager = tcp().answer("ListServices", StubHttpManager.okInChunks(LISTED));
+        StubHttpManager manager = tcp().respond("ListServices", StubHttpManager.okInChunks(LISTED));
 
         assertThat(client(manager.address()).call(LIST, ListServicesResponse.getDefaultInstance())).isEqualTo(LISTED);
         assertThat("http://" + manager.requests().getFirst().headers().get("Host")).isEqualTo(manager.address());
@@ -141,7 +141,7 @@ class ControlClientTest {
 
     @Test
     void readsABodyThatEndsWithTheConnection() throws IOException {
-        StubHttpManager manager = tcp().answer("ListServices", (out, _) -> {
+        StubHttpManager manager = tcp().respond("ListServices", (out, _) -> {
             out.write("HTTP/1.1 200 OK\r\nContent-Type: application/proto\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
             out.write(LISTED.toByteArray());
         });
@@ -151,7 +151,7 @@ class ControlClientTest {
 
     @Test
     void throwsTheErrorOfTheManager() throws IOException {
-        StubHttpManager manager = unix("m").refuse("ListServices", 404, "not_found", "no service \\\"x\\\" \\u00fc");
+        StubHttpManager manager = unix("m").reject("ListServices", 404, "not_found", "no service \\\"x\\\" \\u00fc");
 
         assertThatExceptionOfType(ControlApiException.class)
                 .isThrownBy(() -> client(manager.address()).call(LIST, ListServicesResponse.getDefaultInstance()))
@@ -165,7 +165,7 @@ class ControlClientTest {
 
     @Test
     void reportsAServerThatIsNotAManager() throws IOException {
-        StubHttpManager manager = unix("m").answer("ListServices", (out, _) -> out.write(
+        StubHttpManager manager = unix("m").respond("ListServices", (out, _) -> out.write(
                 "HTTP/1.1 200 OK\r\nContent-Type: text/html\r\nContent-Length: 2\r\n\r\nhi"
                         .getBytes(StandardCharsets.US_ASCII)));
 
@@ -179,7 +179,7 @@ class ControlClientTest {
     void failsOverPastDeadManagers() throws IOException {
         StubHttpManager dead = tcp();
         dead.close();
-        StubHttpManager alive = unix("b").answer("ListServices", LISTED);
+        StubHttpManager alive = unix("b").respond("ListServices", LISTED);
         ControlClient client = client("unix://" + directory.resolve("nosuch"), dead.address(), alive.address());
 
         assertThat(client.call(LIST, ListServicesResponse.getDefaultInstance())).isEqualTo(LISTED);
@@ -189,7 +189,7 @@ class ControlClientTest {
 
     @Test
     void reportsAnUnknownOutcomeWhenContactIsLostAfterAWrite() throws IOException {
-        StubHttpManager manager = unix("mure.sock").answer("RemoveService", RemoveServiceResponse.getDefaultInstance());
+        StubHttpManager manager = unix("mure.sock").respond("RemoveService", RemoveServiceResponse.getDefaultInstance());
         ControlClient client = client(manager.address());
         client.call(RemoveServiceRequest.getDefaultInstance(), RemoveServiceResponse.getDefaultInstance());
         manager.close();
@@ -227,9 +227,9 @@ class ControlClientTest {
 
     @Test
     void waitsForALeader() throws IOException {
-        StubHttpManager manager = unix("m").refuse("ListServices", 503, "unavailable", "no leader")
-                .refuse("ListServices", 503, "unavailable", "no leader")
-                .answer("ListServices", LISTED);
+        StubHttpManager manager = unix("m").reject("ListServices", 503, "unavailable", "no leader")
+                .reject("ListServices", 503, "unavailable", "no leader")
+                .respond("ListServices", LISTED);
 
         assertThat(client(manager.address()).call(LIST, ListServicesResponse.getDefaultInstance())).isEqualTo(LISTED);
         assertThat(time.elapsed()).isBetween(Duration.ofMillis(50), Duration.ofSeconds(1));
@@ -237,7 +237,7 @@ class ControlClientTest {
 
     @Test
     void givesUpOnAClusterWithoutALeader() throws IOException {
-        StubHttpManager manager = unix("m").refuse("CreateService", 503, "unavailable", "the cluster has no leader");
+        StubHttpManager manager = unix("m").reject("CreateService", 503, "unavailable", "the cluster has no leader");
 
         assertThatExceptionOfType(CommandException.class)
                 .isThrownBy(() -> client(manager.address()).call(CREATE, CreateServiceResponse.getDefaultInstance()))
@@ -250,8 +250,8 @@ class ControlClientTest {
 
     @Test
     void retriesAWriteWithTheSameRequestId() throws IOException {
-        StubHttpManager broken = unix("a").answer("CreateService", StubHttpManager.breakOff());
-        StubHttpManager alive = unix("b").answer("CreateService", CREATED);
+        StubHttpManager broken = unix("a").respond("CreateService", StubHttpManager.disconnect());
+        StubHttpManager alive = unix("b").respond("CreateService", CREATED);
 
         assertThat(client(broken.address(), alive.address()).call(CREATE, CreateServiceResponse.getDefaultInstance()))
                 .isEqualTo(CREATED);
@@ -261,7 +261,7 @@ class ControlClientTest {
 
     @Test
     void reportsThatTheOutcomeOfAWriteIsUnknown() throws IOException {
-        StubHttpManager broken = unix("a").answer("CreateService", StubHttpManager.breakOff());
+        StubHttpManager broken = unix("a").respond("CreateService", StubHttpManager.disconnect());
 
         assertThatExceptionOfType(CommandException.class)
                 .isThrownBy(() -> client(broken.address()).call(CREATE, CreateServiceResponse.getDefaultInstance()))
@@ -276,10 +276,10 @@ class ControlClientTest {
     @Test
     void retriesAfterAMalformedResponse() throws IOException {
         String head = "HTTP/1.1 200 OK\r\nContent-Type: application/proto\r\n";
-        StubHttpManager manager = unix("m").answer("ListServices", raw("SSH-2.0-OpenSSH\r\n"))
-                .answer("ListServices", raw(head + "Transfer-Encoding: chunked\r\n\r\nxyz\r\n"))
-                .answer("ListServices", raw(head + "Content-Length: 10\r\n\r\nshort"))
-                .answer("ListServices", LISTED);
+        StubHttpManager manager = unix("m").respond("ListServices", raw("SSH-2.0-OpenSSH\r\n"))
+                .respond("ListServices", raw(head + "Transfer-Encoding: chunked\r\n\r\nxyz\r\n"))
+                .respond("ListServices", raw(head + "Content-Length: 10\r\n\r\nshort"))
+                .respond("ListServices", LISTED);
 
         assertThat(client(manager.address()).call(LIST, ListServicesResponse.getDefaultInstance())).isEqualTo(LISTED);
         assertThat(manager.requests()).hasSize(4);
@@ -289,7 +289,7 @@ class ControlClientTest {
     void readsAStreamToItsEnd() throws IOException {
         ServiceProgress first = ServiceProgress.newBuilder().setService(SampleViews.redis()).setIndex(7).build();
         ServiceProgress second = ServiceProgress.newBuilder().setIndex(8).build();
-        StubHttpManager manager = tcp().answer("WatchService", StubHttpManager.stream(List.of(first, second), "{}"));
+        StubHttpManager manager = tcp().respond("WatchService", StubHttpManager.stream(List.of(first, second), "{}"));
         WatchServiceRequest request = WatchServiceRequest.newBuilder().setService("redis").build();
 
         try (MessageStream<ServiceProgress> stream = watch(manager, request)) {
@@ -305,12 +305,12 @@ class ControlClientTest {
 
     @Test
     void distinguishesABrokenStreamFromAPermanentError() throws IOException {
-        StubHttpManager manager = unix("m").answer("WatchService", StubHttpManager.stream(List.of(), ""))
-                .answer("WatchService",
+        StubHttpManager manager = unix("m").respond("WatchService", StubHttpManager.stream(List.of(), ""))
+                .respond("WatchService",
                         StubHttpManager.stream(List.of(),
                                 "{\"error\":{\"code\":\"not_found\",\"message\":\"gone\"},\"metadata\":{\"a\":[\"b\"]}}"))
-                .answer("WatchService", StubHttpManager.stream(List.of(), "{\"error\":{\"code\":\"unavailable\"}}"))
-                .refuse("WatchService", 404, "not_found", "gone too");
+                .respond("WatchService", StubHttpManager.stream(List.of(), "{\"error\":{\"code\":\"unavailable\"}}"))
+                .reject("WatchService", 404, "not_found", "gone too");
 
         assertThatExceptionOfType(IOException.class).isThrownBy(() -> readOneMessage(manager));
         assertThatExceptionOfType(ControlApiException.class).isThrownBy(() -> readOneMessage(manager)).withMessage("gone");
@@ -320,7 +320,7 @@ class ControlClientTest {
 
     @Test
     void timesOutOnAnIdleStream() throws IOException {
-        StubHttpManager manager = unix("m").answer("WatchService", StubHttpManager.openStream(List.of()));
+        StubHttpManager manager = unix("m").respond("WatchService", StubHttpManager.openStream(List.of()));
 
         try (MessageStream<ServiceProgress> stream = watch(manager, WatchServiceRequest.getDefaultInstance())) {
             assertThatExceptionOfType(IOException.class).isThrownBy(() -> stream.next(Duration.ofMillis(20)))
@@ -337,9 +337,9 @@ class ControlClientTest {
     @Test
     void failsFastWithTheManagersMessageWhenTheQuorumIsLost() throws IOException {
         StubHttpManager one =
-                tcp().answer("ListServices", StubHttpManager.quorumLost("2 of 3 managers are unreachable"));
+                tcp().respond("ListServices", StubHttpManager.quorumLost("2 of 3 managers are unreachable"));
         StubHttpManager two =
-                tcp().answer("ListServices", StubHttpManager.quorumLost("2 of 3 managers are unreachable"));
+                tcp().respond("ListServices", StubHttpManager.quorumLost("2 of 3 managers are unreachable"));
         long before = time.nanoTime();
 
         assertThatExceptionOfType(CommandException.class)
@@ -353,9 +353,9 @@ class ControlClientTest {
     @Test
     void keepsRetryingWhenOnlyOneManagerHasLostTheQuorum() throws IOException {
         StubHttpManager partitioned =
-                tcp().answer("ListServices", StubHttpManager.quorumLost("2 of 3 managers are unreachable"));
+                tcp().respond("ListServices", StubHttpManager.quorumLost("2 of 3 managers are unreachable"));
         StubHttpManager electing =
-                tcp().refuse("ListServices", 503, "unavailable", "no leader").answer("ListServices", LISTED);
+                tcp().reject("ListServices", 503, "unavailable", "no leader").respond("ListServices", LISTED);
 
         assertThat(client(partitioned.address(), electing.address()).call(LIST, ListServicesResponse.getDefaultInstance()))
                 .isEqualTo(LISTED);

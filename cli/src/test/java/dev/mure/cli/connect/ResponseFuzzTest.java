@@ -37,8 +37,8 @@ class ResponseFuzzTest {
     @BeforeEach
     void open() throws IOException {
         manager = StubHttpManager.onUnixSocket(directory.resolve("s"));
-        StubHttpManager.Answer fuzzed = (out, _) -> out.write(response.get());
-        manager.answer("ListServices", fuzzed).answer("WatchService", fuzzed);
+        StubHttpManager.Response fuzzed = (out, _) -> out.write(response.get());
+        manager.respond("ListServices", fuzzed).respond("WatchService", fuzzed);
     }
 
     @AfterEach
@@ -50,7 +50,7 @@ class ResponseFuzzTest {
         return new ControlClient(List.of(new Endpoint.UnixSocket(directory.resolve("s"))), new FakeTime());
     }
 
-    private static byte[] recorded(StubHttpManager.Answer answer) throws IOException {
+    private static byte[] recorded(StubHttpManager.Response answer) throws IOException {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         answer.send(bytes, InputStream.nullInputStream());
         return bytes.toByteArray();

@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class PrivateKeysTest {
 
     /** A key in the format of {@code openssl ecparam -name prime256v1 -genkey}. */
-    private static final String OF_ECPARAM = """
+    private static final String ECPARAM_PEM = """
             -----BEGIN EC PARAMETERS-----
             BggqhkjOPQMBBw==
             -----END EC PARAMETERS-----
@@ -27,7 +27,7 @@ class PrivateKeysTest {
             -----END EC PRIVATE KEY-----
             """;
     /** The same key in the format of {@code openssl pkey}. */
-    private static final String OF_PKEY = """
+    private static final String PKEY_PEM = """
             -----BEGIN PRIVATE KEY-----
             MIGHAgEAMBMGByqGSM49AgEGCCqGSM49AwEHBG0wawIBAQQgkyzSnvGBDYhqD85z
             tyJDXhF+EMZGS6Q2Ume6D+mH8SGhRANCAASbrB1S3KV6hAKRn5KU0rgPYw5NqyGD
@@ -36,13 +36,13 @@ class PrivateKeysTest {
             """;
 
     @Test
-    void readsAKeyAsOpensslEcparamWritesIt() throws GeneralSecurityException {
-        assertThat(number(OF_ECPARAM)).isEqualTo(number(OF_PKEY));
+    void readsAKeyInOpensslEcparamFormat() throws GeneralSecurityException {
+        assertThat(privateValue(ECPARAM_PEM)).isEqualTo(privateValue(PKEY_PEM));
     }
 
-    private static BigInteger number(String pem) throws GeneralSecurityException {
-        byte[] only = PrivateKeys.parse(pem).getFirst();
-        return ((ECPrivateKey) KeyFactory.getInstance("EC").generatePrivate(new PKCS8EncodedKeySpec(only))).getS();
+    private static BigInteger privateValue(String pem) throws GeneralSecurityException {
+        byte[] encoded = PrivateKeys.parse(pem).getFirst();
+        return ((ECPrivateKey) KeyFactory.getInstance("EC").generatePrivate(new PKCS8EncodedKeySpec(encoded))).getS();
     }
 
     @ParameterizedTest
@@ -50,9 +50,9 @@ class PrivateKeysTest {
         "ENCRYPTED PRIVATE KEY | the private key is encrypted: decrypt it with 'openssl pkey -in FILE -out CLEAR'",
         "RSA PRIVATE KEY | the private key is an RSA key: it must be an ECDSA P-256 key",
         "EC PRIVATE KEY | the private key uses a different curve: it must be an ECDSA P-256 key"})
-    void saysWhatToDoWithAKeyThatCantBeUsed(String label, String line) {
+    void rejectsAnUnusableKeyWithAdvice(String label, String message) {
         String pem = Pem.encode(label, new byte[]{1, 2, 3});
         assertThatThrownBy(() -> PrivateKeys.parse(pem)).isInstanceOf(IllegalArgumentException.class)
-                .hasMessageStartingWith(line);
+                .hasMessageStartingWith(message);
     }
 }

@@ -21,7 +21,7 @@ class DocsTest {
     private static final Path README = Path.of("../README.md");
     private static final Path DOCS = Path.of("../docs");
     private static final Path REFERENCE = DOCS.resolve("reference");
-    private static final KnownCommands KNOWN = new KnownCommands(below(REFERENCE));
+    private static final KnownCommands KNOWN = new KnownCommands(markdownFilesIn(REFERENCE));
     /** Matches {@code mure} where a shell or a crontab would run it as a command, up to the end of that command. */
     private static final Pattern COMMAND = Pattern.compile(
             "(?:^|[|;&($*]|=\\S*|\\broot|-u mure|ssh \\w+) *(?:\\./|[\\w/]*bin/)?(?<!-u )\\bmure ([^|;&)#>]*)");
@@ -29,32 +29,32 @@ class DocsTest {
     private static final List<String> FOREIGN_FLAGS = List.of("--plugin");
 
     static List<Path> pages() {
-        return Stream.concat(Stream.of(README), below(DOCS).stream()).toList();
+        return Stream.concat(Stream.of(README), markdownFilesIn(DOCS).stream()).toList();
     }
 
-    static List<Path> writtenPages() {
+    static List<Path> handwrittenPages() {
         return pages().stream().filter(page -> !page.startsWith(REFERENCE)).toList();
     }
 
     @ParameterizedTest
     @MethodSource("pages")
-    void linksLeadSomewhere(Path page) {
-        assertThat(Markdown.read(page).links()).filteredOn(link -> !leadsSomewhere(page, link)).as("dead in %s", page)
+    void linksResolve(Path page) {
+        assertThat(Markdown.read(page).links()).filteredOn(link -> !resolves(page, link)).as("dead in %s", page)
                 .isEmpty();
     }
 
     @ParameterizedTest
-    @MethodSource("writtenPages")
+    @MethodSource("handwrittenPages")
     void commandsAndFlagsExist(Path page) {
-        assertThat(faults(Markdown.read(page))).as("in %s", page).isEmpty();
+        assertThat(problems(Markdown.read(page))).as("in %s", page).isEmpty();
     }
 
     @Test
-    void theReadmeLeadsToEveryPage() {
+    void readmeLinksToEveryPage() {
         List<Path> linked = Markdown.read(README).links().stream()
                 .map(link -> README.resolveSibling(link.replaceFirst("#.*", ""))).toList();
         // docs/architecture.md is only the former location of the architecture page.
-        assertThat(writtenPages()).filteredOn(page -> linked.stream().noneMatch(page::startsWith))
+        assertThat(handwrittenPages()).filteredOn(page -> linked.stream().noneMatch(page::startsWith))
                 .containsExactly(README, DOCS.resolve("architecture.md"));
     }
 
@@ -68,45 +68,45 @@ class DocsTest {
             `cat key | mure service create --name web --typo web:1` => mure service create has no flag --typo
             `--typo 5` => no command has the flag --typo
             """)
-    void whatDoesNotExistIsFound(String text, String fault) {
-        assertThat(faults(new Markdown(text))).containsExactly(fault);
+    void detectsUnknownCommandsAndFlags(String text, String problem) {
+        assertThat(problems(new Markdown(text))).containsExactly(problem);
     }
 
     @Test
-    void deadLinksAreFound() {
+    void detectsDeadLinks() {
         assertThat(List.of("docs/none.md", "docs/install.md#none", "#none"))
-                .noneMatch(link -> leadsSomewhere(README, link));
+                .noneMatch(link -> resolves(README, link));
     }
 
-    private static boolean leadsSomewhere(Path page, String link) {
+    private static boolean resolves(Path page, String link) {
         String[] parts = link.split("#", 2);
         Path target = parts[0].isEmpty() ? page : page.resolveSibling(parts[0]);
         return Files.exists(target) && (parts.length == 1 || Markdown.read(target).anchors().contains(parts[1]));
     }
 
-    private static List<String> faults(Markdown page) {
-        List<String> faults = new ArrayList<>();
+    private static List<String> problems(Markdown page) {
+        List<String> problems = new ArrayList<>();
         List<String> lines = new ArrayList<>(page.codeLines());
         for (String span : page.spans()) {
-            lines.add(KNOWN.isShortForm(words(span)) ? "mure " + span : span);
+            lines.add(KNOWN.isShortForm(tokenize(span)) ? "mure " + span : span);
             if (span.startsWith("--")) {
-                words(span).stream().filter(word -> word.matches("--[a-z][\\w-]*(=.*)?"))
+                tokenize(span).stream().filter(token -> token.matches("--[a-z][\\w-]*(=.*)?"))
                         .filter(flag -> !KNOWN.hasFlag(flag) && !FOREIGN_FLAGS.contains(flag) && !flag.equals("--help"))
-                        .forEach(flag -> faults.add("no command has the flag " + flag));
+                        .forEach(flag -> problems.add("no command has the flag " + flag));
             }
         }
         for (String line : lines) {
             COMMAND.matcher(line.replaceAll("'[^']*'", "QUOTED")).results()
-                    .forEach(command -> KNOWN.fault(words(command.group(1))).ifPresent(faults::add));
+                    .forEach(command -> KNOWN.validate(tokenize(command.group(1))).ifPresent(problems::add));
         }
-        return faults;
+        return problems;
     }
 
-    private static List<String> words(String text) {
+    private static List<String> tokenize(String text) {
         return List.of(text.strip().split(" +"));
     }
 
-    private static List<Path> below(Path directory) {
+    private static List<Path> markdownFilesIn(Path directory) {
         try (Stream<Path> files = Files.walk(directory)) {
             return files.filter(file -> file.toString().endsWith(".md")).sorted().toList();
         } catch (IOException e) {

@@ -21,9 +21,9 @@ final class KnownCommands {
     private static final Pattern HEADING = Pattern.compile("#+ (mure .*)");
     private static final Pattern FLAG_ROW = Pattern.compile("\\| `((?:-[\\w-]+(?:, )?)+)( [^`]+)?` \\|.*");
     /** Hidden commands, which appear in no command list. */
-    private static final Set<String> UNLISTED = Set.of("mure aot-cache", "mure reference");
+    private static final Set<String> HIDDEN = Set.of("mure aot-cache", "mure reference");
     /** Commands where everything after the first argument belongs to another program. */
-    private static final Set<String> RUN_OTHERS = Set.of("mure service create", "mure exec");
+    private static final Set<String> PASS_THROUGH = Set.of("mure service create", "mure exec");
 
     /** Command to flag name to whether the flag takes a value. */
     private final Map<String, Map<String, Boolean>> commands = new HashMap<>();
@@ -49,34 +49,34 @@ final class KnownCommands {
     /**
      * True if the arguments name a subcommand of a group without the leading {@code mure}, as in {@code service ls}.
      */
-    boolean isShortForm(List<String> words) {
-        return words.size() > 1 && commands.containsKey(ROOT + " " + words.get(0) + " " + words.get(1));
+    boolean isShortForm(List<String> arguments) {
+        return arguments.size() > 1 && commands.containsKey(ROOT + " " + arguments.get(0) + " " + arguments.get(1));
     }
 
     /** True if any command has the flag. */
-    boolean hasFlag(String word) {
-        return commands.values().stream().anyMatch(flags -> flags.containsKey(name(word)));
+    boolean hasFlag(String argument) {
+        return commands.values().stream().anyMatch(flags -> flags.containsKey(name(argument)));
     }
 
     /** Returns the first problem with the arguments that follow {@code mure}, if any. */
-    Optional<String> fault(List<String> words) {
+    Optional<String> validate(List<String> arguments) {
         String command = ROOT;
-        for (Iterator<String> next = words.stream().flatMap(KnownCommands::unbundled).iterator(); next.hasNext();) {
-            String word = next.next();
-            if (word.matches("--?[a-zA-Z][\\w-]*(=.*)?") && !word.equals("--help")) {
-                Boolean takesValue = flags(command).getOrDefault(name(word), flags(ROOT).get(name(word)));
+        for (Iterator<String> remaining = arguments.stream().flatMap(KnownCommands::splitShortFlags).iterator(); remaining.hasNext();) {
+            String argument = remaining.next();
+            if (argument.matches("--?[a-zA-Z][\\w-]*(=.*)?") && !argument.equals("--help")) {
+                Boolean takesValue = flags(command).getOrDefault(name(argument), flags(ROOT).get(name(argument)));
                 if (takesValue == null) {
-                    return Optional.of(command + " has no flag " + word);
+                    return Optional.of(command + " has no flag " + argument);
                 }
-                if (takesValue && !word.contains("=") && next.hasNext()) {
-                    next.next();
+                if (takesValue && !argument.contains("=") && remaining.hasNext()) {
+                    remaining.next();
                 }
-            } else if (commands.containsKey(command + " " + word)) {
-                command += " " + word;
-            } else if (RUN_OTHERS.contains(command) || UNLISTED.contains(command + " " + word)) {
+            } else if (commands.containsKey(command + " " + argument)) {
+                command += " " + argument;
+            } else if (PASS_THROUGH.contains(command) || HIDDEN.contains(command + " " + argument)) {
                 break;
-            } else if (isGroup(command) && word.matches("[a-z][a-z-]*")) {
-                return Optional.of(command + " has no command " + word);
+            } else if (isGroup(command) && argument.matches("[a-z][a-z-]*")) {
+                return Optional.of(command + " has no command " + argument);
             }
         }
         return Optional.empty();
@@ -91,10 +91,10 @@ final class KnownCommands {
     }
 
     /** Splits combined short flags: {@code -it} becomes {@code -i -t}. */
-    private static Stream<String> unbundled(String word) {
-        return word.matches("-[a-z]{2,}")
-                ? word.chars().skip(1).mapToObj(letter -> "-" + (char) letter)
-                : Stream.of(word);
+    private static Stream<String> splitShortFlags(String argument) {
+        return argument.matches("-[a-z]{2,}")
+                ? argument.chars().skip(1).mapToObj(letter -> "-" + (char) letter)
+                : Stream.of(argument);
     }
 
     private static String name(String flag) {

@@ -16,7 +16,7 @@ record Markdown(String text) {
     private static final Pattern SPAN = Pattern.compile("`([^`]+)`");
     private static final Pattern LINK = Pattern.compile("]\\(([^)]+)\\)");
     private static final Pattern HEADING = Pattern.compile("(?m)^#+ (.*)");
-    private static final List<String> TYPED_LANGUAGES = List.of("", "sh", "console", "ini");
+    private static final List<String> COMMAND_LANGUAGES = List.of("", "sh", "console", "ini");
 
     static Markdown read(Path file) {
         try {
@@ -28,22 +28,22 @@ record Markdown(String text) {
 
     /** Returns the links within the repository. */
     List<String> links() {
-        return found(LINK, SPAN.matcher(prose()).replaceAll("")).filter(link -> !link.contains("://")).toList();
+        return findAll(LINK, SPAN.matcher(prose()).replaceAll("")).filter(link -> !link.contains("://")).toList();
     }
 
     /** Returns the heading anchors as GitHub generates them. */
     List<String> anchors() {
-        return found(HEADING, prose())
+        return findAll(HEADING, prose())
                 .map(heading -> heading.toLowerCase(Locale.ROOT).replaceAll("[^\\w -]", "").replace(' ', '-')).toList();
     }
 
     List<String> spans() {
-        return found(SPAN, prose()).map(span -> span.replaceAll("\\s+", " ")).toList();
+        return findAll(SPAN, prose()).map(span -> span.replaceAll("\\s+", " ")).toList();
     }
 
     /** Returns the lines of the code blocks that may contain commands, with continuation lines joined. */
     List<String> codeLines() {
-        return BLOCK.matcher(text).results().filter(block -> TYPED_LANGUAGES.contains(block.group(1)))
+        return BLOCK.matcher(text).results().filter(block -> COMMAND_LANGUAGES.contains(block.group(1)))
                 .flatMap(block -> block.group(2).replace("\\\n", " ").lines()).toList();
     }
 
@@ -51,7 +51,7 @@ record Markdown(String text) {
         return BLOCK.matcher(text).replaceAll("");
     }
 
-    private static Stream<String> found(Pattern pattern, String in) {
-        return pattern.matcher(in).results().map(result -> result.group(1));
+    private static Stream<String> findAll(Pattern pattern, String input) {
+        return pattern.matcher(input).results().map(result -> result.group(1));
     }
 }

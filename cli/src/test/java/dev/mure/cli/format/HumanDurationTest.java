@@ -17,12 +17,12 @@ class HumanDurationTest {
         "PT89M59S,About an hour", "PT90M,2 hours", "PT47H,47 hours", "P2D,2 days", "P13D,13 days", "P14D,2 weeks",
         "P59D,8 weeks",
         "P60D,2 months", "P729D,24 months", "P730D,2 years"})
-    void speaksInDockersSteps(Duration duration, String text) {
+    void usesDockersThresholds(Duration duration, String text) {
         assertThat(HumanDuration.print(duration)).isEqualTo(text);
     }
 
     @Test
-    void beginsSmallInsideASentence() {
+    void startsInLowerCaseInsideASentence() {
         assertThat(HumanDuration.ago(Duration.ofSeconds(70))).isEqualTo("about a minute ago");
         assertThat(HumanDuration.ago(Duration.ZERO)).isEqualTo("less than a second ago");
     }

@@ -14,13 +14,13 @@ class ListingTest {
                     new Column("Self", "SELF", false)));
 
     @BeforeEach
-    void fill() {
+    void addRows() {
         listing.add("a", "Running", true);
         listing.add("b", "Ready", false);
     }
 
     @Test
-    void printsTheUsualTableWithoutHiddenColumns() {
+    void printsTheDefaultTableWithoutHiddenColumns() {
         assertThat(listing.print(null)).isEqualTo("""
                 ID        CURRENT STATE
                 a         Running
@@ -30,7 +30,7 @@ class ListingTest {
     }
 
     @Test
-    void printsATableOfChosenColumns() {
+    void printsATableOfSelectedColumns() {
         assertThat(listing.print("table {{.CurrentState}}\\t{{.Self}}")).isEqualTo("""
                 CURRENT STATE   SELF
                 Running         true
@@ -52,12 +52,12 @@ class ListingTest {
     }
 
     @Test
-    void asksWhetherSomethingIsSo() {
+    void supportsConditionals() {
         assertThat(listing.print("{{if .Self}}{{.ID}}{{end}}")).isEqualTo("a\n\n");
     }
 
     @Test
-    void namesTheFieldsThatThereAre() {
+    void listsTheValidFieldsForAnUnknownOne() {
         assertThatIllegalArgumentException().isThrownBy(() -> listing.print("{{.Nmae}}"))
                 .withMessage("no field .Nmae (there are: .ID, .CurrentState, .Self)");
     }

@@ -19,7 +19,7 @@ class NaturalOrderTest {
     }
 
     @Test
-    void takesDifferentTextsAsDifferent() {
+    void onlyEqualStringsCompareAsEqual() {
         assertThat(NaturalOrder.compare("a1", "a01")).isPositive();
         assertThat(NaturalOrder.compare("a01", "a1")).isNegative();
         assertThat(NaturalOrder.compare("a1", "a1")).isZero();

@@ -23,13 +23,13 @@ class PointInTimeTest {
         "1136073600.000000001,2006-01-01T00:00:00.000000001Z",
         "42m,2026-01-02T12:18:00Z",
         "1h30m,2026-01-02T11:30:00Z"})
-    void readsWhatDockerReads(String text, Instant time) {
+    void parsesDockersFormats(String text, Instant time) {
         assertThat(PointInTime.parse(text, NOW, ZONE)).isEqualTo(time);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"", "yesterday", "2026-13-01", "2026-01-02T25:00:00Z", "5"})
-    void refusesWhatIsNone(String text) {
+    void rejectsInvalidTimes(String text) {
         assertThatIllegalArgumentException().isThrownBy(() -> PointInTime.parse(text, NOW, ZONE));
     }
 }

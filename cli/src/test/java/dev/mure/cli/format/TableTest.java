@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 class TableTest {
 
     @Test
-    void laysOutAsDockerDoes() {
+    void matchesDockersLayout() {
         String text = new Table().row("ID", "NAME", "MODE", "REPLICAS", "IMAGE", "PORTS")
                 .row("9mil5ulekirt", "redis", "replicated", "3/3", "redis:3.0.6", "")
                 .print();

@@ -13,28 +13,28 @@ import org.junit.jupiter.api.Test;
 
 class TaskProblemTextTest {
     /** Returns a task that was prepared five seconds ago, at state clock 100 s, and may start at 140 s. */
-    private static TaskView waiting(int restartsInARow) {
+    private static TaskView waitingTask(int consecutiveRestarts) {
         Task task = Task.newBuilder().setDesired(DesiredState.newBuilder().setState(TaskState.TASK_STATE_READY))
                 .setStatus(TaskStatus.newBuilder().setState(TaskState.TASK_STATE_READY).setClockMillis(100_000)
                         .setAt(SampleViews.secondsAgo(5)))
-                .setRestart(Restart.newBuilder().setInARow(restartsInARow).setNotBeforeClockMillis(140_000))
+                .setRestart(Restart.newBuilder().setInARow(consecutiveRestarts).setNotBeforeClockMillis(140_000))
                 .build();
         return TaskView.newBuilder().setTask(task).build();
     }
 
     @Test
-    void tellsWhenTheNextRestartIs() {
-        assertThat(TaskProblemText.describe(waiting(4), SampleViews.NOW))
+    void showsTheTimeUntilTheNextRestart() {
+        assertThat(TaskProblemText.describe(waitingTask(4), SampleViews.NOW))
                 .isEqualTo("crash loop: 4 restarts in a row, next in 35s");
-        assertThat(TaskProblemText.describe(waiting(4), SampleViews.NOW.plusSeconds(34).plusMillis(1)))
+        assertThat(TaskProblemText.describe(waitingTask(4), SampleViews.NOW.plusSeconds(34).plusMillis(1)))
                 .isEqualTo("crash loop: 4 restarts in a row, next in 1s");
-        assertThat(TaskProblemText.describe(waiting(4), SampleViews.NOW.plusSeconds(35)))
+        assertThat(TaskProblemText.describe(waitingTask(4), SampleViews.NOW.plusSeconds(35)))
                 .isEqualTo("crash loop: 4 restarts in a row, next is due");
     }
 
     @Test
-    void leavesTheTimeOutWhereItIsNotKnown() {
-        TaskView.Builder task = waiting(2).toBuilder();
+    void omitsTheTimeIfUnknown() {
+        TaskView.Builder task = waitingTask(2).toBuilder();
         task.getTaskBuilder().getStatusBuilder().clearClockMillis();
 
         assertThat(TaskProblemText.describe(task.build(), SampleViews.NOW))
@@ -43,25 +43,25 @@ class TaskProblemTextTest {
     }
 
     @Test
-    void saysNothingOfASingleRestartOrARunningTask() {
-        assertThat(TaskProblemText.describe(waiting(1), SampleViews.NOW)).isEmpty();
-        TaskView.Builder running = waiting(4).toBuilder();
+    void isEmptyForASingleRestartOrARunningTask() {
+        assertThat(TaskProblemText.describe(waitingTask(1), SampleViews.NOW)).isEmpty();
+        TaskView.Builder running = waitingTask(4).toBuilder();
         running.getTaskBuilder().getDesiredBuilder().setState(TaskState.TASK_STATE_RUNNING);
         assertThat(TaskProblemText.describe(running.build(), SampleViews.NOW)).isEmpty();
     }
 
     @Test
-    void beginsWithTheReason() {
-        assertThat(TaskProblemText.describe(waiting(1).toBuilder().setTrouble("no such image: web:9").build()))
+    void startsWithTheReason() {
+        assertThat(TaskProblemText.describe(waitingTask(1).toBuilder().setTrouble("no such image: web:9").build()))
                 .isEqualTo("no such image: web:9");
-        assertThat(TaskProblemText.describe(waiting(4).toBuilder().setTrouble("no such image: web:9").build(),
+        assertThat(TaskProblemText.describe(waitingTask(4).toBuilder().setTrouble("no such image: web:9").build(),
                 SampleViews.NOW))
                 .isEqualTo("no such image: web:9; crash loop: 4 restarts in a row, next in 35s");
     }
 
     @Test
-    void tellsTheTasksOwnError() {
-        TaskView.Builder waiting = waiting(4).toBuilder();
+    void showsTheTasksOwnError() {
+        TaskView.Builder waiting = waitingTask(4).toBuilder();
         waiting.getTaskBuilder().getStatusBuilder().setError("no suitable node");
         assertThat(TaskProblemText.describe(waiting.build(), SampleViews.NOW)).isEqualTo("no suitable node");
     }

@@ -30,8 +30,8 @@ class StandardStreamTest extends TestWithManager {
 
     @ParameterizedTest
     @ValueSource(strings = {"pipe:[4711]", "socket:[4711]", "/dev/pts/3"})
-    void whoFollowsEndsWhenItsReaderHasGone(String reader) throws IOException {
-        manager.answer("ReadLogs", StubHttpManager.openStream(List.of(ReadLogsResponse.newBuilder()
+    void followExitsCleanlyWhenTheReaderIsGone(String reader) throws IOException {
+        manager.respond("ReadLogs", StubHttpManager.openStream(List.of(ReadLogsResponse.newBuilder()
                 .setLog(TaskLogLines.newBuilder().setLog(
                         LogLines.newBuilder().addLines(LogLine.newBuilder().setText(ByteString.copyFromUtf8("one\n")))))
                 .build())));
@@ -41,13 +41,13 @@ class StandardStreamTest extends TestWithManager {
     }
 
     @Test
-    void aFailureIsStillOneWithoutAReader() throws IOException {
-        manager.refuse("ReadLogs", 404, "not_found", "no such service: web");
+    void failureExitCodeIsKeptWithoutAReader() throws IOException {
+        manager.reject("ReadLogs", 404, "not_found", "no such service: web");
         assertThat(run("pipe:[4711]", "service", "logs", "web")).isEqualTo(ExitCode.FAILURE);
     }
 
     @Test
-    void whatHasNoRoomIsNotDone() throws IOException {
+    void failsWhenTheDiskIsFull() throws IOException {
         assertThat(run("/full/disk", "service", "--help")).isEqualTo(ExitCode.FAILURE);
         assertThat(errors.toString(StandardCharsets.UTF_8))
                 .isEqualTo("mure: the output can't be written: No space left on device\n");

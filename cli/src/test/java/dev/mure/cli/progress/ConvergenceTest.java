@@ -35,12 +35,12 @@ class ConvergenceTest {
 
     private final Convergence convergence = new Convergence("redis", new ConvergenceGoal.Stable());
 
-    private static ProgressSnapshot picture(Convergence convergence, long nanos) {
+    private static ProgressSnapshot snapshot(Convergence convergence, long nanos) {
         return requireNonNull(convergence.snapshot(nanos));
     }
 
     @Test
-    void hasNothingToShowAtFirst() {
+    void hasNoSnapshotInitially() {
         assertThat(convergence.snapshot(0)).isNull();
         assertThat(convergence.evaluate(0)).isEqualTo(new ConvergenceResult.Pending());
     }
@@ -52,31 +52,31 @@ class ConvergenceTest {
                         SampleViews.task("b", 2, 1, TASK_STATE_RUNNING, TASK_STATE_PREPARING, 1, "")),
                 0);
 
-        assertThat(picture(convergence, 0)).isEqualTo(new ProgressSnapshot("", "overall progress: 1 out of 3 tasks",
+        assertThat(snapshot(convergence, 0)).isEqualTo(new ProgressSnapshot("", "overall progress: 1 out of 3 tasks",
                 List.of(new SlotLine("1/3", "running", 9, ""), new SlotLine("2/3", "preparing", 6, ""),
                         new SlotLine("3/3", "", 0, "")),
                 List.of(), Optional.empty(), new ProgressSnapshot.NotStarted()));
     }
 
     @Test
-    void watchesForTheMonitorTimeWhenThereIsNoRollout() {
+    void waitsForTheMonitorPeriodWithoutARollout() {
         convergence.observe(
                 progress(1, SampleViews.running(1, 1), SampleViews.running(2, 1), SampleViews.running(3, 1)),
                 7 * SECOND);
 
-        assertThat(picture(convergence, 7 * SECOND).verification()).isEqualTo(new ProgressSnapshot.Waiting(5));
-        assertThat(picture(convergence, 9 * SECOND + 1).verification()).isEqualTo(new ProgressSnapshot.Waiting(3));
+        assertThat(snapshot(convergence, 7 * SECOND).verification()).isEqualTo(new ProgressSnapshot.Waiting(5));
+        assertThat(snapshot(convergence, 9 * SECOND + 1).verification()).isEqualTo(new ProgressSnapshot.Waiting(3));
         assertThat(convergence.evaluate(12 * SECOND - 1)).isEqualTo(new ConvergenceResult.Pending());
         assertThat(convergence.evaluate(12 * SECOND)).isEqualTo(new ConvergenceResult.Done());
-        assertThat(picture(convergence, 12 * SECOND).verification())
+        assertThat(snapshot(convergence, 12 * SECOND).verification())
                 .isEqualTo(new ProgressSnapshot.Converged("redis", ""));
     }
 
     @Test
-    void followsAJobUntilItsTasksAreDoneHoweverLongTheyTake() {
+    void followsAJobToCompletionWithoutATimeout() {
         TaskView done = SampleViews.task("a", 1, 1, TASK_STATE_SHUTDOWN, TASK_STATE_COMPLETE, 1, "");
         convergence.observe(jobOfTwo(done, SampleViews.running(2, 1)), 0);
-        assertThat(picture(convergence, 0).overall()).isEqualTo("job progress: 1 out of 2 complete");
+        assertThat(snapshot(convergence, 0).overall()).isEqualTo("job progress: 1 out of 2 complete");
         assertThat(convergence.evaluate(100_000 * SECOND)).isEqualTo(new ConvergenceResult.Pending());
 
         convergence.observe(
@@ -94,51 +94,51 @@ class ConvergenceTest {
     }
 
     @Test
-    void saysWhereAPortDoesNotAnswerAlthoughAllRun() {
+    void reportsAnUnreachablePortAlthoughAllTasksRun() {
         ServiceProgress.Builder progress =
                 progress(1, SampleViews.running(1, 1), SampleViews.running(2, 1), SampleViews.running(3, 1))
                         .toBuilder();
-        String closed = "port 8080 does not answer on n2: python3 (process 4711) has it";
-        progress.getServiceBuilder().setTrouble(closed);
+        String portProblem = "port 8080 does not answer on n2: python3 (process 4711) has it";
+        progress.getServiceBuilder().setTrouble(portProblem);
         convergence.observe(progress.build(), 0);
-        assertThat(picture(convergence, 6 * SECOND).verification())
-                .isEqualTo(new ProgressSnapshot.Converged("redis", closed));
+        assertThat(snapshot(convergence, 6 * SECOND).verification())
+                .isEqualTo(new ProgressSnapshot.Converged("redis", portProblem));
     }
 
     @Test
-    void beginsToWatchAnewWhenATaskFails() {
+    void restartsTheMonitorPeriodWhenATaskFails() {
         TaskView failed =
                 SampleViews.task("c", 3, 1, TASK_STATE_SHUTDOWN, TASK_STATE_FAILED, 0, "task: non-zero exit (1)");
         convergence.observe(
                 progress(1, SampleViews.running(1, 1), SampleViews.running(2, 1), SampleViews.running(3, 1)), 0);
         convergence.observe(progress(1, SampleViews.running(1, 1), SampleViews.running(2, 1), failed), SECOND);
 
-        assertThat(picture(convergence, SECOND).verification()).isEqualTo(new ProgressSnapshot.FailureDetected());
-        assertThat(picture(convergence, SECOND).slots().getLast())
+        assertThat(snapshot(convergence, SECOND).verification()).isEqualTo(new ProgressSnapshot.FailureDetected());
+        assertThat(snapshot(convergence, SECOND).slots().getLast())
                 .isEqualTo(new SlotLine("3/3", "", 0, "task: non-zero exit (1)"));
         assertThat(convergence.evaluate(10 * SECOND)).isEqualTo(new ConvergenceResult.Pending());
 
         convergence.observe(
                 progress(1, SampleViews.running(1, 1), SampleViews.running(2, 1), SampleViews.running(3, 1)),
                 10 * SECOND);
-        assertThat(picture(convergence, 10 * SECOND).verification()).isEqualTo(new ProgressSnapshot.Waiting(5));
+        assertThat(snapshot(convergence, 10 * SECOND).verification()).isEqualTo(new ProgressSnapshot.Waiting(5));
         assertThat(convergence.evaluate(15 * SECOND)).isEqualTo(new ConvergenceResult.Done());
     }
 
     @Test
-    void countsTasksOfAnOlderRevisionThatRunTheSame() {
-        ServiceProgress takenBack =
+    void countsUpToDateTasksOfAnOlderRevision() {
+        ServiceProgress rolledBack =
                 progress(4, SampleViews.running(1, 4), SampleViews.running(2, 2), SampleViews.running(3, 2));
-        ServiceProgress.Builder equal = takenBack.toBuilder();
-        equal.getTasksBuilderList().forEach(view -> view.setUpToDate(true));
-        convergence.observe(equal.build(), 0);
+        ServiceProgress.Builder upToDate = rolledBack.toBuilder();
+        upToDate.getTasksBuilderList().forEach(view -> view.setUpToDate(true));
+        convergence.observe(upToDate.build(), 0);
 
-        assertThat(picture(convergence, 0).overall()).isEqualTo("overall progress: 3 out of 3 tasks");
+        assertThat(snapshot(convergence, 0).overall()).isEqualTo("overall progress: 3 out of 3 tasks");
         assertThat(convergence.evaluate(6 * SECOND)).isEqualTo(new ConvergenceResult.Done());
     }
 
     @Test
-    void doesNotTakeACompletedRolloutForTheEndOfScaling() {
+    void completedRolloutDoesNotImplyThatScalingIsDone() {
         Rollout completed = SampleViews.rollout(RolloutState.ROLLOUT_STATE_COMPLETED, "update completed");
         convergence.observe(progress(2, completed, SampleViews.running(1, 2), SampleViews.running(2, 2)), 0);
         assertThat(convergence.evaluate(99 * SECOND)).isEqualTo(new ConvergenceResult.Pending());
@@ -150,38 +150,38 @@ class ConvergenceTest {
     }
 
     @Test
-    void leavesOutSlotsThatGo() {
-        TaskView going = SampleViews.task("d", 4, 1, TASK_STATE_REMOVE, TASK_STATE_RUNNING, 9, "");
+    void omitsSlotsBeingRemoved() {
+        TaskView removed = SampleViews.task("d", 4, 1, TASK_STATE_REMOVE, TASK_STATE_RUNNING, 9, "");
         convergence.observe(
-                progress(1, SampleViews.running(1, 1), SampleViews.running(2, 1), going, SampleViews.running(5, 1)), 0);
+                progress(1, SampleViews.running(1, 1), SampleViews.running(2, 1), removed, SampleViews.running(5, 1)), 0);
 
-        assertThat(picture(convergence, 0).overall()).isEqualTo("overall progress: 3 out of 3 tasks");
-        assertThat(picture(convergence, 0).slots()).extracting(SlotLine::id).containsExactly("1/3", "2/3", "3/3");
+        assertThat(snapshot(convergence, 0).overall()).isEqualTo("overall progress: 3 out of 3 tasks");
+        assertThat(snapshot(convergence, 0).slots()).extracting(SlotLine::id).containsExactly("1/3", "2/3", "3/3");
     }
 
     @Test
-    void tellsErrorsWhole() {
+    void doesNotTruncateErrors() {
         String error = "no suitable\nnode " + "x".repeat(100);
         convergence.observe(
                 progress(1, SampleViews.task("a", 1, 1, TASK_STATE_RUNNING, TASK_STATE_PREPARING, 0, error)), 0);
 
-        assertThat(picture(convergence, 0).slots().getFirst().error())
+        assertThat(snapshot(convergence, 0).slots().getFirst().error())
                 .isEqualTo("no suitable node " + "x".repeat(100));
     }
 
     @Test
-    void showsOnlyTheSumOfManyTasks() {
-        ServiceProgress few = progress(1, SampleViews.running(1, 1));
-        ServiceView.Builder service = few.getService().toBuilder();
+    void showsOnlyTheTotalForManyTasks() {
+        ServiceProgress initial = progress(1, SampleViews.running(1, 1));
+        ServiceView.Builder service = initial.getService().toBuilder();
         service.getSpecBuilder().setReplicated(ReplicatedMode.newBuilder().setReplicas(21));
-        convergence.observe(few.toBuilder().setService(service).build(), 0);
+        convergence.observe(initial.toBuilder().setService(service).build(), 0);
 
-        assertThat(picture(convergence, 0).overall()).isEqualTo("overall progress: 1 out of 21 tasks");
-        assertThat(picture(convergence, 0).slots()).isEmpty();
+        assertThat(snapshot(convergence, 0).overall()).isEqualTo("overall progress: 1 out of 21 tasks");
+        assertThat(snapshot(convergence, 0).slots()).isEmpty();
     }
 
     @Test
-    void doesNotWaitForEverWithoutARollout() {
+    void timesOutWithoutProgressWhenThereIsNoRollout() {
         convergence.observe(progress(1, SampleViews.running(1, 1)), 0);
         convergence.observe(progress(1, SampleViews.running(1, 1), SampleViews.running(2, 1)), 500 * SECOND);
         convergence.observe(progress(1, SampleViews.running(1, 1)), 510 * SECOND);
@@ -193,40 +193,40 @@ class ConvergenceTest {
     }
 
     @Test
-    void showsGlobalTasksByTheirNodes() {
+    void labelsGlobalTasksByNode() {
         ServiceProgress.Builder global = progress(1, SampleViews.running(1, 1), SampleViews.running(2, 1)).toBuilder();
         global.getServiceBuilder().setDesiredTasks(3).getSpecBuilder().setGlobal(GlobalMode.getDefaultInstance());
         global.getTasksBuilder(1).getTaskBuilder().setOnlyNodeId("pcobtxghrhld6p5uq2s6jhyb3");
         convergence.observe(global.build(), 0);
 
-        assertThat(picture(convergence, 0).overall()).isEqualTo("overall progress: 2 out of 3 tasks");
-        assertThat(picture(convergence, 0).slots()).containsExactly(new SlotLine("vyl6v0x5ghxn", "running", 9, ""),
+        assertThat(snapshot(convergence, 0).overall()).isEqualTo("overall progress: 2 out of 3 tasks");
+        assertThat(snapshot(convergence, 0).slots()).containsExactly(new SlotLine("vyl6v0x5ghxn", "running", 9, ""),
                 new SlotLine("pcobtxghrhld", "running", 9, ""));
     }
 
     @Test
-    void waitsForNoGlobalTaskWhoseNodeIsDown() {
+    void doesNotWaitForAGlobalTaskOnADownNode() {
         ServiceProgress.Builder global = progress(1, SampleViews.running(1, 1), SampleViews.running(2, 1)).toBuilder();
         global.getServiceBuilder().setDesiredTasks(2).getSpecBuilder().setGlobal(GlobalMode.getDefaultInstance());
         global.getTasksBuilder(1).setLost(true);
         convergence.observe(global.build(), 0);
 
-        assertThat(picture(convergence, 0).overall()).isEqualTo("overall progress: 1 out of 1 tasks");
+        assertThat(snapshot(convergence, 0).overall()).isEqualTo("overall progress: 1 out of 1 tasks");
         assertThat(convergence.evaluate(5 * SECOND)).isEqualTo(new ConvergenceResult.Done());
     }
 
     @Test
-    void whatIsOnANodeThatIsDownDoesNotCountAsRunning() {
+    void taskOnADownNodeDoesNotCountAsRunning() {
         TaskView lost = SampleViews.running(3, 1).toBuilder().setLost(true).setTrouble("its node is down").build();
         convergence.observe(progress(1, SampleViews.running(1, 1), SampleViews.running(2, 1), lost), 0);
 
-        assertThat(picture(convergence, 0).overall()).isEqualTo("overall progress: 2 out of 3 tasks");
-        assertThat(picture(convergence, 0).slots()).contains(new SlotLine("3/3", "", 0, "its node is down"));
+        assertThat(snapshot(convergence, 0).overall()).isEqualTo("overall progress: 2 out of 3 tasks");
+        assertThat(snapshot(convergence, 0).slots()).contains(new SlotLine("3/3", "", 0, "its node is down"));
         assertThat(convergence.evaluate(5 * SECOND)).isEqualTo(new ConvergenceResult.Pending());
     }
 
     @Test
-    void saysWhyAGlobalServiceHasNoTaskAtAll() {
+    void reportsWhyAGlobalServiceHasNoTasks() {
         ServiceProgress.Builder global = progress(1).toBuilder();
         global.getServiceBuilder()
                 .setDesiredTasks(0)
@@ -235,22 +235,22 @@ class ConvergenceTest {
                 .setGlobal(GlobalMode.getDefaultInstance());
         convergence.observe(global.build(), 0);
 
-        assertThat(picture(convergence, 5 * SECOND).verification()).isEqualTo(new ProgressSnapshot.Converged("redis",
+        assertThat(snapshot(convergence, 5 * SECOND).verification()).isEqualTo(new ProgressSnapshot.Converged("redis",
                 "no task: no node meets the constraint node.labels.disk==sdd"));
     }
 
     @Test
-    void tellsACrashLoop() {
+    void reportsACrashLoop() {
         TaskView.Builder waiting = SampleViews.task("a", 1, 1, TASK_STATE_READY, TASK_STATE_READY, 0, "").toBuilder();
         waiting.getTaskBuilder().setRestart(Restart.newBuilder().setInARow(3));
         convergence.observe(progress(1, waiting.build()), 0);
 
-        assertThat(picture(convergence, 0).slots().getFirst())
+        assertThat(snapshot(convergence, 0).slots().getFirst())
                 .isEqualTo(new SlotLine("1/3", "", 0, "crash loop: 3 restarts in a row"));
     }
 
     @Test
-    void tellsAlsoWhoOnlyScaledThatTheUpdateUnderWayWasRolledBack() {
+    void scalingReportsTheRollbackOfAnUpdateInProgress() {
         convergence.observe(progress(2, SampleViews.rollout(RolloutState.ROLLOUT_STATE_UPDATING, "update in progress")),
                 0);
         convergence
@@ -267,7 +267,7 @@ class ConvergenceTest {
     }
 
     @Test
-    void namesWhatIsWrongWhenItGivesUp() {
+    void listsTaskProblemsOnTimeout() {
         TaskView waiting = SampleViews.task("a", 2, 1, TASK_STATE_RUNNING, TASK_STATE_PREPARING, 0, "no suitable node");
         convergence.observe(progress(1, SampleViews.running(1, 1), waiting), 0);
 
@@ -285,18 +285,18 @@ class ConvergenceTest {
     }
 
     @Test
-    void aTaskThatDidWhatItIsThereForIsASuccessHoweverShortItRan() {
+    void completedTaskCountsAsSuccessHoweverBrieflyItRan() {
         convergence.observe(job(SampleViews.task("a", 1, 1, TASK_STATE_SHUTDOWN, TASK_STATE_COMPLETE, 0, "")), 0);
 
         assertThat(convergence.evaluate(0)).isEqualTo(new ConvergenceResult.Done());
-        assertThat(picture(convergence, 0).overall()).isEqualTo("overall progress: 1 out of 1 tasks");
-        assertThat(picture(convergence, 0).slots()).containsExactly(new SlotLine("1/1", "complete", 9, ""));
-        assertThat(picture(convergence, 0).verification()).isEqualTo(new ProgressSnapshot.Converged("redis",
+        assertThat(snapshot(convergence, 0).overall()).isEqualTo("overall progress: 1 out of 1 tasks");
+        assertThat(snapshot(convergence, 0).slots()).containsExactly(new SlotLine("1/1", "complete", 9, ""));
+        assertThat(snapshot(convergence, 0).verification()).isEqualTo(new ProgressSnapshot.Converged("redis",
                 "complete: its tasks have finished; 'mure service update --force redis' runs them again"));
     }
 
     @Test
-    void watchesTheTasksThatStillRunBesideCompletedOnes() {
+    void monitorsRunningTasksAlongsideCompletedOnes() {
         convergence.observe(job(SampleViews.task("a", 1, 1, TASK_STATE_SHUTDOWN, TASK_STATE_COMPLETE, 0, ""),
                 SampleViews.running(2, 1)), 0);
 
@@ -305,7 +305,7 @@ class ConvergenceTest {
     }
 
     @Test
-    void endsAtOnceWhenNothingWillStartWhatFailed() {
+    void failsImmediatelyIfAFailedTaskWillNotBeRestarted() {
         TaskView failed =
                 SampleViews.task("a", 1, 1, TASK_STATE_SHUTDOWN, TASK_STATE_FAILED, 0, "task: non-zero exit (1)");
         convergence.observe(job(failed, SampleViews.running(2, 1)), 0);
@@ -316,14 +316,14 @@ class ConvergenceTest {
     }
 
     @Test
-    void saysNothingOfAnEarlierRollbackToWhoOnlyScales() {
+    void scalingDoesNotReportAnEarlierRollback() {
         Rollout ended = SampleViews.rollout(RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED, "rollback completed");
         convergence.observe(
                 progress(2, ended, SampleViews.running(1, 2), SampleViews.running(2, 2), SampleViews.running(3, 2)), 0);
 
-        assertThat(picture(convergence, 0).overall()).isEqualTo("overall progress: 3 out of 3 tasks");
+        assertThat(snapshot(convergence, 0).overall()).isEqualTo("overall progress: 3 out of 3 tasks");
         assertThat(convergence.evaluate(5 * SECOND)).isEqualTo(new ConvergenceResult.Done());
-        assertThat(picture(convergence, 5 * SECOND).verification())
+        assertThat(snapshot(convergence, 5 * SECOND).verification())
                 .isEqualTo(new ProgressSnapshot.Converged("redis", ""));
     }
 }

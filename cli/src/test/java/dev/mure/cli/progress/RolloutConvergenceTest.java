@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.progress.ProgressSnapshot.SlotLine;
-import dev.mure.cli.testing.ExitCodeName;
+import dev.mure.cli.testing.ExitCodeConverter;
 import dev.mure.cli.testing.SampleViews;
 import dev.mure.v1.PauseCause;
 import dev.mure.v1.ReplicatedMode;
@@ -26,149 +26,149 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Tests when a command that follows a rollout exits, and the progress shown until then. */
 class RolloutConvergenceTest {
     private static final long SECOND = 1_000_000_000L;
-    private static final String HINT = "continue with 'mure rollout resume web', roll back with 'mure rollout abort web'";
+    private static final String RESUME_HINT = "continue with 'mure rollout resume web', roll back with 'mure rollout abort web'";
 
-    private final Convergence update = new Convergence("redis", new ConvergenceGoal.Updated(0));
+    private final Convergence convergence = new Convergence("redis", new ConvergenceGoal.Updated(0));
 
-    private static ProgressSnapshot picture(Convergence convergence, long nanos) {
+    private static ProgressSnapshot snapshot(Convergence convergence, long nanos) {
         return requireNonNull(convergence.snapshot(nanos));
     }
 
     @Test
-    void countsOnlyTasksOfTheWantedRevision() {
+    void countsOnlyTasksOfTheTargetRevision() {
         Rollout rollout = SampleViews.rollout(RolloutState.ROLLOUT_STATE_UPDATING, "update in progress");
-        update.observe(
+        convergence.observe(
                 progress(2, rollout, SampleViews.running(1, 2), SampleViews.running(2, 1), SampleViews.running(3, 1)),
                 0);
 
-        assertThat(picture(update, 0).overall()).isEqualTo("overall progress: 1 out of 3 tasks");
-        assertThat(picture(update, 0).slots()).containsExactly(new SlotLine("1/3", "running", 9, ""),
+        assertThat(snapshot(convergence, 0).overall()).isEqualTo("overall progress: 1 out of 3 tasks");
+        assertThat(snapshot(convergence, 0).slots()).containsExactly(new SlotLine("1/3", "running", 9, ""),
                 new SlotLine("2/3", "", 0, ""),
                 new SlotLine("3/3", "", 0, ""));
     }
 
     @Test
-    void endsWithTheRolloutWhichWatchedItself() {
+    void finishesWithTheRolloutWithoutMonitoringAgain() {
         Rollout updating = SampleViews.rollout(RolloutState.ROLLOUT_STATE_UPDATING, "update in progress").toBuilder()
                 .setWatchUntilClockMillis(1_004_200)
                 .build();
         TaskView[] tasks = {SampleViews.running(1, 2), SampleViews.running(2, 2), SampleViews.running(3, 2)};
-        update.observe(progress(2, updating, tasks), 0);
+        convergence.observe(progress(2, updating, tasks), 0);
 
-        assertThat(picture(update, 0).verification()).isEqualTo(new ProgressSnapshot.Waiting(5));
-        assertThat(picture(update, SECOND).verification()).isEqualTo(new ProgressSnapshot.Waiting(4));
-        assertThat(picture(update, 60 * SECOND).verification()).isEqualTo(new ProgressSnapshot.Waiting(1));
-        assertThat(update.evaluate(60 * SECOND)).isEqualTo(new ConvergenceResult.Pending());
+        assertThat(snapshot(convergence, 0).verification()).isEqualTo(new ProgressSnapshot.Waiting(5));
+        assertThat(snapshot(convergence, SECOND).verification()).isEqualTo(new ProgressSnapshot.Waiting(4));
+        assertThat(snapshot(convergence, 60 * SECOND).verification()).isEqualTo(new ProgressSnapshot.Waiting(1));
+        assertThat(convergence.evaluate(60 * SECOND)).isEqualTo(new ConvergenceResult.Pending());
 
-        update.observe(
+        convergence.observe(
                 progress(2, SampleViews.rollout(RolloutState.ROLLOUT_STATE_COMPLETED, "update completed"), tasks),
                 61 * SECOND);
-        assertThat(update.evaluate(61 * SECOND)).isEqualTo(new ConvergenceResult.Done());
-        assertThat(picture(update, 61 * SECOND).verification()).isEqualTo(new ProgressSnapshot.Converged("redis", ""));
+        assertThat(convergence.evaluate(61 * SECOND)).isEqualTo(new ConvergenceResult.Done());
+        assertThat(snapshot(convergence, 61 * SECOND).verification()).isEqualTo(new ProgressSnapshot.Converged("redis", ""));
     }
 
     @Test
-    void waitsForTheRolloutToBegin() {
+    void waitsForTheRolloutToStart() {
         Rollout old = SampleViews.rollout(RolloutState.ROLLOUT_STATE_PAUSED, "an older one");
-        update.observe(
+        convergence.observe(
                 progress(3, old, SampleViews.running(1, 2), SampleViews.running(2, 2), SampleViews.running(3, 2)), 0);
 
-        assertThat(update.evaluate(99 * SECOND)).isEqualTo(new ConvergenceResult.Pending());
+        assertThat(convergence.evaluate(99 * SECOND)).isEqualTo(new ConvergenceResult.Pending());
     }
 
     @Test
-    void endsWithoutARolloutWhenThereIsNothingToRoll() {
-        ServiceProgress nothing = progress(2);
-        ServiceView.Builder service = nothing.getService().toBuilder();
+    void finishesWithoutARolloutForZeroReplicas() {
+        ServiceProgress noTasks = progress(2);
+        ServiceView.Builder service = noTasks.getService().toBuilder();
         service.getSpecBuilder().setReplicated(ReplicatedMode.newBuilder().setReplicas(0));
-        update.observe(nothing.toBuilder().setService(service).build(), 0);
+        convergence.observe(noTasks.toBuilder().setService(service).build(), 0);
 
-        assertThat(picture(update, 0).overall()).isEqualTo("overall progress: 0 out of 0 tasks");
-        assertThat(update.evaluate(5 * SECOND)).isEqualTo(new ConvergenceResult.Done());
+        assertThat(snapshot(convergence, 0).overall()).isEqualTo("overall progress: 0 out of 0 tasks");
+        assertThat(convergence.evaluate(5 * SECOND)).isEqualTo(new ConvergenceResult.Done());
     }
 
     @Test
-    void leavesTheTimeOfARolloutToItsOwnDeadlines() {
+    void appliesNoTimeoutOfItsOwnToARollout() {
         Rollout updating = SampleViews.rollout(RolloutState.ROLLOUT_STATE_UPDATING, "update in progress");
-        update.observe(progress(2, updating, SampleViews.running(1, 1)), 0);
+        convergence.observe(progress(2, updating, SampleViews.running(1, 1)), 0);
 
-        assertThat(update.evaluate(100_000 * SECOND)).isEqualTo(new ConvergenceResult.Pending());
+        assertThat(convergence.evaluate(100_000 * SECOND)).isEqualTo(new ConvergenceResult.Pending());
     }
 
     @Test
-    void showsWhatBlocksAndHowLongItTakes() {
+    void showsWaitReasonsAndRemainingTime() {
         Rollout updating = SampleViews.rollout(RolloutState.ROLLOUT_STATE_UPDATING, "update in progress");
         ServiceProgress.Builder blocked = progress(2, updating, SampleViews.running(1, 1)).toBuilder();
         blocked.getRolloutBuilder().setEstimate(SampleViews.seconds(30))
                 .addAllWaitingFor(List.of("a\nb", "c", "d", "e", "f", "g", "h"));
-        update.observe(blocked.build(), 0);
+        convergence.observe(blocked.build(), 0);
 
-        assertThat(picture(update, 2 * SECOND - 1).waitingFor()).isEmpty();
-        assertThat(picture(update, 2 * SECOND).waitingFor()).containsExactly("a b", "c", "d", "e", "f", "and 2 more");
-        assertThat(picture(update, 10 * SECOND).remaining()).contains(Duration.ofSeconds(20));
-        assertThat(picture(update, 40 * SECOND).remaining()).contains(Duration.ofSeconds(1));
+        assertThat(snapshot(convergence, 2 * SECOND - 1).waitingFor()).isEmpty();
+        assertThat(snapshot(convergence, 2 * SECOND).waitingFor()).containsExactly("a b", "c", "d", "e", "f", "and 2 more");
+        assertThat(snapshot(convergence, 10 * SECOND).remaining()).contains(Duration.ofSeconds(20));
+        assertThat(snapshot(convergence, 40 * SECOND).remaining()).contains(Duration.ofSeconds(1));
 
         blocked.getServiceBuilder().getRolloutBuilder().setState(RolloutState.ROLLOUT_STATE_PAUSED);
-        update.observe(blocked.build(), 0);
-        assertThat(picture(update, 0).waitingFor()).isEmpty();
-        assertThat(picture(update, 0).remaining()).isEmpty();
+        convergence.observe(blocked.build(), 0);
+        assertThat(snapshot(convergence, 0).waitingFor()).isEmpty();
+        assertThat(snapshot(convergence, 0).remaining()).isEmpty();
     }
 
     @Test
-    void tellsOnlyWhatKeepsARolloutWaitingForAWhile() {
+    void showsOnlyWaitReasonsThatPersist() {
         Rollout updating = SampleViews.rollout(RolloutState.ROLLOUT_STATE_UPDATING, "update in progress");
         ServiceProgress.Builder progress = progress(2, updating).toBuilder();
         progress.getRolloutBuilder().addWaitingFor("redis.1 is starting on h1")
                 .addWaitingFor("delay: 10s left until the next slot");
-        update.observe(progress.build(), 0);
+        convergence.observe(progress.build(), 0);
         progress.getRolloutBuilder().clearWaitingFor().addWaitingFor("redis.2 is starting on h1")
                 .addWaitingFor("delay: 9s left until the next slot");
-        update.observe(progress.build(), SECOND);
+        convergence.observe(progress.build(), SECOND);
 
-        assertThat(picture(update, 2 * SECOND).waitingFor()).containsExactly("delay: 8s left until the next slot");
-        assertThat(picture(update, 4 * SECOND).waitingFor()).containsExactly("redis.2 is starting on h1",
+        assertThat(snapshot(convergence, 2 * SECOND).waitingFor()).containsExactly("delay: 8s left until the next slot");
+        assertThat(snapshot(convergence, 4 * SECOND).waitingFor()).containsExactly("redis.2 is starting on h1",
                 "delay: 6s left until the next slot");
     }
 
     @Test
-    void saysOnceThatTasksAreWatched() {
+    void showsTheMonitorPeriodOnlyOnce() {
         Rollout.Builder updating =
                 SampleViews.rollout(RolloutState.ROLLOUT_STATE_UPDATING, "update in progress").toBuilder()
                         .setWatchUntilClockMillis(1_004_000);
         TaskView[] tasks = {SampleViews.running(1, 2), SampleViews.running(2, 2), SampleViews.running(3, 2)};
         ServiceProgress.Builder progress = progress(2, updating.build(), tasks).toBuilder();
         progress.getRolloutBuilder().addWaitingFor("monitor: 4s left");
-        update.observe(progress.build(), 0);
+        convergence.observe(progress.build(), 0);
 
-        assertThat(picture(update, 2 * SECOND).verification()).isEqualTo(new ProgressSnapshot.Waiting(2));
-        assertThat(picture(update, 2 * SECOND).waitingFor()).isEmpty();
+        assertThat(snapshot(convergence, 2 * SECOND).verification()).isEqualTo(new ProgressSnapshot.Waiting(2));
+        assertThat(snapshot(convergence, 2 * SECOND).waitingFor()).isEmpty();
     }
 
     @Test
-    void tellsWhatTheLastTaskWaitsForWhileNothingIsWatched() {
+    void showsTheLastTasksWaitReasonBeforeMonitoringStarts() {
         Rollout updating = SampleViews.rollout(RolloutState.ROLLOUT_STATE_UPDATING, "update in progress");
         ServiceProgress.Builder progress =
                 progress(2, updating, SampleViews.running(1, 2), SampleViews.running(2, 2), SampleViews.running(3, 2))
                         .toBuilder();
         progress.getRolloutBuilder().addWaitingFor("redis.3 runs on h1, min-healthy: 30s left");
-        update.observe(progress.build(), 0);
+        convergence.observe(progress.build(), 0);
 
-        assertThat(picture(update, 3 * SECOND).verification()).isEqualTo(new ProgressSnapshot.NotStarted());
-        assertThat(picture(update, 3 * SECOND).waitingFor())
+        assertThat(snapshot(convergence, 3 * SECOND).verification()).isEqualTo(new ProgressSnapshot.NotStarted());
+        assertThat(snapshot(convergence, 3 * SECOND).waitingFor())
                 .containsExactly("redis.3 runs on h1, min-healthy: 27s left");
     }
 
     @Test
-    void tellsWhyAnUpdateIsPaused() {
-        update.observe(progress(2, SampleViews.rollout(RolloutState.ROLLOUT_STATE_PAUSED, "update paused due to x"),
+    void reportsWhyAnUpdateIsPaused() {
+        convergence.observe(progress(2, SampleViews.rollout(RolloutState.ROLLOUT_STATE_PAUSED, "update paused due to x"),
                 SampleViews.running(1, 1)), 0);
 
-        assertThat(update.evaluate(0)).isEqualTo(
+        assertThat(convergence.evaluate(0)).isEqualTo(
                 new ConvergenceResult.Stopped(ExitCode.PAUSED, "service update paused: update paused due to x",
                         List.of()));
     }
 
-    private static ConvergenceResult verdict(ConvergenceGoal goal, int currentRevision, Rollout.Builder rollout) {
+    private static ConvergenceResult evaluate(ConvergenceGoal goal, int currentRevision, Rollout.Builder rollout) {
         Convergence convergence = new Convergence("web", goal);
         convergence.observe(progress(currentRevision, rollout.setToRevision(currentRevision).build()), 0);
         return convergence.evaluate(0);
@@ -190,70 +190,70 @@ class RolloutConvergenceTest {
         "ROLLBACK_PAUSED,NO_PROGRESS,ROLLBACK_FAILED,service rollback paused: why,false",
         "ROLLBACK_PAUSED,REQUEST,PAUSED,service rollback paused: why,true"
     })
-    void endsWhenTheRolloutPauses(String state, String cause, @ConvertWith(ExitCodeName.class) ExitCode exitCode,
-            String message, boolean hint) {
+    void stopsWhenTheRolloutPauses(String state, String cause, @ConvertWith(ExitCodeConverter.class) ExitCode exitCode,
+            String message, boolean expectHint) {
         Rollout.Builder rollout =
                 paused(RolloutState.valueOf("ROLLOUT_STATE_" + state), PauseCause.valueOf("PAUSE_CAUSE_" + cause));
 
-        assertThat(verdict(new ConvergenceGoal.Updated(2), 2, rollout))
-                .isEqualTo(new ConvergenceResult.Stopped(exitCode, message, hint ? List.of(HINT) : List.of()));
+        assertThat(evaluate(new ConvergenceGoal.Updated(2), 2, rollout))
+                .isEqualTo(new ConvergenceResult.Stopped(exitCode, message, expectHint ? List.of(RESUME_HINT) : List.of()));
     }
 
     @Test
-    void blamesAToleratedFailureForNoPlannedPause() {
+    void doesNotAttributeAPlannedPauseToAToleratedFailure() {
         Rollout.Builder rollout = paused(RolloutState.ROLLOUT_STATE_PAUSED, PauseCause.PAUSE_CAUSE_CANARY)
                 .setFailure(RolloutFailure.newBuilder().setSlot(1).setError("x"));
 
-        assertThat(verdict(new ConvergenceGoal.Updated(2), 2, rollout))
-                .isEqualTo(new ConvergenceResult.Stopped(ExitCode.PAUSED, "service update paused: why", List.of(HINT)));
+        assertThat(evaluate(new ConvergenceGoal.Updated(2), 2, rollout))
+                .isEqualTo(new ConvergenceResult.Stopped(ExitCode.PAUSED, "service update paused: why", List.of(RESUME_HINT)));
     }
 
     @Test
-    void takesTheEndOfARollbackForWhatWasAskedFor() {
-        Rollout.Builder back = SampleViews.rollout(RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED, "rollback completed")
+    void resultOfACompletedRollbackDependsOnTheGoal() {
+        Rollout.Builder rollback = SampleViews.rollout(RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED, "rollback completed")
                 .toBuilder().setFromRevision(2);
         ConvergenceResult rolledBack =
                 new ConvergenceResult.Stopped(ExitCode.ROLLED_BACK, "service rolled back: rollback completed",
                         List.of());
 
-        assertThat(verdict(new ConvergenceGoal.RolledBack(1), 1, back)).isEqualTo(new ConvergenceResult.Done());
-        assertThat(verdict(new ConvergenceGoal.Updated(2), 1, back)).isEqualTo(rolledBack);
-        assertThat(verdict(new ConvergenceGoal.RolloutFinished(), 1, back)).isEqualTo(new ConvergenceResult.Done());
-        assertThat(verdict(new ConvergenceGoal.RolloutFinished(), 1,
-                back.setFailure(RolloutFailure.newBuilder().setSlot(2).setError("task: non-zero exit (1)"))))
+        assertThat(evaluate(new ConvergenceGoal.RolledBack(1), 1, rollback)).isEqualTo(new ConvergenceResult.Done());
+        assertThat(evaluate(new ConvergenceGoal.Updated(2), 1, rollback)).isEqualTo(rolledBack);
+        assertThat(evaluate(new ConvergenceGoal.RolloutFinished(), 1, rollback)).isEqualTo(new ConvergenceResult.Done());
+        assertThat(evaluate(new ConvergenceGoal.RolloutFinished(), 1,
+                rollback.setFailure(RolloutFailure.newBuilder().setSlot(2).setError("task: non-zero exit (1)"))))
                 .isEqualTo(
                         new ConvergenceResult.Stopped(ExitCode.ROLLED_BACK, "service rolled back: rollback completed",
                                 List.of("redis.2: task: non-zero exit (1)")));
     }
 
     @Test
-    void seesThatAWatchedUpdateWasRolledBack() {
+    void detectsThatAWatchedUpdateWasRolledBack() {
         Convergence watch = new Convergence("redis", new ConvergenceGoal.RolloutFinished());
         watch.observe(progress(2, SampleViews.rollout(RolloutState.ROLLOUT_STATE_UPDATING, "update in progress")), 0);
-        Rollout.Builder back =
+        Rollout.Builder rollback =
                 SampleViews.rollout(RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED, "manually requested rollback")
                         .toBuilder().setFromRevision(2).setToRevision(1);
-        watch.observe(progress(1, back.build()), 0);
+        watch.observe(progress(1, rollback.build()), 0);
 
-        assertThat(picture(watch, 0).rollbackReason()).isEqualTo("manually requested rollback");
-        assertThat(picture(watch, 0).overall()).isEqualTo("overall progress: rolling back update: 0 out of 3 tasks");
+        assertThat(snapshot(watch, 0).rollbackReason()).isEqualTo("manually requested rollback");
+        assertThat(snapshot(watch, 0).overall()).isEqualTo("overall progress: rolling back update: 0 out of 3 tasks");
         assertThat(watch.evaluate(0)).isEqualTo(new ConvergenceResult.Pending());
 
-        watch.observe(progress(1, back.setState(RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED)
+        watch.observe(progress(1, rollback.setState(RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED)
                 .setMessage("rollback completed").build()), 0);
         assertThat(watch.evaluate(0)).isInstanceOfSatisfying(ConvergenceResult.Stopped.class,
                 stopped -> assertThat(stopped.exitCode()).isEqualTo(ExitCode.ROLLED_BACK));
-        assertThat(picture(watch, 0).verification())
+        assertThat(snapshot(watch, 0).verification())
                 .isEqualTo(new ProgressSnapshot.Converged("redis", "rollback: rollback completed"));
     }
 
     @Test
-    void endsWhenAnotherUpdateTakesThePlace() {
-        assertThat(verdict(new ConvergenceGoal.Updated(2), 3,
+    void stopsWhenAnotherUpdateSupersedesIt() {
+        assertThat(evaluate(new ConvergenceGoal.Updated(2), 3,
                 SampleViews.rollout(RolloutState.ROLLOUT_STATE_UPDATING, "update in progress").toBuilder()))
                 .isEqualTo(new ConvergenceResult.Stopped(ExitCode.FAILURE,
                         "service update replaced: revision 3 was requested in the meantime", List.of()));
-        assertThat(verdict(new ConvergenceGoal.RolloutFinished(), 3,
+        assertThat(evaluate(new ConvergenceGoal.RolloutFinished(), 3,
                 SampleViews.rollout(RolloutState.ROLLOUT_STATE_UPDATING, "update in progress").toBuilder()))
                 .isEqualTo(new ConvergenceResult.Pending());
     }

@@ -22,10 +22,10 @@ class ServiceFollowerTest {
     private final List<ProgressSnapshot> shown = new ArrayList<>();
 
     /** Returns the given events in order, and afterwards only advances the clock. */
-    private final class Script implements ProgressSource {
+    private final class ScriptedSource implements ProgressSource {
         private final Queue<Event> events;
 
-        Script(Event... events) {
+        ScriptedSource(Event... events) {
             this.events = new ArrayDeque<>(Arrays.asList(events));
         }
 
@@ -44,7 +44,7 @@ class ServiceFollowerTest {
     }
 
     private void follow(ConvergenceGoal goal, ProgressSource.Event... events) {
-        new ServiceFollower(new Script(events), new Convergence("redis", goal), shown::add, time).follow();
+        new ServiceFollower(new ScriptedSource(events), new Convergence("redis", goal), shown::add, time).follow();
     }
 
     @Test
@@ -63,7 +63,7 @@ class ServiceFollowerTest {
     }
 
     @Test
-    void endsAtOnceWhenTheRolloutIsOver() {
+    void returnsImmediatelyIfTheRolloutIsComplete() {
         follow(new ConvergenceGoal.Updated(0),
                 new ProgressSource.Changed(
                         progress(2, SampleViews.rollout(RolloutState.ROLLOUT_STATE_COMPLETED, "update completed"),
@@ -83,7 +83,7 @@ class ServiceFollowerTest {
     }
 
     @Test
-    void failsWhenTheServiceIsGoneOrTheManagersAre() {
+    void failsWhenTheServiceIsRemovedOrTheManagersAreLost() {
         assertThatExceptionOfType(CommandException.class)
                 .isThrownBy(() -> follow(new ConvergenceGoal.Updated(0), new ProgressSource.Removed()))
                 .withMessage("the service was removed");

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class ServiceWatchSourceTest {
-    private static final Duration LONG = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final ServiceProgress FIRST = ServiceProgress.newBuilder().setIndex(11).build();
     private static final ServiceProgress SECOND = ServiceProgress.newBuilder().setIndex(12).build();
 
@@ -34,88 +34,88 @@ class ServiceWatchSourceTest {
     }
 
     @Test
-    void goesOnAtAnotherManagerWhenTheStreamBreaks() throws IOException {
+    void resumesOnAnotherManagerWhenTheStreamBreaks() throws IOException {
         try (StubHttpManager killed = StubHttpManager.onUnixSocket(directory.resolve("a"));
                 StubHttpManager other = StubHttpManager.onUnixSocket(directory.resolve("b"))) {
-            killed.answer("WatchService", StubHttpManager.stream(List.of(FIRST), ""));
-            other.answer("WatchService", StubHttpManager.openStream(List.of(SECOND)));
+            killed.respond("WatchService", StubHttpManager.stream(List.of(FIRST), ""));
+            other.respond("WatchService", StubHttpManager.openStream(List.of(SECOND)));
 
-            try (ServiceWatchSource watched = watch(killed, other)) {
-                assertThat(watched.next(LONG)).isEqualTo(new ProgressSource.Changed(FIRST));
-                assertThat(watched.next(LONG)).isEqualTo(new ProgressSource.Changed(SECOND));
+            try (ServiceWatchSource source = watch(killed, other)) {
+                assertThat(source.next(TIMEOUT)).isEqualTo(new ProgressSource.Changed(FIRST));
+                assertThat(source.next(TIMEOUT)).isEqualTo(new ProgressSource.Changed(SECOND));
             }
-            assertThat(request(killed).getMinIndex()).isEqualTo(10);
-            assertThat(request(other))
+            assertThat(firstRequest(killed).getMinIndex()).isEqualTo(10);
+            assertThat(firstRequest(other))
                     .isEqualTo(WatchServiceRequest.newBuilder().setService("redis-id").setMinIndex(11).build());
         }
     }
 
-    private static WatchServiceRequest request(StubHttpManager manager) throws IOException {
+    private static WatchServiceRequest firstRequest(StubHttpManager manager) throws IOException {
         byte[] body = manager.bodies("WatchService").getFirst();
         return WatchServiceRequest.parser().parseFrom(body, 5, body.length - 5);
     }
 
     @Test
-    void tellsThatTheServiceIsGone() throws IOException {
+    void reportsThatTheServiceWasRemoved() throws IOException {
         try (StubHttpManager manager = StubHttpManager.onUnixSocket(directory.resolve("a"))) {
-            manager.answer("WatchService", StubHttpManager.stream(List.of(FIRST), "{}"))
-                    .refuse("WatchService", 404, "not_found", "service redis-id not found");
+            manager.respond("WatchService", StubHttpManager.stream(List.of(FIRST), "{}"))
+                    .reject("WatchService", 404, "not_found", "service redis-id not found");
 
-            try (ServiceWatchSource watched = watch(manager)) {
-                assertThat(watched.next(LONG)).isEqualTo(new ProgressSource.Changed(FIRST));
-                assertThat(watched.next(LONG)).isEqualTo(new ProgressSource.Removed());
+            try (ServiceWatchSource source = watch(manager)) {
+                assertThat(source.next(TIMEOUT)).isEqualTo(new ProgressSource.Changed(FIRST));
+                assertThat(source.next(TIMEOUT)).isEqualTo(new ProgressSource.Removed());
             }
         }
     }
 
     @Test
-    void endsSoonWhenNobodyIsThereAnyMore() throws IOException {
+    void failsQuicklyWhenNoManagerIsListening() throws IOException {
         StubHttpManager manager = StubHttpManager.onUnixSocket(directory.resolve("a"));
         manager.close();
 
-        assertLost(manager, Duration.ofSeconds(3));
+        assertLosesContact(manager, Duration.ofSeconds(3));
     }
 
     @Test
     void givesUpAfterAMinuteWithoutALeader() throws IOException {
         try (StubHttpManager manager = StubHttpManager.onUnixSocket(directory.resolve("a"))) {
-            manager.refuse("WatchService", 503, "unavailable", "no leader");
+            manager.reject("WatchService", 503, "unavailable", "no leader");
 
-            assertLost(manager, Duration.ofSeconds(60));
+            assertLosesContact(manager, Duration.ofSeconds(60));
         }
     }
 
     /** The change was already committed, so the exit code must not suggest that nothing changed. */
-    private void assertLost(StubHttpManager manager, Duration after) {
-        try (ServiceWatchSource watched = watch(manager)) {
-            assertThat(watched.next(LONG)).isInstanceOfSatisfying(ProgressSource.Failed.class, failed -> {
+    private void assertLosesContact(StubHttpManager manager, Duration expectedDelay) {
+        try (ServiceWatchSource source = watch(manager)) {
+            assertThat(source.next(TIMEOUT)).isInstanceOfSatisfying(ProgressSource.Failed.class, failed -> {
                 assertThat(failed.failure().exitCode()).isEqualTo(ExitCode.OUTCOME_UNKNOWN);
                 assertThat(failed.failure())
                         .hasMessageContaining("lost contact with the managers at " + manager.address());
             });
         }
-        assertThat(time.elapsed()).isBetween(after, after.plusSeconds(2));
+        assertThat(time.elapsed()).isBetween(expectedDelay, expectedDelay.plusSeconds(2));
     }
 
     @Test
-    void passesAnErrorOn() throws IOException {
+    void propagatesAnError() throws IOException {
         try (StubHttpManager manager = StubHttpManager.onUnixSocket(directory.resolve("a"))) {
-            manager.refuse("WatchService", 403, "permission_denied", "not you");
+            manager.reject("WatchService", 403, "permission_denied", "not you");
 
-            try (ServiceWatchSource watched = watch(manager)) {
-                assertThat(watched.next(LONG)).isInstanceOfSatisfying(ProgressSource.Failed.class,
+            try (ServiceWatchSource source = watch(manager)) {
+                assertThat(source.next(TIMEOUT)).isInstanceOfSatisfying(ProgressSource.Failed.class,
                         failed -> assertThat(failed.failure()).hasMessage("not you"));
             }
         }
     }
 
     @Test
-    void saysThatNothingHappened() throws IOException {
+    void timesOutWhenThereIsNoUpdate() throws IOException {
         try (StubHttpManager manager = StubHttpManager.onUnixSocket(directory.resolve("a"))) {
-            manager.answer("WatchService", StubHttpManager.openStream(List.of()));
+            manager.respond("WatchService", StubHttpManager.openStream(List.of()));
 
-            try (ServiceWatchSource watched = watch(manager)) {
-                assertThat(watched.next(Duration.ofMillis(1))).isEqualTo(new ProgressSource.TimedOut());
+            try (ServiceWatchSource source = watch(manager)) {
+                assertThat(source.next(Duration.ofMillis(1))).isEqualTo(new ProgressSource.TimedOut());
             }
         }
     }

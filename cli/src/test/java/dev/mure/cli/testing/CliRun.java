@@ -55,14 +55,14 @@ public record CliRun(ExitCode exitCode, String out, String err) {
     private static CliRun of(Map<String, String> variables, TimeSource time, Screen screen, String... arguments) {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         ByteArrayOutputStream err = new ByteArrayOutputStream();
-        int[] ids = {0};
+        int[] requestCounter = {0};
         ExitCode exitCode;
         try (PrintStream outStream = new PrintStream(out, false, StandardCharsets.UTF_8);
                 PrintStream errStream = new PrintStream(err, false, StandardCharsets.UTF_8)) {
             exitCode = new Mure(
                     new CliEnvironment(InputStream.nullInputStream(), outStream, errStream, new HashMap<>(variables),
                             time,
-                            () -> "request-" + ++ids[0], screen, InterruptHooks.NONE))
+                            () -> "request-" + ++requestCounter[0], screen, InterruptHooks.NONE))
                     .run(arguments);
         }
         return new CliRun(exitCode, out.toString(StandardCharsets.UTF_8), err.toString(StandardCharsets.UTF_8));

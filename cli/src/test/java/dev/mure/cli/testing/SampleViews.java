@@ -29,7 +29,7 @@ public final class SampleViews {
 
     private SampleViews() {}
 
-    public static Timestamp at(String time) {
+    public static Timestamp timestamp(String time) {
         Instant instant = Instant.parse(time);
         return Timestamp.newBuilder().setSeconds(instant.getEpochSecond()).setNanos(instant.getNano()).build();
     }
@@ -72,8 +72,8 @@ public final class SampleViews {
                 .setId(REDIS_ID)
                 .setMeta(Meta.newBuilder()
                         .setVersion(1300)
-                        .setCreatedAt(at("2026-11-23T02:48:58.222843264Z"))
-                        .setUpdatedAt(at("2026-11-23T02:48:58.222843264Z")))
+                        .setCreatedAt(timestamp("2026-11-23T02:48:58.222843264Z"))
+                        .setUpdatedAt(timestamp("2026-11-23T02:48:58.222843264Z")))
                 .setSpecVersion(1217)
                 .setSpec(redisSpec())
                 .setRevision(1)

@@ -29,7 +29,7 @@ import java.util.Queue;
 public final class StubHttpManager implements AutoCloseable {
 
     /** Writes the response to a request. */
-    public interface Answer {
+    public interface Response {
         void send(OutputStream out, InputStream in) throws IOException;
     }
 
@@ -39,7 +39,7 @@ public final class StubHttpManager implements AutoCloseable {
     private final ServerSocketChannel server;
     private final Thread thread;
     private final String address;
-    private final Map<String, Queue<Answer>> answers = new HashMap<>();
+    private final Map<String, Queue<Response>> responses = new HashMap<>();
     private final List<Request> requests = new ArrayList<>();
 
     private StubHttpManager(ServerSocketChannel server, String address) {
@@ -68,17 +68,17 @@ public final class StubHttpManager implements AutoCloseable {
         return address;
     }
 
-    public StubHttpManager answer(String method, MessageLite message) {
-        return answer(method, ok(message));
+    public StubHttpManager respond(String method, MessageLite message) {
+        return respond(method, ok(message));
     }
 
-    public synchronized StubHttpManager answer(String method, Answer answer) {
-        answers.computeIfAbsent(method, _ -> new ArrayDeque<>()).add(answer);
+    public synchronized StubHttpManager respond(String method, Response response) {
+        responses.computeIfAbsent(method, _ -> new ArrayDeque<>()).add(response);
         return this;
     }
 
-    public StubHttpManager refuse(String method, int status, String code, String message) {
-        return answer(method, error(status, code, message));
+    public StubHttpManager reject(String method, int status, String code, String message) {
+        return respond(method, error(status, code, message));
     }
 
     /** Returns all requests received so far. */
@@ -97,18 +97,18 @@ public final class StubHttpManager implements AutoCloseable {
         return bodies;
     }
 
-    public static Answer ok(MessageLite message) {
+    public static Response ok(MessageLite message) {
         return (out, _) -> send(out, "200 OK", "application/proto", message.toByteArray());
     }
 
     /** Like {@link #ok}, but sends the body in chunks of a few bytes, as a server is allowed to. */
-    public static Answer okInChunks(MessageLite message) {
+    public static Response okInChunks(MessageLite message) {
         return (out, _) -> {
             write(out, "HTTP/1.1 200 OK\r\ncontent-type: application/proto\r\ntransfer-encoding: chunked\r\n\r\n");
-            ByteBuffer left = message.toByteString().asReadOnlyByteBuffer();
-            while (left.hasRemaining()) {
-                byte[] part = new byte[Math.min(7, left.remaining())];
-                left.get(part);
+            ByteBuffer remaining = message.toByteString().asReadOnlyByteBuffer();
+            while (remaining.hasRemaining()) {
+                byte[] part = new byte[Math.min(7, remaining.remaining())];
+                remaining.get(part);
                 write(out, Integer.toHexString(part.length) + ";note=x\r\n");
                 out.write(part);
                 write(out, "\r\n");
@@ -117,14 +117,14 @@ public final class StubHttpManager implements AutoCloseable {
         };
     }
 
-    public static Answer error(int status, String code, String message) {
+    public static Response error(int status, String code, String message) {
         return (out, _) -> send(out, status + " X", "application/json",
                 ("{\"code\":\"" + code + "\",\"details\":[{\"type\":\"x\"}],\"message\":\"" + message + "\"}")
                         .getBytes(StandardCharsets.UTF_8));
     }
 
     /** Returns the error that a manager sends when quorum is lost. */
-    public static Answer quorumLost(String message) {
+    public static Response quorumLost(String message) {
         return (out, _) -> send(out, "503 X", "application/json",
                 ("{\"code\":\"unavailable\",\"message\":\"" + message
                         + "\",\"details\":[{\"type\":\"mure.v1.QuorumLost\",\"value\":\"\"}]}")
@@ -132,27 +132,27 @@ public final class StubHttpManager implements AutoCloseable {
     }
 
     /** Reads the request and closes the connection without responding. */
-    public static Answer breakOff() {
+    public static Response disconnect() {
         return (_, _) -> {};
     }
 
     /** Streams the messages, followed by {@code end}: the end-of-stream JSON, or empty for a stream that breaks. */
-    public static Answer stream(List<? extends MessageLite> messages, String end) {
+    public static Response stream(List<? extends MessageLite> messages, String end) {
         return (out, _) -> {
             write(out,
                     "HTTP/1.1 200 OK\r\nContent-Type: application/connect+proto\r\nTransfer-Encoding: chunked\r\n\r\n");
             for (MessageLite message : messages) {
-                chunk(out, enveloped(0, message.toByteArray()));
+                writeChunk(out, envelope(0, message.toByteArray()));
             }
             if (!end.isEmpty()) {
-                chunk(out, enveloped(2, end.getBytes(StandardCharsets.UTF_8)));
+                writeChunk(out, envelope(2, end.getBytes(StandardCharsets.UTF_8)));
                 write(out, "0\r\n\r\n");
             }
         };
     }
 
     /** Streams the messages, then keeps the stream open until the client disconnects. */
-    public static Answer openStream(List<? extends MessageLite> messages) {
+    public static Response openStream(List<? extends MessageLite> messages) {
         return (out, in) -> {
             stream(messages, "").send(out, in);
             out.flush();
@@ -193,23 +193,23 @@ public final class StubHttpManager implements AutoCloseable {
         try (client) {
             InputStream in = Channels.newInputStream(client);
             OutputStream out = Channels.newOutputStream(client);
-            Request request = read(in);
-            next(request).send(out, in);
+            Request request = readRequest(in);
+            nextResponse(request).send(out, in);
         } catch (IOException e) {
             // The client disconnected, which some tests do on purpose.
         }
     }
 
-    private synchronized Answer next(Request request) {
+    private synchronized Response nextResponse(Request request) {
         requests.add(request);
-        Queue<Answer> queue = answers.get(request.method());
+        Queue<Response> queue = responses.get(request.method());
         if (queue == null) {
             return error(501, "unimplemented", "the fake has no answer to " + request.method());
         }
         return queue.size() > 1 ? queue.remove() : queue.element();
     }
 
-    private static Request read(InputStream in) throws IOException {
+    private static Request readRequest(InputStream in) throws IOException {
         String line = readLine(in);
         Map<String, String> headers = new HashMap<>();
         for (String header = readLine(in); !header.isEmpty(); header = readLine(in)) {
@@ -235,17 +235,17 @@ public final class StubHttpManager implements AutoCloseable {
         return line.toString(StandardCharsets.US_ASCII);
     }
 
-    private static void send(OutputStream out, String status, String type, byte[] body) throws IOException {
-        write(out, "HTTP/1.1 " + status + "\r\nContent-Type: " + type + "; charset=utf-8\r\nContent-Length: "
+    private static void send(OutputStream out, String status, String contentType, byte[] body) throws IOException {
+        write(out, "HTTP/1.1 " + status + "\r\nContent-Type: " + contentType + "; charset=utf-8\r\nContent-Length: "
                 + body.length + "\r\n\r\n");
         out.write(body);
     }
 
-    private static byte[] enveloped(int flags, byte[] message) {
+    private static byte[] envelope(int flags, byte[] message) {
         return ByteBuffer.allocate(5 + message.length).put((byte) flags).putInt(message.length).put(message).array();
     }
 
-    private static void chunk(OutputStream out, byte[] bytes) throws IOException {
+    private static void writeChunk(OutputStream out, byte[] bytes) throws IOException {
         write(out, Integer.toHexString(bytes.length) + "\r\n");
         out.write(bytes);
         write(out, "\r\n");

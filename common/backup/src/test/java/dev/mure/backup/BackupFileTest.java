@@ -30,20 +30,20 @@ class BackupFileTest {
 
     private static final BackupHeader HEADER =
             BackupHeader.newBuilder().setClusterId("c1").setIndex(42).setMureVersion("9").build();
-    private static final Passphrase RIGHT = Passphrase.of("test", "correct horse");
-    private static final int CHECKSUM = 32;
+    private static final Passphrase PASSPHRASE = Passphrase.of("test", "correct horse");
+    private static final int CHECKSUM_BYTES = 32;
     /** Memory cost that makes key derivation cheap. */
-    private static final int LIGHT_KIB = 64;
+    private static final int CHEAP_MEMORY_KIB = 64;
 
     @TempDir
     Path dir;
 
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 65_535, 65_536, 65_537, 300_000})
-    void whatWasWrittenIsRead(int size) throws IOException {
+    void contentRoundTrips(int size) throws IOException {
         byte[] content = content(size);
-        for (Optional<Passphrase> passphrase : List.of(Optional.<Passphrase>empty(), Optional.of(RIGHT))) {
-            Path file = write("b" + passphrase.isPresent(), content, passphrase, lightSeal());
+        for (Optional<Passphrase> passphrase : List.of(Optional.<Passphrase>empty(), Optional.of(PASSPHRASE))) {
+            Path file = write("b" + passphrase.isPresent(), content, passphrase, cheapSeal());
             BackupReader reader = BackupReader.open(file);
             assertThat(reader.isEncrypted()).isEqualTo(passphrase.isPresent());
             assertThat(reader.header().toBuilder().clearSeal().build()).isEqualTo(HEADER);
@@ -52,36 +52,36 @@ class BackupFileTest {
     }
 
     @Test
-    void itIsForItsOwnerOnlyAndNothingLiesBesideIt() throws IOException {
+    void isOwnerOnlyAndLeavesNoTemporaryFile() throws IOException {
         Path file = write("b", content(10), Optional.empty());
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file))).isEqualTo("rw-------");
-        assertThat(names()).containsExactly("b");
+        assertThat(fileNames()).containsExactly("b");
     }
 
     @Test
-    void whatIsNotPublishedLeavesTheOldFileAlone() throws IOException {
+    void uncommittedBackupLeavesTheOldFileUntouched() throws IOException {
         Path file = write("b", content(10), Optional.empty());
         byte[] before = Files.readAllBytes(file);
         try (BackupWriter writer = BackupWriter.create(file, HEADER, Optional.empty(), new SecureRandom())) {
             writer.write(ByteString.copyFrom(content(200_000)));
         }
         assertThat(Files.readAllBytes(file)).isEqualTo(before);
-        assertThat(names()).containsExactly("b");
+        assertThat(fileNames()).containsExactly("b");
     }
 
     @Test
-    void withAPassphraseNothingOfTheContentIsInTheFile() throws IOException {
+    void encryptedBackupContainsNoPlaintext() throws IOException {
         byte[] secret = "the private key of the cluster".getBytes(StandardCharsets.UTF_8);
         assertThat(contains(write("clear", secret, Optional.empty()), secret)).isTrue();
-        Path sealed = write("sealed", secret, Optional.of(RIGHT));
+        Path sealed = write("sealed", secret, Optional.of(PASSPHRASE));
         assertThat(contains(sealed, secret)).isFalse();
-        assertThat(Files.readAllBytes(write("again", secret, Optional.of(RIGHT)))).as("a salt of its own")
+        assertThat(Files.readAllBytes(write("again", secret, Optional.of(PASSPHRASE)))).as("a salt of its own")
                 .isNotEqualTo(Files.readAllBytes(sealed));
     }
 
     @Test
-    void aWrongPassphraseIsToldFromDamage() throws IOException {
-        BackupReader reader = BackupReader.open(write("b", content(10), Optional.of(RIGHT)));
+    void distinguishesAWrongPassphraseFromCorruption() throws IOException {
+        BackupReader reader = BackupReader.open(write("b", content(10), Optional.of(PASSPHRASE)));
         assertThatThrownBy(() -> read(reader, Optional.of(Passphrase.of("test", "correct house"))))
                 .isInstanceOf(UnreadableBackupException.class).hasMessageContaining("the passphrase is wrong");
         assertThatThrownBy(() -> read(reader, Optional.empty()))
@@ -90,59 +90,59 @@ class BackupFileTest {
 
     /** The first releases treated a byte order mark as part of the passphrase. */
     @Test
-    void whatWasSealedWithAMarkedFileOpensWithThatFile() throws IOException {
+    void opensABackupWhosePassphraseIncludedAByteOrderMark() throws IOException {
         Path sealed = write("b", content(10), Optional.of(Passphrase.of("test", "\uFEFFcorrect horse")));
-        Path marked = Files.writeString(dir.resolve("passphrase"), "\uFEFFcorrect horse\r\n");
-        assertThat(read(BackupReader.open(sealed), Optional.of(Passphrase.ofFile(marked)))).isEqualTo(content(10));
+        Path fileWithBom = Files.writeString(dir.resolve("passphrase"), "\uFEFFcorrect horse\r\n");
+        assertThat(read(BackupReader.open(sealed), Optional.of(Passphrase.ofFile(fileWithBom)))).isEqualTo(content(10));
     }
 
     @Test
-    void everyLostEndAndEveryChangedByteIsFound() throws IOException {
+    void detectsTruncationAndChangedBytes() throws IOException {
         Path file = write("b", content(70_000), Optional.empty());
-        byte[] whole = Files.readAllBytes(file);
-        for (int length = 0; length < whole.length; length += length < 100 ? 1 : 4_999) {
-            Files.write(file, Arrays.copyOf(whole, length));
+        byte[] original = Files.readAllBytes(file);
+        for (int length = 0; length < original.length; length += length < 100 ? 1 : 4_999) {
+            Files.write(file, Arrays.copyOf(original, length));
             assertThatThrownBy(() -> BackupReader.open(file)).as("first %s bytes", length)
                     .isInstanceOf(UnreadableBackupException.class);
         }
-        for (int at = 0; at < whole.length; at += at < 100 ? 1 : 4_999) {
-            byte[] changed = whole.clone();
-            changed[at] ^= 1;
+        for (int offset = 0; offset < original.length; offset += offset < 100 ? 1 : 4_999) {
+            byte[] changed = original.clone();
+            changed[offset] ^= 1;
             Files.write(file, changed);
-            assertThatThrownBy(() -> BackupReader.open(file)).as("byte %s", at)
+            assertThatThrownBy(() -> BackupReader.open(file)).as("byte %s", offset)
                     .isInstanceOf(UnreadableBackupException.class);
         }
-        Files.write(file, Arrays.copyOf(whole, whole.length + 1));
+        Files.write(file, Arrays.copyOf(original, original.length + 1));
         assertThatThrownBy(() -> BackupReader.open(file)).isInstanceOf(UnreadableBackupException.class);
     }
 
     /** Simulates an attacker who can write the file and recompute the checksum, but does not have the passphrase. */
     @Test
-    void chunksCantBeChangedMovedOrCutOffBehindTheChecksum() throws IOException {
-        int chunk = Integer.BYTES + 65_536 + 16;
-        Path file = write("b", content(3 * 65_536), Optional.of(RIGHT), lightSeal());
-        byte[] whole = Files.readAllBytes(file);
-        int chunks = whole.length - CHECKSUM - 3 * chunk;
-        byte[] head = Arrays.copyOf(whole, chunks);
-        byte[] first = Arrays.copyOfRange(whole, chunks, chunks + chunk);
-        byte[] second = Arrays.copyOfRange(whole, chunks + chunk, chunks + 2 * chunk);
-        byte[] third = Arrays.copyOfRange(whole, chunks + 2 * chunk, chunks + 3 * chunk);
+    void detectsTamperedChunksDespiteAValidChecksum() throws IOException {
+        int chunkSize = Integer.BYTES + 65_536 + 16;
+        Path file = write("b", content(3 * 65_536), Optional.of(PASSPHRASE), cheapSeal());
+        byte[] original = Files.readAllBytes(file);
+        int chunksOffset = original.length - CHECKSUM_BYTES - 3 * chunkSize;
+        byte[] preamble = Arrays.copyOf(original, chunksOffset);
+        byte[] first = Arrays.copyOfRange(original, chunksOffset, chunksOffset + chunkSize);
+        byte[] second = Arrays.copyOfRange(original, chunksOffset + chunkSize, chunksOffset + 2 * chunkSize);
+        byte[] third = Arrays.copyOfRange(original, chunksOffset + 2 * chunkSize, chunksOffset + 3 * chunkSize);
         byte[] secondAsLast = second.clone();
         secondAsLast[0] |= (byte) 0x80;
-        byte[] otherHead = head.clone();
-        otherHead[head.length - 1] ^= 1;
+        byte[] alteredPreamble = preamble.clone();
+        alteredPreamble[preamble.length - 1] ^= 1;
 
-        assertThat(readForged(file, head, first, second, third)).hasSize(3 * 65_536);
-        assertForged(file, head, second, first, third);
-        assertForged(file, head, first, third);
-        assertForged(file, head, first, secondAsLast);
-        assertForged(file, head, first, second);
-        assertForged(file, head, first, second, third, third);
-        assertForged(file, otherHead, first, second, third);
+        assertThat(readForged(file, preamble, first, second, third)).hasSize(3 * 65_536);
+        assertForgeryDetected(file, preamble, second, first, third);
+        assertForgeryDetected(file, preamble, first, third);
+        assertForgeryDetected(file, preamble, first, secondAsLast);
+        assertForgeryDetected(file, preamble, first, second);
+        assertForgeryDetected(file, preamble, first, second, third, third);
+        assertForgeryDetected(file, alteredPreamble, first, second, third);
     }
 
     @Test
-    void aNewerVersionAndOtherFilesAreToldApart() throws IOException {
+    void distinguishesANewerVersionFromAnUnrelatedFile() throws IOException {
         Path file = write("b", content(10), Optional.empty());
         byte[] newer = Files.readAllBytes(file);
         newer[11] = 2;
@@ -154,24 +154,24 @@ class BackupFileTest {
     }
 
     @Test
-    void aFileCantAskForAllMemory() throws IOException {
+    void rejectsAnExcessiveMemoryCost() throws IOException {
         BackupHeader greedy = HEADER.toBuilder()
                 .setSeal(ChunkCodec.Encrypted.newSeal(new SecureRandom()).toBuilder().setMemoryKib(1 << 24))
                 .build();
-        byte[] head = BackupFormat.preamble(greedy).bytes().toByteArray();
+        byte[] preamble = BackupFormat.preamble(greedy).bytes().toByteArray();
         Path file = dir.resolve("greedy");
-        Files.write(file, concat(head, BackupFormat.sha256().digest(head)));
+        Files.write(file, concat(preamble, BackupFormat.sha256().digest(preamble)));
         assertThatThrownBy(() -> BackupReader.open(file)).hasMessageContaining("does not support");
     }
 
-    private static void assertForged(Path file, byte[]... parts) {
+    private static void assertForgeryDetected(Path file, byte[]... parts) {
         assertThatThrownBy(() -> readForged(file, parts)).isInstanceOf(UnreadableBackupException.class);
     }
 
     private static byte[] readForged(Path file, byte[]... parts) throws IOException {
         byte[] before = concat(parts);
         Files.write(file, concat(before, BackupFormat.sha256().digest(before)));
-        return read(BackupReader.open(file), Optional.of(RIGHT));
+        return read(BackupReader.open(file), Optional.of(PASSPHRASE));
     }
 
     private static byte[] concat(byte[]... parts) {
@@ -180,8 +180,8 @@ class BackupFileTest {
         return all.array();
     }
 
-    private static BackupSeal lightSeal() {
-        return ChunkCodec.Encrypted.newSeal(new SecureRandom()).toBuilder().setMemoryKib(LIGHT_KIB).setPasses(1)
+    private static BackupSeal cheapSeal() {
+        return ChunkCodec.Encrypted.newSeal(new SecureRandom()).toBuilder().setMemoryKib(CHEAP_MEMORY_KIB).setPasses(1)
                 .build();
     }
 
@@ -213,17 +213,17 @@ class BackupFileTest {
         return content;
     }
 
-    private static boolean contains(Path file, byte[] wanted) throws IOException {
+    private static boolean contains(Path file, byte[] needle) throws IOException {
         byte[] all = Files.readAllBytes(file);
-        for (int at = 0; at + wanted.length <= all.length; at++) {
-            if (MessageDigest.isEqual(Arrays.copyOfRange(all, at, at + wanted.length), wanted)) {
+        for (int offset = 0; offset + needle.length <= all.length; offset++) {
+            if (MessageDigest.isEqual(Arrays.copyOfRange(all, offset, offset + needle.length), needle)) {
                 return true;
             }
         }
         return false;
     }
 
-    private Stream<String> names() throws IOException {
+    private Stream<String> fileNames() throws IOException {
         try (Stream<Path> files = Files.list(dir)) {
             return files.map(path -> String.valueOf(path.getFileName())).toList().stream();
         }

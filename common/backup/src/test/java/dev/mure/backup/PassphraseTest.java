@@ -29,7 +29,7 @@ class PassphraseTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|',
             value = {"correct horse", "'correct horse\n'", "'correct horse\r\n'", "'\uFEFFcorrect horse\r\n\r\n'"})
-    void theOnlyLineOfAFileIsIt(String text) throws IOException {
+    void readsTheSingleLineOfAFile(String text) throws IOException {
         Path file = Files.writeString(dir.resolve("p"), text);
         assertThat(Passphrase.ofFile(file).deriveKey(SEAL))
                 .isEqualTo(Passphrase.of("x", "correct horse").deriveKey(SEAL));
@@ -41,7 +41,7 @@ class PassphraseTest {
         "''|a passphrase must have at least 8 characters",
         "'two long lines\nof text\n'|has more than one line"
     })
-    void whatIsNoneIsSaidWithoutRepeatingIt(String text, String message) throws IOException {
+    void rejectsAnInvalidPassphraseWithoutEchoingIt(String text, String message) throws IOException {
         Path file = Files.writeString(dir.resolve("p"), text);
         assertThatThrownBy(() -> Passphrase.ofFile(file)).isInstanceOf(IllegalArgumentException.class)
                 .hasMessageStartingWith("--passphrase-file " + file).hasMessageContaining(message)
@@ -50,26 +50,26 @@ class PassphraseTest {
     }
 
     @Test
-    void aNewOneIsAskedForTwice() {
-        assertThat(Passphrase.promptForNew(typing("correct horse", "correct horse")).deriveKey(SEAL))
-                .isEqualTo(Passphrase.promptForExisting(typing("correct horse")).deriveKey(SEAL));
-        assertThatThrownBy(() -> Passphrase.promptForNew(typing("correct horse", "correct house")))
+    void promptsTwiceForANewPassphrase() {
+        assertThat(Passphrase.promptForNew(promptReturning("correct horse", "correct horse")).deriveKey(SEAL))
+                .isEqualTo(Passphrase.promptForExisting(promptReturning("correct horse")).deriveKey(SEAL));
+        assertThatThrownBy(() -> Passphrase.promptForNew(promptReturning("correct horse", "correct house")))
                 .hasMessage("--passphrase: the passphrases do not match");
-        assertThatThrownBy(() -> Passphrase.promptForNew(typing("short", "short"))).hasMessageContaining("at least 8");
-        assertThatThrownBy(() -> Passphrase.promptForNew(typing()))
+        assertThatThrownBy(() -> Passphrase.promptForNew(promptReturning("short", "short"))).hasMessageContaining("at least 8");
+        assertThatThrownBy(() -> Passphrase.promptForNew(promptReturning()))
                 .hasMessage("--passphrase needs a terminal, and there is none: use --passphrase-file");
     }
 
     /** The expected key comes from an independent implementation of RFC 9106 (Python's cryptography package). */
     @Test
-    void theKeyIsArgon2ids() {
+    void derivesTheKeyWithArgon2id() {
         BackupSeal seal = SEAL.toBuilder().setPasses(3).setLanes(4).build();
         assertThat(HexFormat.of().formatHex(Passphrase.of("x", "correct horse").deriveKey(seal)))
                 .isEqualTo("d0266a319d5004c687423de9f9af630e2c0d70ba0b1eee8de6383bdeae80fcce");
     }
 
-    private static PassphrasePrompt typing(String... lines) {
-        Queue<String> left = new ArrayDeque<>(List.of(lines));
-        return _ -> Optional.ofNullable(left.poll());
+    private static PassphrasePrompt promptReturning(String... lines) {
+        Queue<String> remaining = new ArrayDeque<>(List.of(lines));
+        return _ -> Optional.ofNullable(remaining.poll());
     }
 }

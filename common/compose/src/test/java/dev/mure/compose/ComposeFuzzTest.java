@@ -24,8 +24,8 @@ class ComposeFuzzTest {
     private static final Fuzz FUZZ = Fuzz.allowing(ComposeException.class);
 
     @Test
-    void takesOrRefusesSpoiltFiles(@TempDir Path directory) throws IOException {
-        FUZZ.fuzzStrings(texts(), yaml -> read(yaml, directory));
+    void acceptsOrRejectsMutatedFiles(@TempDir Path directory) throws IOException {
+        FUZZ.fuzzStrings(sampleTexts(), yaml -> loadAndCheck(yaml, directory));
     }
 
     /**
@@ -33,62 +33,62 @@ class ComposeFuzzTest {
      * from other files.
      */
     @Test
-    void takesOrRefusesAnythingInAnyPlace(@TempDir Path directory) throws IOException {
+    void acceptsOrRejectsAnyValueInAnyPosition(@TempDir Path directory) throws IOException {
         List<YamlValue> documents =
-                texts().stream().map(text -> YamlReader.read("sample", text, new ExpansionBudget()).getFirst())
+                sampleTexts().stream().map(text -> YamlReader.read("sample", text, new ExpansionBudget()).getFirst())
                         .toList();
-        List<YamlValue> parts = documents.stream().flatMap(ComposeFuzzTest::parts).toList();
+        List<YamlValue> nodes = documents.stream().flatMap(ComposeFuzzTest::allNodes).toList();
         for (int run = 0; run < Fuzz.runs(); run++) {
             Random random = Fuzz.random(run);
             YamlValue document = documents.get(random.nextInt(documents.size()));
-            String earlier = random.nextBoolean() ? YamlWriter.write(document) + "---\n" : "";
-            FUZZ.fuzzStrings(List.of(earlier + YamlWriter.write(mixed(document, parts, random))), 0,
-                    yaml -> read(yaml, directory));
+            String firstDocument = random.nextBoolean() ? YamlWriter.write(document) + "---\n" : "";
+            FUZZ.fuzzStrings(List.of(firstDocument + YamlWriter.write(splice(document, nodes, random))), 0,
+                    yaml -> loadAndCheck(yaml, directory));
         }
     }
 
     @Test
-    void takesOrRefusesSpoiltVariables(@TempDir Path directory) throws IOException {
+    void acceptsOrRejectsMutatedEnvFiles(@TempDir Path directory) throws IOException {
         FUZZ.fuzzBytes(List.of(Files.readAllBytes(SampleStack.ROOT.resolve("compose/.env")),
                 Files.readAllBytes(SampleStack.ROOT.resolve("docker/parts/app.env"))), bytes -> {
                     Files.write(directory.resolve("app.env"), bytes);
-                    read("services: {a: {image: a, env_file: app.env}, b: {image: b, env_file: [path: app.env]}}",
+                    loadAndCheck("services: {a: {image: a, env_file: app.env}, b: {image: b, env_file: [path: app.env]}}",
                             directory);
                 });
     }
 
     /** Checks that the config of an accepted file is accepted too, and is a fixed point of {@code config()}. */
-    private static void read(String yaml, Path directory) {
-        ComposeProject project = SampleStack.piped(yaml, directory, SampleStack.SHELL);
+    private static void loadAndCheck(String yaml, Path directory) {
+        ComposeProject project = SampleStack.fromStdin(yaml, directory, SampleStack.SHELL);
         if (!yaml.contains("file")) {
             project.check();
         }
         String config = project.config();
-        assertThatCode(() -> assertThat(SampleStack.piped(config, directory, Map.of()).config()).isEqualTo(config))
+        assertThatCode(() -> assertThat(SampleStack.fromStdin(config, directory, Map.of()).config()).isEqualTo(config))
                 .doesNotThrowAnyException();
     }
 
     /** Omits samples that reference other files, because a mutated path could read any file on the host. */
-    private static List<String> texts() throws IOException {
-        List<String> texts = new ArrayList<>();
+    private static List<String> sampleTexts() throws IOException {
+        List<String> sampleTexts = new ArrayList<>();
         for (SampleStack sample : SampleStack.all()) {
-            texts.add(sample.text().replaceAll("(?m)^#.*\n", ""));
+            sampleTexts.add(sample.text().replaceAll("(?m)^#.*\n", ""));
         }
-        texts.removeIf(Pattern.compile("_file:|include:|extends:").asPredicate());
-        return texts;
+        sampleTexts.removeIf(Pattern.compile("_file:|include:|extends:").asPredicate());
+        return sampleTexts;
     }
 
-    private static Stream<YamlValue> parts(YamlValue value) {
-        return Stream.concat(Stream.of(value), value.children().stream().flatMap(ComposeFuzzTest::parts));
+    private static Stream<YamlValue> allNodes(YamlValue value) {
+        return Stream.concat(Stream.of(value), value.children().stream().flatMap(ComposeFuzzTest::allNodes));
     }
 
-    private static YamlValue mixed(YamlValue value, List<YamlValue> parts, Random random) {
+    private static YamlValue splice(YamlValue value, List<YamlValue> nodes, Random random) {
         if (random.nextInt(20) == 0) {
-            return parts.get(random.nextInt(parts.size()));
+            return nodes.get(random.nextInt(nodes.size()));
         }
         if (value.isMapping()) {
-            return value.mapEntries((_, part) -> mixed(part, parts, random));
+            return value.mapEntries((_, child) -> splice(child, nodes, random));
         }
-        return value.isList() ? value.mapItems(part -> mixed(part, parts, random)) : value;
+        return value.isList() ? value.mapItems(child -> splice(child, nodes, random)) : value;
     }
 }

@@ -20,7 +20,7 @@ class ComposeProjectTest {
     }
 
     @Test
-    void takesVariablesFromBesideTheFileOrFromTheFilesGiven() throws IOException {
+    void readsVariablesFromTheAdjacentDotEnvOrTheGivenFiles() throws IOException {
         String yaml = "name: ${A}-${B:-none}\nservices:\n  web: {image: web}";
         Files.writeString(directory.resolve("app/.env"), "A=beside\nB=too");
         Files.writeString(directory.resolve("first"), "A=first");
@@ -34,7 +34,7 @@ class ComposeProjectTest {
     }
 
     @Test
-    void readsSecretsOnlyForTheStackAndByteForByte() throws IOException {
+    void readsSecretsVerbatimAndOnlyForDeployment() throws IOException {
         Files.writeString(directory.resolve("app/.env"), "B=hunter2\nUNUSED=a$hunter2\nCOMPOSE_PROFILES=a, b");
         ComposeProject project = load(
                 "services: {web: {image: web, profiles: [b]}}\nsecrets: {a: {file: key}, b: {environment: B}}", true);
@@ -46,7 +46,7 @@ class ComposeProjectTest {
     }
 
     @Test
-    void namesBlanksThatStayInAValue() throws IOException {
+    void warnsAboutTrailingWhitespaceInAValue() throws IOException {
         Files.writeString(directory.resolve("app/web.env"), "A=1\nB=2 ");
 
         assertThat(load("services: {web: {image: web, env_file: web.env}}", true).warnings()).singleElement().asString()
@@ -54,7 +54,7 @@ class ComposeProjectTest {
     }
 
     @Test
-    void leavesVariablesForLater() throws IOException {
+    void keepsVariablesWhenInterpolationIsOff() throws IOException {
         String yaml = """
                 services:
                   web:
@@ -70,8 +70,8 @@ class ComposeProjectTest {
                 """;
         Map<String, String> shell = Map.of("N", "4");
 
-        assertThat(SampleStack.piped(load(yaml, false).config(), directory, shell).stack("shop"))
-                .isEqualTo(SampleStack.piped(yaml, directory, shell).stack("shop"));
+        assertThat(SampleStack.fromStdin(load(yaml, false).config(), directory, shell).stack("shop"))
+                .isEqualTo(SampleStack.fromStdin(yaml, directory, shell).stack("shop"));
     }
 
     private ComposeProject load(String yaml, boolean interpolate, String... envFiles) throws IOException {

@@ -34,7 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Tag("random")
 class ComposeWriterTest {
-    private static final List<String> PIECES =
+    private static final List<String> FRAGMENTS =
             List.of("a", "shop_", "$", "${A}", "\n", "\r\n", " ", "\t", ": ", " #", "'", "\"", "\\", "- ",
                     "null", "yes", "0444", "1.10", "<<", "~", "{{.Task.Slot}}", "é🙂", "\u0085", "\u2028", "\u001b",
                     "\uFEFF", "---", "=", "\u00a0");
@@ -48,21 +48,21 @@ class ComposeWriterTest {
     }
 
     @Test
-    void noFieldOfTheSchemaIsLost() {
-        Set<FieldDescriptor> survived = new HashSet<>();
+    void preservesEverySchemaField() {
+        Set<FieldDescriptor> preserved = new HashSet<>();
         for (int run = 0; run < Math.max(200, Fuzz.runs() / 4); run++) {
             Random random = Fuzz.random(run);
             StackSpec stack = StackSpec.newBuilder().setName("shop")
-                    .addServices(service("shop_web", random))
-                    .addServices(service("web", random).addDependsOn("shop_web")).build();
-            StackSpec again = again(stack);
+                    .addServices(randomService("shop_web", random))
+                    .addServices(randomService("web", random).addDependsOn("shop_web")).build();
+            StackSpec reparsed = roundTrip(stack);
 
-            assertThat(SampleStack.specs(again)).as("run " + run).isEqualTo(SampleStack.specs(stack));
-            assertThat(again.getServices(1).getDependsOnList()).containsExactly("shop_web");
-            SampleStack.specs(again).forEach(spec -> collect(spec, survived));
+            assertThat(SampleStack.normalizedSpecs(reparsed)).as("run " + run).isEqualTo(SampleStack.normalizedSpecs(stack));
+            assertThat(reparsed.getServices(1).getDependsOnList()).containsExactly("shop_web");
+            SampleStack.normalizedSpecs(reparsed).forEach(spec -> collectSetFields(spec, preserved));
         }
-        assertThat(survived).containsAll(
-                fields(ServiceSpec.getDescriptor()).filter(field -> !DERIVED.contains(field.getName())).toList());
+        assertThat(preserved).containsAll(
+                allFields(ServiceSpec.getDescriptor()).filter(field -> !DERIVED.contains(field.getName())).toList());
     }
 
     @Test
@@ -73,19 +73,19 @@ class ComposeWriterTest {
                 Stream.of(ByteString.EMPTY, ByteString.copyFrom(binary),
                         ByteString.copyFromUtf8("$".repeat(1_000_000))),
                 IntStream.range(0, Fuzz.runs())
-                        .mapToObj(run -> ByteString.copyFromUtf8("a\n".repeat(run % 2) + text(Fuzz.random(run)))))
+                        .mapToObj(run -> ByteString.copyFromUtf8("a\n".repeat(run % 2) + randomString(Fuzz.random(run)))))
                 .forEach(data -> {
                     StackSpec stack =
-                            SampleStack.piped("services: {web: {image: web}}", directory, Map.of()).stack("shop")
+                            SampleStack.fromStdin("services: {web: {image: web}}", directory, Map.of()).stack("shop")
                                     .toBuilder()
                                     .addConfigs(StackFile.newBuilder().setName("shop_site").setData(data)).build();
 
-                    assertThat(again(stack).getConfigs(0).getData()).isEqualTo(data);
+                    assertThat(roundTrip(stack).getConfigs(0).getData()).isEqualTo(data);
                 });
     }
 
     @Test
-    void writesAServiceThatWasMadeByHand() throws IOException {
+    void writesAManuallyCreatedService() throws IOException {
         StackSpec stack = TextFormat.parse("""
                 name: "shop"
                 services { spec {
@@ -118,23 +118,23 @@ class ComposeWriterTest {
                   old:
                     external: true
                 """);
-        assertThat(again(stack)).isEqualTo(stack);
+        assertThat(roundTrip(stack)).isEqualTo(stack);
     }
 
-    private StackSpec again(StackSpec stack) {
+    private StackSpec roundTrip(StackSpec stack) {
         // Skip validation: random specs need not be valid.
-        return SampleStack.piped(ComposeWriter.write(stack), directory, Map.of("A", "from the shell"))
+        return SampleStack.fromStdin(ComposeWriter.write(stack), directory, Map.of("A", "from the shell"))
                 .stack("shop", (_, _) -> {});
     }
 
     /** Returns a random service, limited to values that a manager could store. */
-    private static StackService.Builder service(String name, Random random) {
-        ServiceSpec.Builder spec = ((ServiceSpec) any(ServiceSpec.newBuilder(), random)).toBuilder().setName(name);
+    private static StackService.Builder randomService(String name, Random random) {
+        ServiceSpec.Builder spec = ((ServiceSpec) randomValue(ServiceSpec.newBuilder(), random)).toBuilder().setName(name);
         ContainerSpec.Builder container = spec.getTaskBuilder().getContainerBuilder().setImage("web");
         container.getMountsBuilderList().forEach(mount -> mount.setTarget('/' + mount.getTarget())
                 .setSource((mount.getType() == Mount.Type.BIND ? "/" : "") + mount.getSource()));
-        container.getSecretsBuilderList().forEach(secret -> secret.setSecretName(text(random)));
-        container.getConfigsBuilderList().forEach(config -> config.setConfigName(text(random)));
+        container.getSecretsBuilderList().forEach(secret -> secret.setSecretName(randomString(random)));
+        container.getConfigsBuilderList().forEach(config -> config.setConfigName(randomString(random)));
         for (int i = 0; i < container.getEnvCount(); i++) {
             container.setEnv(i, "ABC".charAt(random.nextInt(3)) + "=" + container.getEnv(i));
         }
@@ -142,7 +142,7 @@ class ComposeWriterTest {
                 .forEach(network -> network
                         .setTarget(oneOf(List.of("host", "default", "shop_default", "shop_back", "back"), random)));
         spec.getTaskBuilder().getPlacementBuilder().getPreferencesBuilderList()
-                .forEach(preference -> preference.getSpreadBuilder().setSpreadDescriptor(text(random)));
+                .forEach(preference -> preference.getSpreadBuilder().setSpreadDescriptor(randomString(random)));
         spec.getTaskBuilder().getPortsBuilderList().forEach(port -> port.setTargetPort(80));
         spec.getEndpointBuilder().getPortsBuilderList()
                 .forEach(port -> port.setTargetPort(80)
@@ -150,28 +150,28 @@ class ComposeWriterTest {
         return StackService.newBuilder().setSpec(spec);
     }
 
-    private static Message any(Message.Builder message, Random random) {
+    private static Message randomValue(Message.Builder message, Random random) {
         for (FieldDescriptor field : message.getDescriptorForType().getFields()) {
             if (SpecDocument.isLabels(field)) {
-                message.setField(field, Stream.generate(() -> text(random)).limit(random.nextInt(3)).distinct().sorted()
-                        .map(key -> Label.newBuilder().setKey(key).setValue(random.nextBoolean() ? "" : text(random))
+                message.setField(field, Stream.generate(() -> randomString(random)).limit(random.nextInt(3)).distinct().sorted()
+                        .map(key -> Label.newBuilder().setKey(key).setValue(random.nextBoolean() ? "" : randomString(random))
                                 .build())
                         .toList());
             } else if (field.isRepeated()) {
                 message.setField(field,
-                        Stream.generate(() -> any(message, field, random)).limit(random.nextInt(3)).toList());
+                        Stream.generate(() -> randomValue(message, field, random)).limit(random.nextInt(3)).toList());
             } else if (random.nextInt(3) > 0 || field.getJavaType() == FieldDescriptor.JavaType.ENUM) {
-                message.setField(field, any(message, field, random));
+                message.setField(field, randomValue(message, field, random));
             }
         }
         return message.build();
     }
 
-    private static Object any(Message.Builder parent, FieldDescriptor field, Random random) {
+    private static Object randomValue(Message.Builder parent, FieldDescriptor field, Random random) {
         return switch (field.getJavaType()) {
             case STRING -> field.isRepeated() && !field.getName().equals("aliases") && random.nextInt(10) == 0
                     ? ""
-                    : text(random);
+                    : randomString(random);
             case BOOLEAN -> true;
             case INT -> oneOf(List.of(0, 1, 3, 444, 0777), random);
             case LONG -> oneOf(List.of(0L, 1L, 1025L, 3L << 30), random);
@@ -182,33 +182,33 @@ class ComposeWriterTest {
                         .setNanos(1500 * random.nextInt(2)).build();
                 case Share.Builder share ->
                         (random.nextBoolean() ? share.setCount(random.nextInt(3)) : share.setPercent(25)).build();
-                case Message.Builder part -> any(part, random);
+                case Message.Builder part -> randomValue(part, random);
             };
             case DOUBLE, BYTE_STRING -> throw new AssertionError("teach this test " + field);
         };
     }
 
-    private static String text(Random random) {
-        return Stream.generate(() -> oneOf(PIECES, random)).limit(1 + random.nextInt(4)).collect(Collectors.joining());
+    private static String randomString(Random random) {
+        return Stream.generate(() -> oneOf(FRAGMENTS, random)).limit(1 + random.nextInt(4)).collect(Collectors.joining());
     }
 
     private static <T> T oneOf(List<T> choices, Random random) {
         return choices.get(random.nextInt(choices.size()));
     }
 
-    private static void collect(Object held, Set<FieldDescriptor> fields) {
-        if (held instanceof Message message) {
+    private static void collectSetFields(Object value, Set<FieldDescriptor> fields) {
+        if (value instanceof Message message) {
             fields.addAll(message.getAllFields().keySet());
-            message.getAllFields().values().forEach(part -> collect(part, fields));
-        } else if (held instanceof List<?> list) {
-            list.forEach(part -> collect(part, fields));
+            message.getAllFields().values().forEach(part -> collectSetFields(part, fields));
+        } else if (value instanceof List<?> list) {
+            list.forEach(part -> collectSetFields(part, fields));
         }
     }
 
-    private static Stream<FieldDescriptor> fields(Descriptor type) {
+    private static Stream<FieldDescriptor> allFields(Descriptor type) {
         return type.getFields().stream().flatMap(field -> Stream.concat(Stream.of(field),
                 field.getJavaType() == FieldDescriptor.JavaType.MESSAGE
-                        ? fields(field.getMessageType())
+                        ? allFields(field.getMessageType())
                         : Stream.empty()));
     }
 }

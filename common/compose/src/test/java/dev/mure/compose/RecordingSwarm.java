@@ -25,11 +25,11 @@ final class RecordingSwarm implements AutoCloseable {
     RecordingSwarm() throws IOException {
         server.createContext("/", exchange -> {
             try (exchange) {
-                byte[] answer = answer(exchange).getBytes(StandardCharsets.UTF_8);
+                byte[] response = responseFor(exchange).getBytes(StandardCharsets.UTF_8);
                 exchange.getResponseHeaders().add("Api-Version", "1.47");
                 exchange.getResponseHeaders().add("Connection", "close");
-                exchange.sendResponseHeaders(200, answer.length == 0 ? -1 : answer.length);
-                exchange.getResponseBody().write(answer);
+                exchange.sendResponseHeaders(200, response.length == 0 ? -1 : response.length);
+                exchange.getResponseBody().write(response);
             }
         });
         server.start();
@@ -50,7 +50,7 @@ final class RecordingSwarm implements AutoCloseable {
         return stack.build();
     }
 
-    private String answer(HttpExchange exchange) throws IOException {
+    private String responseFor(HttpExchange exchange) throws IOException {
         String body = new String(exchange.getRequestBody().readAllBytes(), StandardCharsets.UTF_8);
         return switch (exchange.getRequestURI().getPath().replaceFirst("^/v[0-9.]+", "")) {
             case "/_ping" -> "";

@@ -36,7 +36,7 @@ record SampleStack(Path root, String directoryName, String name) {
     }
 
     /** Loads YAML as if it were piped to standard input. */
-    static ComposeProject piped(String yaml, Path directory, Map<String, String> shell) {
+    static ComposeProject fromStdin(String yaml, Path directory, Map<String, String> shell) {
         return ComposeProject.load(
                 new ComposeProject.Input(List.of("-"), new ByteArrayInputStream(yaml.getBytes(StandardCharsets.UTF_8)),
                         shell, directory, List.of(), List.of(), true));
@@ -45,7 +45,7 @@ record SampleStack(Path root, String directoryName, String name) {
     /**
      * Returns the specs sorted by name, and normalized so that specs that managers would store identically are equal.
      */
-    static List<ServiceSpec> specs(StackSpec stack) {
+    static List<ServiceSpec> normalizedSpecs(StackSpec stack) {
         return stack.getServicesList().stream().map(service -> MinimalSpec.of(service.getSpec()))
                 .sorted(Comparator.comparing(ServiceSpec::getName)).toList();
     }
@@ -58,19 +58,19 @@ record SampleStack(Path root, String directoryName, String name) {
         return Files.readString(ROOT.resolve(directoryName).resolve(name));
     }
 
-    List<String> notes(String word) throws IOException {
-        String start = "# " + word + ": ";
-        return text().lines().filter(line -> line.startsWith(start)).map(line -> line.substring(start.length()))
+    List<String> directives(String keyword) throws IOException {
+        String prefix = "# " + keyword + ": ";
+        return text().lines().filter(line -> line.startsWith(prefix)).map(line -> line.substring(prefix.length()))
                 .toList();
     }
 
     List<String> files() throws IOException {
-        return Stream.concat(Stream.of(name), notes("then").stream()).toList();
+        return Stream.concat(Stream.of(name), directives("then").stream()).toList();
     }
 
     ComposeProject load(boolean interpolate) throws IOException {
         return ComposeProject.load(new ComposeProject.Input(files(), InputStream.nullInputStream(), SHELL, directory(),
-                List.of(), notes("profile"), interpolate));
+                List.of(), directives("profile"), interpolate));
     }
 
     StackSpec stack() throws IOException {
@@ -78,7 +78,7 @@ record SampleStack(Path root, String directoryName, String name) {
     }
 
     /** Returns the stack in protobuf text format, on one line and without quotes around strings. */
-    String meaning() throws IOException {
+    String specText() throws IOException {
         return TextFormat.printer().escapingNonAscii(false).emittingSingleLine(true).printToString(stack())
                 .replaceAll("(?<!\\\\)\"", "").replace("\t", "\\t").replace(root.toString(), "STACKS");
     }

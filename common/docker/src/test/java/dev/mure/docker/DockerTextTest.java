@@ -29,7 +29,7 @@ class DockerTextTest {
     }
 
     @Test
-    void hasAWordForEachStateOfATask() {
+    void hasANameForEveryTaskState() {
         for (TaskState state : TaskState.values()) {
             String expected =
                     state == TaskState.UNRECOGNIZED ? "unknown" : state.name().substring("TASK_STATE_".length());

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 class RandomNameTest {
 
     @Test
-    void isValidInDns() {
+    void isAValidDnsLabel() {
         RandomGenerator random = RandomGenerator.of("L64X128MixRandom");
         for (int i = 0; i < 1000; i++) {
             assertThat(RandomName.generate(random)).matches("[a-z]+-[a-z]+-[0-9]{3}").hasSizeLessThan(64);

@@ -31,7 +31,7 @@ class RoundTripTest {
             endpoint { mode: VIP drain_period { seconds: 7 } shutdown_delay { }
               ports { protocol: TCP target_port: 80 published_port: 8080 only_at: '127.0.0.1' }
               ports { protocol: TCP target_port: 81 published_port: 8081 client_address_kept: true } }""");
-    private static final ServiceSpec SHOWN = RoundTrip.toDocker(STORED, 4);
+    private static final ServiceSpec DOCKER_VIEW = RoundTrip.toDocker(STORED, 4);
 
     private static ServiceSpec spec(String text) {
         try {
@@ -43,20 +43,20 @@ class RoundTripTest {
 
     /** Returns the spec as a Docker client receives it. */
     private static JsonObject json() {
-        return JsonParser.parseString(JsonTreeWriter.compact(ServiceDocument.spec(SHOWN))).getAsJsonObject();
+        return JsonParser.parseString(JsonTreeWriter.compact(ServiceDocument.spec(DOCKER_VIEW))).getAsJsonObject();
     }
 
-    private static ServiceSpec returned(JsonObject json) throws InvalidFieldException {
-        return RoundTrip.fromDocker(STORED, SHOWN, SpecReader.readService(json).spec());
-    }
-
-    @Test
-    void whatNobodyChangedStaysAsItIs() throws InvalidFieldException {
-        assertThat(returned(json())).isEqualTo(STORED);
+    private static ServiceSpec writeBack(JsonObject json) throws InvalidFieldException {
+        return RoundTrip.fromDocker(STORED, DOCKER_VIEW, SpecReader.readService(json).spec());
     }
 
     @Test
-    void hasNothingThatClientsCannotRead() {
+    void unmodifiedSpecRoundTrips() throws InvalidFieldException {
+        assertThat(writeBack(json())).isEqualTo(STORED);
+    }
+
+    @Test
+    void exposesOnlyFieldsThatDockerClientsSupport() {
         JsonObject json = json();
         assertThat(json.keySet()).isEqualTo(Set.of("Name", "Labels", "TaskTemplate", "Mode", "UpdateConfig",
                 "RollbackConfig", "EndpointSpec"));
@@ -65,7 +65,7 @@ class RoundTripTest {
     }
 
     @Test
-    void aChangeIsTheOnlyChange() throws InvalidFieldException {
+    void appliesOnlyTheClientsChanges() throws InvalidFieldException {
         JsonObject json = json();
         json.getAsJsonObject("Labels").addProperty("a", "b");
         json.getAsJsonObject("UpdateConfig").addProperty("Parallelism", 3);
@@ -77,17 +77,17 @@ class RoundTripTest {
         expected.addLabelsBuilder(0).setKey("a").setValue("b");
         expected.getUpdateBuilder().getParallelismBuilder().setCount(3);
         expected.getEndpointBuilder().removePorts(1).getPortsBuilder(0).setTargetPort(90);
-        assertThat(returned(json)).isEqualTo(expected.build());
+        assertThat(writeBack(json)).isEqualTo(expected.build());
     }
 
     @Test
-    void whatWasTakenOutIsGone() throws InvalidFieldException {
+    void removesFieldsThatTheClientRemoved() throws InvalidFieldException {
         JsonObject json = json();
         JsonObject container = json.getAsJsonObject("TaskTemplate").getAsJsonObject("ContainerSpec");
         List.of("Env", "Secrets", "Mounts").forEach(container::remove);
 
         ServiceSpec.Builder expected = STORED.toBuilder();
         expected.getTaskBuilder().getContainerBuilder().clearEnv().clearSecrets().clearMounts();
-        assertThat(returned(json)).isEqualTo(expected.build());
+        assertThat(writeBack(json)).isEqualTo(expected.build());
     }
 }

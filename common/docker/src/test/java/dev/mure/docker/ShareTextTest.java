@@ -13,13 +13,13 @@ class ShareTextTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"0", "3", "100000", "0%", "25%", "100%"})
-    void readsAndPrintsNumbersAndPercentages(String text) {
+    void parsesAndPrintsNumbersAndPercentages(String text) {
         assertThat(ShareText.format(ShareText.parse(text))).isEqualTo(text);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"", "%", "-1", "+1", "1.5", "101%", "-1%", "ten", "9999999999"})
-    void refusesTheRest(String text) {
+    void rejectsInvalidInput(String text) {
         assertThatIllegalArgumentException().isThrownBy(() -> ShareText.parse(text));
     }
 

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 class ShellWordsTest {
 
     @Test
-    void splitsAsAShellDoes() {
+    void splitsLikeAShell() {
         assertThat(ShellWords.split("")).isEmpty();
         assertThat(ShellWords.split("  top  -b ")).containsExactly("top", "-b");
         assertThat(ShellWords.split("sh -c 'echo \"a b\"'")).containsExactly("sh", "-c", "echo \"a b\"");
@@ -17,7 +17,7 @@ class ShellWordsTest {
     }
 
     @Test
-    void refusesWhatIsNotClosed() {
+    void rejectsAnUnterminatedQuoteOrEscape() {
         assertThatExceptionOfType(InvalidTextException.class).isThrownBy(() -> ShellWords.split("'a"))
                 .withMessage("words as in a shell; a quote is not closed");
         assertThatExceptionOfType(InvalidTextException.class).isThrownBy(() -> ShellWords.split("a\\"));

@@ -19,13 +19,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class SpecJsonTest {
 
-    private static final ServiceSpec EVERYTHING = (ServiceSpec) filled(ServiceSpec.newBuilder());
+    private static final ServiceSpec FULL_SPEC = (ServiceSpec) populate(ServiceSpec.newBuilder());
 
     /** Sets every field recursively; in a oneof, the last field wins. */
-    private static Message filled(Message.Builder message) {
+    private static Message populate(Message.Builder message) {
         for (FieldDescriptor field : message.getDescriptorForType().getFields()) {
             Object value = switch (field.getJavaType()) {
-                case MESSAGE -> filled(message.newBuilderForField(field));
+                case MESSAGE -> populate(message.newBuilderForField(field));
                 case ENUM -> field.getEnumType().getValue(1);
                 case STRING -> "x";
                 case BOOLEAN -> true;
@@ -55,18 +55,18 @@ class SpecJsonTest {
 
     /** A schema field that is missing from ServiceTypes would disappear from Docker's API. */
     @Test
-    void showsEveryFieldOfTheSchemaThatDockerHas() {
+    void exposesEverySchemaFieldThatDockerSupports() {
         Set<String> inSchema =
                 paths("", JsonParser
-                        .parseString(JsonTreeWriter.compact(ServiceDocument.spec(RoundTrip.toDocker(EVERYTHING, 1)))));
+                        .parseString(JsonTreeWriter.compact(ServiceDocument.spec(RoundTrip.toDocker(FULL_SPEC, 1)))));
         // The schema uses one message for both limits and reservations.
         inSchema.removeIf(path -> path.contains("Limits.GenericResources") || path.contains("Reservations.Pids"));
 
-        assertThat(paths("", JsonParser.parseString(SpecJson.of(EVERYTHING, 1).toString()))).containsAll(inSchema);
+        assertThat(paths("", JsonParser.parseString(SpecJson.of(FULL_SPEC, 1).toString()))).containsAll(inSchema);
     }
 
     @Test
-    void normalizesWhatIsSentAsASwarmDoes() throws InvalidFieldException {
+    void normalizesASentSpecLikeSwarm() throws InvalidFieldException {
         SpecJson sent = SpecJson.fromRequest(JsonParser.parseString("""
                 {"endpointspec":{"ports":[{"targetport":80,"protocol":"UDP"}]},"Labels":null,"Other":1,
                  "UpdateConfig":{"Order":"","Delay":0},"TaskTemplate":{"ContainerSpec":{"Env":[],"Init":false}}}""")
@@ -80,8 +80,8 @@ class SpecJsonTest {
     }
 
     @Test
-    void recordsNothingOfASpecThatIsSentAsItIsStored() throws InvalidFieldException {
-        SpecJson stored = SpecJson.of(EVERYTHING, 1);
+    void recordsNoDifferencesForASpecSentAsStored() throws InvalidFieldException {
+        SpecJson stored = SpecJson.of(FULL_SPEC, 1);
 
         assertThat(stored.diff(SpecJson.fromRequest(JsonParser.parseString(stored.toString()).getAsJsonObject())))
                 .isEmpty();
@@ -89,8 +89,8 @@ class SpecJsonTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"{", "5", "{\"Parallelism\":\"all\"}"})
-    void showsTheStoredSpecIfItsRecordIsMalformed(String json) throws InvalidFieldException {
-        SpecJson stored = SpecJson.of(EVERYTHING, 1);
+    void fallsBackToTheStoredSpecIfASentFieldIsMalformed(String json) throws InvalidFieldException {
+        SpecJson stored = SpecJson.of(FULL_SPEC, 1);
         SentField absent = stored.diff(SpecJson.fromRequest(JsonParser.parseString("{}").getAsJsonObject())).stream()
                 .filter(field -> field.getPathList().equals(List.of("UpdateConfig")))
                 .findFirst()

@@ -11,13 +11,13 @@ import org.junit.jupiter.api.Test;
 class BuildTimeTest {
 
     @Test
-    void isThatOfTheSources() throws IOException {
+    void matchesTheTimestampInThePom() throws IOException {
         assertThat(Files.readString(Path.of("../../pom.xml")))
                 .contains("<project.build.outputTimestamp>" + BuildTime.TIMESTAMP + "</project.build.outputTimestamp>");
     }
 
     @Test
-    void aClockThatShowsAnEarlierTimeIsWrong() {
+    void rejectsAClockEarlierThanTheBuildTime() {
         assertThat(BuildTime.checkClock(Instant.EPOCH)).hasValueSatisfying(
                 line -> assertThat(line).contains("says 1970-01-01T00:00:00Z").contains("set it first"));
         assertThat(BuildTime.checkClock(Instant.now())).isEmpty();

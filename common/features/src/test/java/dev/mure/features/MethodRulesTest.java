@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 class MethodRulesTest {
 
     @Test
-    void everyMethodSaysWhoMayCallIt() {
+    void everyMethodDeclaresItsCallers() {
         for (MethodDescriptor method : GetServiceRequest.getDescriptor().getFile().findServiceByName("Control")
                 .getMethods()) {
             assertThat(MethodRules.callers(method)).as(method.getName()).isNotEqualTo(Callers.CALLERS_NOBODY);
@@ -20,7 +20,7 @@ class MethodRulesTest {
     }
 
     @Test
-    void aRequestLeadsToItsMethod() {
+    void findsTheMethodOfARequest() {
         MethodDescriptor create = MethodRules.controlMethodOf(CreateServiceRequest.getDefaultInstance());
         assertThat(create.getName()).isEqualTo("CreateService");
         assertThat(MethodRules.isMutating(create)).isTrue();
@@ -28,7 +28,7 @@ class MethodRulesTest {
     }
 
     @Test
-    void whatOnlyLooksByItsNameDoesSoByTheSchema() {
+    void methodsWithReadOnlyNamesAreReadOnlyInTheSchema() {
         for (MethodDescriptor method : GetServiceRequest.getDescriptor().getFile().findServiceByName("Control")
                 .getMethods()) {
             if (MethodRules.isReadOnly(method.getName())) {

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 class NewFieldsTest {
 
     @Test
-    void aConstraintOnAnyEngineLabelIsNew() {
+    void engineLabelConstraintsNeedANewerLevel() {
         assertThat(NewFields.of(Placement.newBuilder().addConstraints("engine.labels.a.b==c").build()).level())
                 .isEqualTo(10);
         assertThat(NewFields.of(Placement.newBuilder().addConstraints("node.labels.a.b==c").build()).level())
@@ -30,13 +30,13 @@ class NewFieldsTest {
     }
 
     @Test
-    void findsWhatIsSetHoweverDeepItLies() {
-        assertThat(NewFields.of(entry(ContainerSpec.newBuilder().setImage("web").setReadOnly(true)))).isEqualTo(
+    void findsDeeplyNestedFields() {
+        assertThat(NewFields.of(logEntry(ContainerSpec.newBuilder().setImage("web").setReadOnly(true)))).isEqualTo(
                 new NewFields(2, Set.of("transactions.mutations.put_revision.task.container.read_only")));
     }
 
     @Test
-    void tellsPeopleWhatAChangeIsAbout() {
+    void summarizesAChangeInHumanReadableForm() {
         Mutation.Builder secret = Mutation.newBuilder();
         secret.getPutObjectBuilder().getSecretBuilder();
         assertThat(NewFields.of(Transaction.newBuilder().addMutations(secret).build()).summary()).isEqualTo("secret");
@@ -46,7 +46,7 @@ class NewFieldsTest {
     }
 
     @Test
-    void aKnownValueMayBeNewInAField() {
+    void existingEnumValueCanBeNewInOneField() {
         assertThat(NewFields.of(IngressPort.newBuilder().setProtocol(PortConfig.Protocol.UDP).build()))
                 .isEqualTo(new NewFields(5, Set.of("protocol=udp")));
         assertThat(NewFields.of(IngressPort.newBuilder().setProtocol(PortConfig.Protocol.TCP).build()))
@@ -56,7 +56,7 @@ class NewFieldsTest {
     }
 
     @Test
-    void aTextOrAKindOfElementMayBeNewInAField() {
+    void stringValueOrElementKindCanBeNewInAField() {
         assertThat(NewFields.of(NetworkAttachment.newBuilder().setTarget("none").build()))
                 .isEqualTo(new NewFields(10, Set.of("target=none")));
         assertThat(NewFields.of(NetworkAttachment.newBuilder().setTarget("none-such").build()))
@@ -73,13 +73,13 @@ class NewFieldsTest {
     }
 
     @Test
-    void whatIsNotSetNeedsNothing() {
-        assertThat(NewFields.of(entry(ContainerSpec.newBuilder().setImage("web").setReadOnly(false))))
+    void unsetFieldsNeedNoLevel() {
+        assertThat(NewFields.of(logEntry(ContainerSpec.newBuilder().setImage("web").setReadOnly(false))))
                 .isEqualTo(NewFields.NONE);
     }
 
     @Test
-    void whatOlderBuildsMayPassOverNeedsNothing() {
+    void fieldsThatOlderVersionsMayIgnoreNeedNoLevel() {
         OpenSession open = OpenSession.newBuilder()
                 .setDescription(NodeDescription.newBuilder().setFeatureLevel(2).setMureVersion("2"))
                 .build();
@@ -88,19 +88,19 @@ class NewFieldsTest {
 
     @Test
     void namesTheFirstUnknownField() {
-        UnknownFieldSet later = UnknownFieldSet.newBuilder()
+        UnknownFieldSet unknownFields = UnknownFieldSet.newBuilder()
                 .addField(99, UnknownFieldSet.Field.newBuilder().addVarint(1).build())
                 .build();
         TaskSpec spec = TaskSpec.newBuilder()
-                .setContainer(ContainerSpec.newBuilder().setImage("web").setUnknownFields(later))
+                .setContainer(ContainerSpec.newBuilder().setImage("web").setUnknownFields(unknownFields))
                 .build();
         assertThat(UnknownFields.findFirst("spec", spec)).contains("field 99 of spec.container");
-        assertThat(UnknownFields.findFirst("spec", spec.toBuilder().clearContainer().setUnknownFields(later).build()))
+        assertThat(UnknownFields.findFirst("spec", spec.toBuilder().clearContainer().setUnknownFields(unknownFields).build()))
                 .contains("field 99 of spec");
         assertThat(UnknownFields.findFirst("spec", TaskSpec.getDefaultInstance())).isEmpty();
     }
 
-    private static Batch entry(ContainerSpec.Builder container) {
+    private static Batch logEntry(ContainerSpec.Builder container) {
         return Batch.newBuilder()
                 .addTransactions(Transaction.newBuilder()
                         .addMutations(Mutation.newBuilder().setRemoveTask("t1"))

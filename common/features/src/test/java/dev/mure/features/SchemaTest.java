@@ -50,27 +50,27 @@ class SchemaTest {
      * @param messages the message types by full name
      * @param enums the enum types by full name
      */
-    record Released(int level, Map<String, Descriptor> messages, Map<String, EnumDescriptor> enums) {
+    record ReleasedSchema(int level, Map<String, Descriptor> messages, Map<String, EnumDescriptor> enums) {
 
-        private void note(Descriptor type) {
+        private void register(Descriptor type) {
             messages.put(type.getFullName(), type);
-            type.getNestedTypes().forEach(this::note);
-            type.getEnumTypes().forEach(values -> enums.put(values.getFullName(), values));
+            type.getNestedTypes().forEach(this::register);
+            type.getEnumTypes().forEach(enumType -> enums.put(enumType.getFullName(), enumType));
         }
     }
 
-    static Stream<Released> levels() {
+    static Stream<ReleasedSchema> releasedSchemas() {
         return IntStream.range(FeatureLevel.FIRST, FeatureLevel.CURRENT).mapToObj(level -> {
-            Released released = new Released(level, new HashMap<>(), new HashMap<>());
-            for (FileDescriptor file : released("level-" + level + ".protoset")) {
-                file.getMessageTypes().forEach(released::note);
-                file.getEnumTypes().forEach(values -> released.enums.put(values.getFullName(), values));
+            ReleasedSchema released = new ReleasedSchema(level, new HashMap<>(), new HashMap<>());
+            for (FileDescriptor file : loadDescriptors("level-" + level + ".protoset")) {
+                file.getMessageTypes().forEach(released::register);
+                file.getEnumTypes().forEach(enumType -> released.enums.put(enumType.getFullName(), enumType));
             }
             return released;
         });
     }
 
-    private static List<FileDescriptor> released(String name) {
+    private static List<FileDescriptor> loadDescriptors(String name) {
         try (InputStream in = Objects.requireNonNull(SchemaTest.class.getResourceAsStream("/schema/" + name))) {
             Map<String, FileDescriptor> files = new HashMap<>();
             for (FileDescriptorProto file : FileDescriptorSet.parseFrom(in).getFileList()) {
@@ -85,35 +85,35 @@ class SchemaTest {
     }
 
     @ParameterizedTest
-    @MethodSource("levels")
-    void everyReleasedFieldKeepsItsNumberNameAndType(Released released) {
-        Map<String, Descriptor> now = new HashMap<>();
-        messages().forEach(type -> now.put(type.getFullName(), type));
+    @MethodSource("releasedSchemas")
+    void everyReleasedFieldKeepsItsNumberNameAndType(ReleasedSchema released) {
+        Map<String, Descriptor> current = new HashMap<>();
+        messages().forEach(type -> current.put(type.getFullName(), type));
         released.messages.values().stream().filter(type -> type.getFullName().startsWith("mure.")).forEach(before -> {
-            Descriptor after = now.get(before.getFullName());
+            Descriptor after = current.get(before.getFullName());
             assertThat(after).as(before.getFullName()).isNotNull();
             for (FieldDescriptor field : before.getFields()) {
-                assertThat(shape(after.findFieldByNumber(field.getNumber()))).as(field.getFullName())
-                        .isEqualTo(shape(field));
+                assertThat(signature(after.findFieldByNumber(field.getNumber()))).as(field.getFullName())
+                        .isEqualTo(signature(field));
             }
         });
     }
 
     /** Besides the fields, the methods are part of the compatibility guarantee to clients. */
     @ParameterizedTest
-    @MethodSource("levels")
-    void everyReleasedMethodOfTheControlApiStays(Released released) {
-        Descriptor now = GetServiceRequest.getDescriptor();
-        Descriptor before = Objects.requireNonNull(released.messages.get(now.getFullName()));
-        assertThat(methods(now.getFile())).containsAll(methods(before.getFile()));
+    @MethodSource("releasedSchemas")
+    void everyReleasedControlMethodIsUnchanged(ReleasedSchema released) {
+        Descriptor current = GetServiceRequest.getDescriptor();
+        Descriptor before = Objects.requireNonNull(released.messages.get(current.getFullName()));
+        assertThat(controlMethods(current.getFile())).containsAll(controlMethods(before.getFile()));
     }
 
-    private static List<String> methods(FileDescriptor file) {
+    private static List<String> controlMethods(FileDescriptor file) {
         return file.findServiceByName("Control").getMethods().stream()
                 .map(method -> method.toProto().toBuilder().clearOptions().toString()).toList();
     }
 
-    private static String shape(FieldDescriptor field) {
+    private static String signature(FieldDescriptor field) {
         String type = switch (field.getJavaType()) {
             case MESSAGE -> field.getMessageType().getFullName();
             case ENUM -> field.getEnumType().getFullName();
@@ -125,17 +125,17 @@ class SchemaTest {
 
     /** Otherwise an older leader would silently store the new field, or an older agent silently ignore it. */
     @ParameterizedTest
-    @MethodSource("levels")
-    void whatCameLaterSaysSinceWhen(Released released) {
+    @MethodSource("releasedSchemas")
+    void everyNewFieldDeclaresItsLevel(ReleasedSchema released) {
         Set<Descriptor> seen = new HashSet<>();
         Stream.concat(
-                services().map(MethodDescriptor::getInputType),
+                serviceMethods().map(MethodDescriptor::getInputType),
                 Stream.of(Batch.getDescriptor(), Envelope.getDescriptor(), SnapshotHeader.getDescriptor(),
                         SnapshotRecord.getDescriptor(), ManagerMessage.getDescriptor()))
-                .forEach(type -> check(released, type, seen));
+                .forEach(type -> assertNewFieldsHaveLevel(released, type, seen));
     }
 
-    private static void check(Released released, Descriptor type, Set<Descriptor> seen) {
+    private static void assertNewFieldsHaveLevel(ReleasedSchema released, Descriptor type, Set<Descriptor> seen) {
         Descriptor before = released.messages.get(type.getFullName());
         // The fields of a new message are covered by the level of the field that contains the message.
         if (before == null || !seen.add(type)) {
@@ -148,37 +148,37 @@ class SchemaTest {
                         .matches(since -> since == FeatureLevel.FIRST
                                 || (since > released.level && since <= FeatureLevel.CURRENT));
             } else if (field.getJavaType() == FieldDescriptor.JavaType.MESSAGE) {
-                check(released, field.getMessageType(), seen);
+                assertNewFieldsHaveLevel(released, field.getMessageType(), seen);
             } else if (field.getJavaType() == FieldDescriptor.JavaType.ENUM) {
-                assertThat(names(field.getEnumType())).as(
+                assertThat(valueNames(field.getEnumType())).as(
                         "values of %s: nobody checks yet who knows a new one", field.getEnumType().getFullName())
                         .isEqualTo(
-                                names(Objects.requireNonNull(released.enums.get(field.getEnumType().getFullName()))));
+                                valueNames(Objects.requireNonNull(released.enums.get(field.getEnumType().getFullName()))));
             }
         }
     }
 
     /** Otherwise no agent could open a session while a manager is down, and a cluster could never be downgraded. */
     @Test
-    void whatAgentsSayOfThemselvesRaisesNoLevel() {
-        assertOfFirstLevel(ReportRequest.getDescriptor(), new HashSet<>());
+    void agentReportsNeverRaiseTheFeatureLevel() {
+        assertFirstLevelOnly(ReportRequest.getDescriptor(), new HashSet<>());
     }
 
-    private static void assertOfFirstLevel(Descriptor type, Set<Descriptor> seen) {
+    private static void assertFirstLevelOnly(Descriptor type, Set<Descriptor> seen) {
         if (seen.add(type)) {
             for (FieldDescriptor field : type.getFields()) {
                 assertThat(field.getOptions().getExtension(FeatureOptions.sinceLevel))
                         .as("since_level of %s", field.getFullName())
                         .isLessThanOrEqualTo(FeatureLevel.FIRST);
                 if (field.getJavaType() == FieldDescriptor.JavaType.MESSAGE) {
-                    assertOfFirstLevel(field.getMessageType(), seen);
+                    assertFirstLevelOnly(field.getMessageType(), seen);
                 }
             }
         }
     }
 
-    private static List<String> names(EnumDescriptor values) {
-        return values.getValues().stream().map(EnumValueDescriptor::getName).toList();
+    private static List<String> valueNames(EnumDescriptor enumType) {
+        return enumType.getValues().stream().map(EnumValueDescriptor::getName).toList();
     }
 
     private static Stream<FileDescriptor> files() {
@@ -189,7 +189,7 @@ class SchemaTest {
                 .distinct();
     }
 
-    private static Stream<MethodDescriptor> services() {
+    private static Stream<MethodDescriptor> serviceMethods() {
         return files().flatMap(file -> file.getServices().stream()).flatMap(service -> service.getMethods().stream());
     }
 

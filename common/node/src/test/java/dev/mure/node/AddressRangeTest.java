@@ -18,43 +18,43 @@ class AddressRangeTest {
     @CsvSource({"10.64.0.0/18,10.64.0.0/18", "10.64.3.9/18,10.64.0.0/18", "192.168.1.7,192.168.1.7/32",
         "0.0.0.0/0,0.0.0.0/0",
         "255.255.255.255/1,128.0.0.0/1"})
-    void isWrittenByItsFirstAddress(String text, String range) {
+    void normalizesToTheNetworkAddress(String text, String range) {
         assertThat(range(text)).hasToString(range);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"", "10.0.0/8", "10.0.0.256/8", "10.0.0.0/33", "10.0.0.0/", "fd00::/8", "web"})
-    void whatIsNoneIsNotRead(String text) {
+    void rejectsInvalidRanges(String text) {
         assertThat(AddressRange.parse(text)).isEmpty();
     }
 
     @ParameterizedTest
     @CsvSource({"10.64.0.0/18,10.64.63.255,true", "10.64.0.0/18,10.64.64.0/18,false", "10.0.0.0/8,10.64.0.0/18,true",
         "0.0.0.0/0,200.1.2.3,true"})
-    void overlapsWhereItSharesAnAddress(String one, String other, boolean overlaps) {
-        assertThat(range(one).overlaps(range(other))).isEqualTo(overlaps);
-        assertThat(range(other).overlaps(range(one))).isEqualTo(overlaps);
+    void overlapsIfAnAddressIsShared(String first, String second, boolean overlaps) {
+        assertThat(range(first).overlaps(range(second))).isEqualTo(overlaps);
+        assertThat(range(second).overlaps(range(first))).isEqualTo(overlaps);
     }
 
     @Test
-    void partsOfANetworkDontOverlap() {
-        SubnetLayout parts = new SubnetLayout(range("10.64.0.0/18"));
-        assertThat(parts.maxNodes()).isEqualTo(127);
-        assertThat(parts.virtualIps()).hasToString("10.64.0.0/25");
-        assertThat(parts.nodeSubnet(1)).hasToString("10.64.0.128/25");
-        assertThat(parts.nodeSubnet(127)).hasToString("10.64.63.128/25");
-        assertThat(parts.gateway(2)).isEqualTo("10.64.1.1");
-        assertThat(parts.standaloneRange(2)).hasToString("10.64.1.0/26");
-        assertThat(parts.taskAddressIndexes(2, true)).hasSize(63).startsWith(64L).endsWith(126L);
-        assertThat(parts.taskAddressIndexes(2, false)).hasSize(125).startsWith(2L);
-        assertThatThrownBy(() -> parts.nodeSubnet(128)).isInstanceOf(IllegalArgumentException.class);
+    void nodeSubnetsDoNotOverlap() {
+        SubnetLayout layout = new SubnetLayout(range("10.64.0.0/18"));
+        assertThat(layout.maxNodes()).isEqualTo(127);
+        assertThat(layout.virtualIps()).hasToString("10.64.0.0/25");
+        assertThat(layout.nodeSubnet(1)).hasToString("10.64.0.128/25");
+        assertThat(layout.nodeSubnet(127)).hasToString("10.64.63.128/25");
+        assertThat(layout.gateway(2)).isEqualTo("10.64.1.1");
+        assertThat(layout.standaloneRange(2)).hasToString("10.64.1.0/26");
+        assertThat(layout.taskAddressIndexes(2, true)).hasSize(63).startsWith(64L).endsWith(126L);
+        assertThat(layout.taskAddressIndexes(2, false)).hasSize(125).startsWith(2L);
+        assertThatThrownBy(() -> layout.nodeSubnet(128)).isInstanceOf(IllegalArgumentException.class);
     }
 
     @Test
     void smallNetworksHaveFewerNodesAndFewerTasksOnEach() {
-        SubnetLayout parts = new SubnetLayout(range("10.5.0.0/24"));
-        assertThat(parts.maxNodes()).isEqualTo(15);
-        assertThat(parts.taskAddressIndexes(15, false)).hasSize(13);
+        SubnetLayout layout = new SubnetLayout(range("10.5.0.0/24"));
+        assertThat(layout.maxNodes()).isEqualTo(15);
+        assertThat(layout.taskAddressIndexes(15, false)).hasSize(13);
         assertThat(new SubnetLayout(range("10.5.0.0/26")).maxNodes()).isEqualTo(7);
     }
 
@@ -70,15 +70,15 @@ class AddressRangeTest {
         "20, false, 60,   61,   254",
         "24, false, 15,   13,   14",
         "26, false, 7,    5,    6"})
-    void theLayoutOfANewNetwork(int prefix, boolean attachable, int nodes, int tasks, int services) {
+    void sizesTheLayoutOfANewNetwork(int prefix, boolean attachable, int nodes, int tasks, int services) {
         AddressRange range = range("10.0.0.0/" + prefix);
-        SubnetLayout parts = SubnetLayout.forNew(range, attachable);
+        SubnetLayout layout = SubnetLayout.forNew(range, attachable);
 
-        assertThat(parts.maxNodes()).isEqualTo(nodes);
-        assertThat(parts.taskAddressIndexes(1, attachable).count()).isEqualTo(tasks);
-        assertThat(parts.maxServices()).isEqualTo(services);
-        assertThat(parts.nodeSubnet(1).address(0)).isEqualTo(range.address(parts.virtualIps().size()));
-        assertThat(parts.nodeSubnet(nodes).address(parts.nodeSubnet(nodes).size() - 1))
+        assertThat(layout.maxNodes()).isEqualTo(nodes);
+        assertThat(layout.taskAddressIndexes(1, attachable).count()).isEqualTo(tasks);
+        assertThat(layout.maxServices()).isEqualTo(services);
+        assertThat(layout.nodeSubnet(1).address(0)).isEqualTo(range.address(layout.virtualIps().size()));
+        assertThat(layout.nodeSubnet(nodes).address(layout.nodeSubnet(nodes).size() - 1))
                 .isEqualTo(range.address(range.size() - 1));
     }
 }

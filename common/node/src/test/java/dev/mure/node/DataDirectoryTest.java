@@ -31,7 +31,7 @@ class DataDirectoryTest {
     Path temp;
 
     @Test
-    void theNodeIdIsMadeOnceAndKept() throws IOException {
+    void generatesTheNodeIdOnceAndPersistsIt() throws IOException {
         DataDirectory directory = DataDirectory.open(temp.resolve("data"));
         String id = directory.nodeId(new SecureRandom());
 
@@ -42,7 +42,7 @@ class DataDirectoryTest {
     }
 
     @Test
-    void manyThatComeFirstAgreeOnOneId() throws Exception {
+    void concurrentFirstStartsAgreeOnOneId() throws Exception {
         Set<String> ids = new ConcurrentSkipListSet<>();
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
             List<Callable<Boolean>> starts = IntStream.range(0, 32)
@@ -60,7 +60,7 @@ class DataDirectoryTest {
     }
 
     @Test
-    void aDamagedNodeFileIsRefusedWithOneLine() throws IOException {
+    void rejectsACorruptNodeFileWithAOneLineError() throws IOException {
         Files.writeString(temp.resolve("node"), "id=short\n");
 
         assertThatThrownBy(() -> DataDirectory.open(temp).nodeId(new SecureRandom()))
@@ -70,18 +70,18 @@ class DataDirectoryTest {
     }
 
     @Test
-    void aPartCanBeClaimedOnce() throws IOException {
+    void eachLockIsExclusive() throws IOException {
         DataDirectory directory = DataDirectory.open(temp);
-        try (FileLock held = directory.lock("agent").orElseThrow()) {
+        try (FileLock lock = directory.lock("agent").orElseThrow()) {
             assertThat(directory.lock("agent")).isEmpty();
             assertThat(directory.lock("manager")).isPresent();
-            assertThat(held.isValid()).isTrue();
+            assertThat(lock.isValid()).isTrue();
         }
         assertThat(directory.lock("agent")).isPresent();
     }
 
     @Test
-    void theDefaultPathFollowsTheUser() {
+    void defaultPathDependsOnUserAndEnvironment() {
         assertThat(DataDirectory.defaultPath(Map.of(), "root", HOME)).hasToString("/var/lib/mure");
         assertThat(DataDirectory.defaultPath(Map.of(), "ann", HOME)).hasToString("/home/ann/.local/share/mure");
         assertThat(DataDirectory.defaultPath(Map.of("XDG_DATA_HOME", "/x"), "ann", HOME)).hasToString("/x/mure");
@@ -89,7 +89,7 @@ class DataDirectoryTest {
     }
 
     @Test
-    void replacingAFileLeavesNothingBeside() throws IOException {
+    void replacingAFileLeavesNoTemporaryFile() throws IOException {
         Path file = temp.resolve("managers");
         DurableFiles.replace(file, "a");
         DurableFiles.replace(file, "b");
@@ -103,42 +103,42 @@ class DataDirectoryTest {
     /** An agent runs as root, but the manager on the same node does not. */
     @Test
     @EnabledIf("isRoot")
-    void whatRootWritesBelongsToTheOwnerOfTheDirectory() throws IOException {
+    void filesWrittenByRootBelongToTheDirectoryOwner() throws IOException {
         DataDirectory directory = DataDirectory.open(temp.resolve("data"));
-        UserPrincipal other = temp.getFileSystem().getUserPrincipalLookupService().lookupPrincipalByName("nobody");
-        Files.setOwner(directory.path(), other);
+        UserPrincipal unprivileged = temp.getFileSystem().getUserPrincipalLookupService().lookupPrincipalByName("nobody");
+        Files.setOwner(directory.path(), unprivileged);
 
         String id = directory.nodeId(new SecureRandom());
         Path certificates = directory.privateDirectory("certificates");
         DurableFiles.replace(certificates.resolve("node.pem"), id);
         try (FileLock _ = directory.lock("manager").orElseThrow()) {
             for (String name : List.of("node", "certificates", "certificates/node.pem", "manager.lock")) {
-                assertThat(Files.getOwner(directory.resolve(name))).as(name).isEqualTo(other);
+                assertThat(Files.getOwner(directory.resolve(name))).as(name).isEqualTo(unprivileged);
             }
         }
     }
 
     @Test
     @EnabledIf("isRoot")
-    void whatLibrariesWroteAsRootIsLeftToTheOwnerButForTheAgentsPart() throws IOException {
+    void transfersRootOwnedFilesToTheOwnerExceptTheAgents() throws IOException {
         DataDirectory directory = DataDirectory.open(temp.resolve("data"));
-        UserPrincipal other = temp.getFileSystem().getUserPrincipalLookupService().lookupPrincipalByName("nobody");
+        UserPrincipal unprivileged = temp.getFileSystem().getUserPrincipalLookupService().lookupPrincipalByName("nobody");
         UserPrincipal root = Files.getOwner(directory.path());
         Files.createDirectories(directory.resolve("raft/current"));
         Files.writeString(directory.resolve("raft/current/log"), "entry");
-        Path elsewhere = Files.writeString(temp.resolve("elsewhere"), "root's");
-        Files.createSymbolicLink(directory.resolve("raft/link"), elsewhere);
+        Path linkTarget = Files.writeString(temp.resolve("elsewhere"), "root's");
+        Files.createSymbolicLink(directory.resolve("raft/link"), linkTarget);
         Files.createDirectories(directory.resolve("agent/tasks"));
 
         directory.restoreOwnership();
         assertThat(Files.getOwner(directory.resolve("raft"))).as("of root's own directory").isEqualTo(root);
 
-        Files.setOwner(directory.path(), other);
+        Files.setOwner(directory.path(), unprivileged);
         directory.restoreOwnership();
         for (String name : List.of("raft", "raft/current", "raft/current/log")) {
-            assertThat(Files.getOwner(directory.resolve(name))).as(name).isEqualTo(other);
+            assertThat(Files.getOwner(directory.resolve(name))).as(name).isEqualTo(unprivileged);
         }
-        assertThat(Files.getOwner(elsewhere)).as("what a link names").isEqualTo(root);
+        assertThat(Files.getOwner(linkTarget)).as("what a link names").isEqualTo(root);
         assertThat(Files.getOwner(directory.resolve("agent/tasks"))).isEqualTo(root);
     }
 

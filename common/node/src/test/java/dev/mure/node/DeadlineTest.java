@@ -13,7 +13,7 @@ class DeadlineTest {
     private final Deadline deadline = Deadline.after(Duration.ofNanos(10), clock::get);
 
     @Test
-    void whatIsLeftGoesDownToTheSmallestLimitThereIs() {
+    void remainingTimeCountsDownToOneNanosecond() {
         assertThat(deadline.remaining()).isEqualTo(Duration.ofNanos(10));
         assertThat(deadline.remaining(Duration.ofNanos(3))).isEqualTo(Duration.ofNanos(3));
         assertThat(deadline.remaining(Duration.ofNanos(30))).isEqualTo(Duration.ofNanos(10));

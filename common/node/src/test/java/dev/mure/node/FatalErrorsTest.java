@@ -17,15 +17,15 @@ class FatalErrorsTest {
 
         public static void main(String[] arguments) throws InterruptedException {
             FatalErrors.install();
-            boolean byError = Boolean.parseBoolean(arguments[0]);
-            Thread lost = Thread.ofVirtual().name("lost").start(() -> {
-                if (byError) {
+            boolean throwError = Boolean.parseBoolean(arguments[0]);
+            Thread failing = Thread.ofVirtual().name("lost").start(() -> {
+                if (throwError) {
                     throw new NoClassDefFoundError("gone");
                 }
                 throw new IllegalStateException("gone");
             });
-            lost.join();
-            if (byError) {
+            failing.join();
+            if (throwError) {
                 Thread.currentThread().join();
             }
         }
@@ -33,9 +33,9 @@ class FatalErrorsTest {
 
     @ParameterizedTest
     @CsvSource({"true, 70", "false, 0"})
-    void onlyAnErrorEndsTheProcess(boolean byError, int exitCode) throws Exception {
+    void onlyAnErrorTerminatesTheProcess(boolean throwError, int exitCode) throws Exception {
         Process process = new ProcessBuilder(Path.of(System.getProperty("java.home"), "bin", "java").toString(), "-cp",
-                System.getProperty("java.class.path"), Program.class.getName(), Boolean.toString(byError))
+                System.getProperty("java.class.path"), Program.class.getName(), Boolean.toString(throwError))
                 .redirectErrorStream(true).start();
         assertThat(new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8))
                 .startsWith("Thread lost failed:").contains("gone");

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 class LocalSubnetsTest {
 
     @Test
-    void onlyWhatNeedsNoGatewayIsThere() {
+    void findsOnlyDirectlyConnectedSubnets() {
         assertThat(LocalSubnets.of(InetAddress.ofLiteral("127.1.2.3")))
                 .contains(AddressRange.parse("127.0.0.0/8").get());
         // Reserved for documentation, so no host has this address.

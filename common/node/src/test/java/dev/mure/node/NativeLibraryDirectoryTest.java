@@ -16,25 +16,25 @@ class NativeLibraryDirectoryTest {
 
         private Program() {}
 
-        public static void main(String[] words) {
-            NativeLibraryDirectory.configure(Path.of(words[0]));
+        public static void main(String[] arguments) {
+            NativeLibraryDirectory.configure(Path.of(arguments[0]));
             System.out.print(System.getProperty("io.netty.native.workdir", "the usual one"));
         }
     }
 
     @Test
-    void nothingIsLoadedFromADiskThatExecutesNothing(@TempDir Path directory) throws Exception {
+    void avoidsANoexecTempDirectory(@TempDir Path directory) throws Exception {
         assumeTrue(System.getProperty("user.name").equals("root"), "mounting needs root");
-        Path usual = Files.createDirectory(directory.resolve("tmp"));
-        Path other = Files.createDirectory(directory.resolve("data"));
-        assertThat(chosen("true", usual, other)).isEqualTo("the usual one");
-        assertThat(chosen("mount -t tmpfs -o noexec none " + usual, usual, other)).isEqualTo(other.toString());
+        Path tmpDirectory = Files.createDirectory(directory.resolve("tmp"));
+        Path fallback = Files.createDirectory(directory.resolve("data"));
+        assertThat(selectedDirectory("true", tmpDirectory, fallback)).isEqualTo("the usual one");
+        assertThat(selectedDirectory("mount -t tmpfs -o noexec none " + tmpDirectory, tmpDirectory, fallback)).isEqualTo(fallback.toString());
     }
 
-    private static String chosen(String before, Path usual, Path other) throws Exception {
-        Process process = new ProcessBuilder("unshare", "--mount", "sh", "-c", before + " && exec \"$@\"", "sh",
-                ProcessHandle.current().info().command().orElseThrow(), "-Djava.io.tmpdir=" + usual, "-cp",
-                System.getProperty("java.class.path"), Program.class.getName(), other.toString())
+    private static String selectedDirectory(String setupCommand, Path tmpDirectory, Path fallback) throws Exception {
+        Process process = new ProcessBuilder("unshare", "--mount", "sh", "-c", setupCommand + " && exec \"$@\"", "sh",
+                ProcessHandle.current().info().command().orElseThrow(), "-Djava.io.tmpdir=" + tmpDirectory, "-cp",
+                System.getProperty("java.class.path"), Program.class.getName(), fallback.toString())
                 .redirectError(ProcessBuilder.Redirect.INHERIT).start();
         return new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
     }

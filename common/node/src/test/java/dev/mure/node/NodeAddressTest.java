@@ -17,7 +17,7 @@ class NodeAddressTest {
         "[::1]:7370, ::1, 7370",
         "[fd00::2]:65535, fd00::2, 65535"
     })
-    void readsAndWritesWhatUsersWrite(String text, String host, int port) {
+    void parsesAndFormatsAddresses(String text, String host, int port) {
         assertThat(NodeAddress.parse(text)).contains(new NodeAddress(host, port));
         assertThat(new NodeAddress(host, port)).hasToString(text);
     }
@@ -27,13 +27,13 @@ class NodeAddressTest {
         "::1:7370",
         "[::1]", "[manager1]:7370", "[1::2::3]:7370", "a b:7370", "http://manager1:7370", "-x:7370", "manager1:7370/",
         "é:7370"})
-    void refusesWhatIsNoAddress(String text) {
+    void rejectsInvalidAddresses(String text) {
         assertThat(NodeAddress.parse(text)).isEmpty();
     }
 
     @ParameterizedTest
     @CsvSource({"::1, ::1", "[::1], ::1", "a_b, a_b", "10.0.0.1, 10.0.0.1", "10.0.0.1:7370,", "[a],", "'a,b',", "'',"})
-    void readsHosts(String text, String host) {
+    void parsesHosts(String text, String host) {
         assertThat(NodeAddress.parseHost(text).orElse(null)).isEqualTo(host);
     }
 }

@@ -23,7 +23,7 @@ class RandomIdTest {
     }
 
     @Test
-    void otherTextIsNoId() {
+    void rejectsMalformedIds() {
         assertThat(RandomId.isId("")).isFalse();
         assertThat(RandomId.isId("a".repeat(24))).isFalse();
         assertThat(RandomId.isId("A".repeat(25))).isFalse();

@@ -15,38 +15,38 @@ import org.junit.jupiter.api.io.TempDir;
 
 class SystemdNotifyTest {
 
-    private static final int DATAGRAM = 2;
+    private static final int SOCK_DGRAM = 2;
 
     @TempDir
     Path temp;
 
     @Test
-    void arrivesAsADatagram() throws Throwable {
+    void sendsADatagram() throws Throwable {
         String path = temp.resolve("notify").toString();
-        try (Arena memory = Arena.ofConfined()) {
-            MemorySegment address = memory.allocate(3L + path.length());
+        try (Arena arena = Arena.ofConfined()) {
+            MemorySegment address = arena.allocate(3L + path.length());
             address.set(ValueLayout.JAVA_SHORT_UNALIGNED.withOrder(ByteOrder.nativeOrder()), 0, (short) 1);
             MemorySegment.copy(path.getBytes(UTF_8), 0, address, ValueLayout.JAVA_BYTE, 2, path.length());
             int listener = (int) SystemdNotify.nativeFunction("socket", ValueLayout.JAVA_INT, ValueLayout.JAVA_INT,
-                    ValueLayout.JAVA_INT, ValueLayout.JAVA_INT).invokeExact(1, DATAGRAM, 0);
+                    ValueLayout.JAVA_INT, ValueLayout.JAVA_INT).invokeExact(1, SOCK_DGRAM, 0);
             int bound = (int) SystemdNotify.nativeFunction("bind", ValueLayout.JAVA_INT, ValueLayout.JAVA_INT,
                     ValueLayout.ADDRESS, ValueLayout.JAVA_INT).invokeExact(listener, address, (int) address.byteSize());
             assertThat(bound).isZero();
 
             SystemdNotify.send(path, "READY=1");
 
-            MemorySegment text = memory.allocate(64);
+            MemorySegment buffer = arena.allocate(64);
             long length = (long) SystemdNotify.nativeFunction("recv", ValueLayout.JAVA_LONG, ValueLayout.JAVA_INT,
                     ValueLayout.ADDRESS, ValueLayout.JAVA_LONG, ValueLayout.JAVA_INT)
-                    .invokeExact(listener, text, 64L, 0);
-            assertThat(text.asSlice(0, length).toArray(ValueLayout.JAVA_BYTE)).asString(UTF_8).isEqualTo("READY=1");
+                    .invokeExact(listener, buffer, 64L, 0);
+            assertThat(buffer.asSlice(0, length).toArray(ValueLayout.JAVA_BYTE)).asString(UTF_8).isEqualTo("READY=1");
             int _ = (int) SystemdNotify.nativeFunction("close", ValueLayout.JAVA_INT, ValueLayout.JAVA_INT)
                     .invokeExact(listener);
         }
     }
 
     @Test
-    void saysWhenNobodyListens() {
+    void failsWithoutAListener() {
         assertThatThrownBy(() -> SystemdNotify.send(temp.resolve("nobody").toString(), "READY=1"))
                 .isInstanceOf(IOException.class).hasMessageContaining("can't notify systemd");
     }

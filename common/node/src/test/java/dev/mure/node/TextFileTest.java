@@ -17,25 +17,25 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class TextFileTest {
     private static final String TEXT = "A=1\r\nB=größer 群れ\r\n";
-    private static final String MARK = "\uFEFF";
+    private static final String BYTE_ORDER_MARK = "\uFEFF";
 
     @TempDir
     private Path directory;
 
-    private Path file(String text, Charset charset) throws IOException {
+    private Path writeFile(String text, Charset charset) throws IOException {
         return Files.write(directory.resolve("file"), text.getBytes(charset));
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"UTF-8", "UTF-16LE", "UTF-16BE"})
-    void skipsTheMarkAndGoesByIt(String charset) throws IOException {
-        assertThat(TextFile.read(file(MARK + TEXT, Charset.forName(charset)))).isEqualTo(TEXT);
+    void detectsTheEncodingFromTheByteOrderMarkAndSkipsIt(String charset) throws IOException {
+        assertThat(TextFile.read(writeFile(BYTE_ORDER_MARK + TEXT, Charset.forName(charset)))).isEqualTo(TEXT);
     }
 
     @Test
     void readsPlainText() throws IOException {
-        assertThat(TextFile.read(file(TEXT, StandardCharsets.UTF_8))).isEqualTo(TEXT);
-        assertThat(TextFile.read(file("", StandardCharsets.UTF_8))).isEmpty();
+        assertThat(TextFile.read(writeFile(TEXT, StandardCharsets.UTF_8))).isEqualTo(TEXT);
+        assertThat(TextFile.read(writeFile("", StandardCharsets.UTF_8))).isEmpty();
     }
 
     @ParameterizedTest
@@ -44,8 +44,8 @@ class TextFileTest {
         "windows-1252|line 2 is not in UTF-8: save the file as UTF-8",
         "UTF-16LE|line 1 has a NUL byte, as in UTF-16 without a byte order mark: save the file as UTF-8",
         "UTF-32LE|line 1 has a NUL byte, as in UTF-16 without a byte order mark: save the file as UTF-8"})
-    void saysInWhichLineItIsNotText(String charset, String message) throws IOException {
-        Path file = file("A=1\nB=größer\n", Charset.forName(charset));
+    void reportsTheLineWithInvalidEncoding(String charset, String message) throws IOException {
+        Path file = writeFile("A=1\nB=größer\n", Charset.forName(charset));
 
         assertThatExceptionOfType(TextFile.NotTextException.class).isThrownBy(() -> TextFile.read(file))
                 .withMessage(message);
@@ -53,17 +53,17 @@ class TextFileTest {
 
     @Test
     void countsLinesOfUtf16() throws IOException {
-        Path file = file(MARK + "A\nB\nC", StandardCharsets.UTF_16LE);
-        byte[] cut = Files.readAllBytes(file);
-        Files.write(file, Arrays.copyOf(cut, cut.length - 1));
+        Path file = writeFile(BYTE_ORDER_MARK + "A\nB\nC", StandardCharsets.UTF_16LE);
+        byte[] bytes = Files.readAllBytes(file);
+        Files.write(file, Arrays.copyOf(bytes, bytes.length - 1));
 
         assertThatExceptionOfType(TextFile.NotTextException.class).isThrownBy(() -> TextFile.read(file))
                 .withMessage("line 3 is not in UTF-16LE: save the file as UTF-8");
     }
 
     @Test
-    void readsNoMoreThanItIsToldTo() throws IOException {
-        Path file = file("12345", StandardCharsets.UTF_8);
+    void enforcesTheSizeLimit() throws IOException {
+        Path file = writeFile("12345", StandardCharsets.UTF_8);
 
         assertThat(TextFile.read(file, 5)).isEqualTo("12345");
         assertThatExceptionOfType(TextFile.NotTextException.class).isThrownBy(() -> TextFile.read(file, 4))

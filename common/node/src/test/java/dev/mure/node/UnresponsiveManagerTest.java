@@ -14,40 +14,40 @@ class UnresponsiveManagerTest {
     @TempDir
     private Path root;
 
-    private void make(String directory, String file) throws IOException {
+    private void createFile(String directory, String file) throws IOException {
         Files.createFile(Files.createDirectories(root.resolve(directory)).resolve(file));
     }
 
     @Test
-    void theAdviceFitsHowTheManagerWasStarted() throws IOException {
-        UnresponsiveManager here = new UnresponsiveManager(root);
-        Path service = root.resolve("var/lib/mure");
-        Path byHand = root.resolve("srv/my node");
-        make("var/lib/mure", "raft-identity");
-        make("srv/my node", "raft-identity");
-        assertThat(here.diagnose(service)).contains("its manager is not running: mure manager --data-dir " + service);
-        make("usr/lib/systemd/system", "mure-manager.service");
-        assertThat(here.diagnose(service)).contains("its manager is not running: systemctl start mure-manager");
-        assertThat(here.diagnose(byHand))
-                .contains("its manager is not running: mure manager --data-dir '" + byHand + "'");
-        assertThat(here.diagnose(root.resolve("srv"))).isEmpty();
+    void adviceMatchesHowTheManagerWasStarted() throws IOException {
+        UnresponsiveManager diagnosis = new UnresponsiveManager(root);
+        Path serviceDirectory = root.resolve("var/lib/mure");
+        Path manualDirectory = root.resolve("srv/my node");
+        createFile("var/lib/mure", "raft-identity");
+        createFile("srv/my node", "raft-identity");
+        assertThat(diagnosis.diagnose(serviceDirectory)).contains("its manager is not running: mure manager --data-dir " + serviceDirectory);
+        createFile("usr/lib/systemd/system", "mure-manager.service");
+        assertThat(diagnosis.diagnose(serviceDirectory)).contains("its manager is not running: systemctl start mure-manager");
+        assertThat(diagnosis.diagnose(manualDirectory))
+                .contains("its manager is not running: mure manager --data-dir '" + manualDirectory + "'");
+        assertThat(diagnosis.diagnose(root.resolve("srv"))).isEmpty();
     }
 
     /** Members of the service's group can use the service, but cannot read its directory. */
     @Test
-    void whoMayNotLookIntoTheDirectoryIsToldToStartTheService() throws IOException {
-        UnresponsiveManager here = new UnresponsiveManager(root);
-        make("usr/lib/systemd/system", "mure-manager.service");
-        assertThat(here.diagnoseService()).as("installed, and nothing more").isEmpty();
-        make("etc/systemd/system/multi-user.target.wants", "mure-manager.service");
-        assertThat(here.diagnoseService()).contains("its manager is not running: systemctl start mure-manager");
-        make("run/mure", "mure.sock");
-        assertThat(here.diagnoseService()).isEmpty();
-        assertThat(here.isServiceEnabled()).isTrue();
+    void advisesStartingTheServiceWithoutAccessToItsDirectory() throws IOException {
+        UnresponsiveManager diagnosis = new UnresponsiveManager(root);
+        createFile("usr/lib/systemd/system", "mure-manager.service");
+        assertThat(diagnosis.diagnoseService()).as("installed, and nothing more").isEmpty();
+        createFile("etc/systemd/system/multi-user.target.wants", "mure-manager.service");
+        assertThat(diagnosis.diagnoseService()).contains("its manager is not running: systemctl start mure-manager");
+        createFile("run/mure", "mure.sock");
+        assertThat(diagnosis.diagnoseService()).isEmpty();
+        assertThat(diagnosis.isServiceEnabled()).isTrue();
     }
 
     @Test
-    void aManagerThatRunsIsNotSaidToBeStopped() throws IOException {
+    void runningManagerIsNotReportedAsStopped() throws IOException {
         Path directory = Files.createDirectory(root.resolve("node"));
         try (FileLock lock = DataDirectory.open(directory).lock("manager").orElseThrow()) {
             assertThat(lock.isValid()).isTrue();

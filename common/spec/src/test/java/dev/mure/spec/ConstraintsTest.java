@@ -28,7 +28,7 @@ class ConstraintsTest {
 
     private static final Node MANAGER = WORKER.toBuilder().setManager(ManagerRole.getDefaultInstance()).build();
 
-    private static boolean met(Node node, String... constraints) {
+    private static boolean matches(Node node, String... constraints) {
         Placement placement = Placement.newBuilder().addAllConstraints(List.of(constraints)).build();
         return Constraints.areMet(placement, node);
     }
@@ -65,41 +65,41 @@ class ConstraintsTest {
         "node.labels.rack!=1, true",
         "node.labels.ssd==true, false",
         "node.labels.ssd!=true, true"})
-    void oneConstraint(String constraint, boolean holds) {
+    void evaluatesASingleConstraint(String constraint, boolean expected) {
         assertThat(Constraints.findError(constraint)).isEmpty();
-        assertThat(met(WORKER, constraint)).isEqualTo(holds);
+        assertThat(matches(WORKER, constraint)).isEqualTo(expected);
     }
 
     @Test
-    void aNodeWithAManagerHasThatRole() {
-        assertThat(met(MANAGER, "node.role==manager")).isTrue();
-        assertThat(met(MANAGER, "node.role==worker")).isFalse();
+    void managerNodeHasTheManagerRole() {
+        assertThat(matches(MANAGER, "node.role==manager")).isTrue();
+        assertThat(matches(MANAGER, "node.role==worker")).isFalse();
     }
 
     @Test
-    void theNamesOfAnArchitectureAreEqual() {
+    void architectureAliasesAreEqual() {
         Node arm = Node.newBuilder().setDescription(NodeDescription.newBuilder().setArchitecture("aarch64")).build();
-        assertThat(met(arm, "node.platform.arch==arm64")).isTrue();
-        assertThat(met(arm, "node.platform.arch==aarch64")).isTrue();
-        assertThat(met(arm, "node.platform.arch==amd64")).isFalse();
+        assertThat(matches(arm, "node.platform.arch==arm64")).isTrue();
+        assertThat(matches(arm, "node.platform.arch==aarch64")).isTrue();
+        assertThat(matches(arm, "node.platform.arch==amd64")).isFalse();
     }
 
     @Test
-    void whatANodeHasNotToldEqualsNothing() {
-        assertThat(met(Node.getDefaultInstance(), "node.platform.os==linux")).isFalse();
-        assertThat(met(Node.getDefaultInstance(), "node.platform.os!=linux")).isTrue();
+    void unreportedAttributeEqualsNoValue() {
+        assertThat(matches(Node.getDefaultInstance(), "node.platform.os==linux")).isFalse();
+        assertThat(matches(Node.getDefaultInstance(), "node.platform.os!=linux")).isTrue();
     }
 
     @Test
-    void allMustHold() {
-        assertThat(met(WORKER)).isTrue();
-        assertThat(met(WORKER, "node.labels.zone==a", "node.role==worker")).isTrue();
-        assertThat(met(WORKER, "node.labels.zone==a", "node.role==manager")).isFalse();
+    void allConstraintsMustMatch() {
+        assertThat(matches(WORKER)).isTrue();
+        assertThat(matches(WORKER, "node.labels.zone==a", "node.role==worker")).isTrue();
+        assertThat(matches(WORKER, "node.labels.zone==a", "node.role==manager")).isFalse();
     }
 
     @Test
-    void oneThatCannotBeParsedHoldsNowhere() {
-        assertThat(met(WORKER, "node.id!=xyz", "zone!=b")).isFalse();
+    void unparsableConstraintMatchesNoNode() {
+        assertThat(matches(WORKER, "node.id!=xyz", "zone!=b")).isFalse();
     }
 
     @ParameterizedTest
@@ -115,13 +115,13 @@ class ConstraintsTest {
         "node.labels.==a | \"node.labels.==a\" has an unknown key: use node.id, node.hostname, node.ip, node.role,"
                 + " node.platform.os, node.platform.arch, node.labels.LABEL or engine.labels.LABEL",
         "node.role==leader | \"node.role==leader\" asks for a role that no node has: use manager or worker"})
-    void aFaultIsToldInOneLine(String line) {
-        int bar = line.indexOf(" | ");
-        assertThat(Constraints.findError(line.substring(0, bar))).contains(line.substring(bar + 3));
+    void reportsAnInvalidConstraintInOneLine(String line) {
+        int separator = line.indexOf(" | ");
+        assertThat(Constraints.findError(line.substring(0, separator))).contains(line.substring(separator + 3));
     }
 
     @Test
-    void whatIsQuotedIsShortAndOnOneLine() {
+    void quotedInputIsTruncatedToOneLine() {
         assertThat(Constraints.findError("a\nb" + "x".repeat(1_000)).orElseThrow())
                 .startsWith("\"a?bxxx")
                 .hasSizeLessThan(250)

@@ -16,7 +16,7 @@ class ImageReferenceTest {
         "registry.example.com/a__b/c-d.e:v1", "a--b", "[2001:db8::1]:5000/x:1", "Registry.Example.com/x",
         "redis@sha256:0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef",
         "redis:3@sha256:0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"})
-    void accepts(String reference) {
+    void acceptsValidReferences(String reference) {
         assertThat(ImageReference.isValid(reference)).isTrue();
     }
 
@@ -25,12 +25,12 @@ class ImageReferenceTest {
         "a___b", "-a", "a-",
         "redis@sha256:abc", "redis@", "https://redis", "redis\n", "a/B",
         "0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"})
-    void refuses(String reference) {
+    void rejectsInvalidReferences(String reference) {
         assertThat(ImageReference.isValid(reference)).isFalse();
     }
 
     @Test
-    void refusesLongNamesAndTags() {
+    void rejectsOverlongNamesAndTags() {
         assertThat(ImageReference.isValid("a".repeat(255))).isTrue();
         assertThat(ImageReference.isValid("a".repeat(256))).isFalse();
         assertThat(ImageReference.isValid("a:" + "b".repeat(128))).isTrue();
@@ -38,7 +38,7 @@ class ImageReferenceTest {
     }
 
     @Test
-    void isNotLedIntoEndlessBacktracking() {
+    void avoidsCatastrophicBacktracking() {
         Assertions.assertTimeoutPreemptively(Duration.ofSeconds(5), () -> {
             ImageReference.isValid("a.".repeat(400) + "!");
             ImageReference.isValid("a-".repeat(400) + "!");

@@ -24,8 +24,8 @@ class MountValidationTest {
         "mounts { source: 'db' target: '/a' } mounts { source: 'db' target: '/b' volume_options { subpath: 'x/y' } }",
         "mounts { type: TMPFS target: '/b' tmpfs_options { size_bytes: 1 mode: 1023 } }"
     })
-    void takesWhatAnEngineTakes(String container) {
-        assertThatCode(() -> check(container)).doesNotThrowAnyException();
+    void acceptsMountsThatTheEngineAccepts(String container) {
+        assertThatCode(() -> validate(container)).doesNotThrowAnyException();
     }
 
     @ParameterizedTest
@@ -51,14 +51,14 @@ class MountValidationTest {
         "mounts { type: TMPFS target: '/a' tmpfs_options { mode: 4096 } } | mount \"/a\": tmpfs-mode must be a file mode",
         "mounts { type: 9 target: '/a' } | mount \"/a\": the type is not known to this manager"
     })
-    void saysInOneLineWhatIsWrong(String container, String line) {
-        assertThatExceptionOfType(InvalidSpecException.class).isThrownBy(() -> check(container))
-                .withMessageStartingWith(line)
+    void reportsAnInvalidMountInOneLine(String container, String message) {
+        assertThatExceptionOfType(InvalidSpecException.class).isThrownBy(() -> validate(container))
+                .withMessageStartingWith(message)
                 .withMessageNotContaining("\n");
     }
 
     @Test
-    void thereIsALimit() {
+    void limitsTheNumberOfMounts() {
         ServiceSpec.Builder spec = spec(ContainerSpec.newBuilder());
         spec.getTaskBuilder().getContainerBuilder().addAllMounts(Collections.nCopies(101, Mount.getDefaultInstance()));
         assertThatExceptionOfType(InvalidSpecException.class).isThrownBy(() -> SpecValidation.check(spec.build()))
@@ -66,15 +66,15 @@ class MountValidationTest {
     }
 
     @Test
-    void whatMeansTheSameIsStoredTheSame() throws Exception {
+    void normalizesEquivalentMounts() throws Exception {
         String plain = "mounts { type: VOLUME source: 'db' target: '/a' }";
-        String wordy = "mounts { source: 'db' target: '/a' bind_options {} tmpfs_options {}"
+        String verbose = "mounts { source: 'db' target: '/a' bind_options {} tmpfs_options {}"
                 + " volume_options { driver_config {} } }";
-        assertThat(SpecDefaults.complete(parse(wordy))).isEqualTo(SpecDefaults.complete(parse(plain)));
+        assertThat(SpecDefaults.complete(parse(verbose))).isEqualTo(SpecDefaults.complete(parse(plain)));
     }
 
     @Test
-    void aDifferenceReadsAsItIsTyped() throws Exception {
+    void printsDifferencesInFlagSyntax() throws Exception {
         assertThat(SpecDifference.of(parse("image: 'db'"), parse(
                 "image: 'db' mounts { type: VOLUME source: 'db' target: '/a' read_only: true volume_options { no_copy: true"
                         + " driver_config { options { key: 'type' value: 'nfs' } } } }")))
@@ -83,7 +83,7 @@ class MountValidationTest {
                         + "type=volume,source=db,target=/a,readonly,volume-nocopy,volume-opt=type=nfs");
     }
 
-    private static void check(String container) throws Exception {
+    private static void validate(String container) throws Exception {
         SpecValidation.check(parse(container));
     }
 

@@ -30,7 +30,7 @@ class SwarmCompatibilityTest {
             task { container { dns { options: 'ndots:2' } } networks { target: 'shop' } }         | "ndots:2" is ignored
             global_job {} rollback { delay { seconds: 1 } }                                       | rollback config of a job has no effect
             """)
-    void accepts(String fields, String warning) throws Exception {
+    void acceptsWithTheExpectedWarning(String fields, String warning) throws Exception {
         ServiceSpec spec = spec(fields);
 
         SpecValidation.check(spec);
@@ -59,12 +59,12 @@ class SwarmCompatibilityTest {
         "[fd00::1]:7946, node.ip==FD00:0::1, true", "[fd00::1]:7946, node.ip==10.0.0.0/8, false",
         "10.0.0.5:7946, node.ip==fd00::1, false", "db.test:7946, node.ip==10.0.0.5, false",
         "'', node.ip!=10.0.0.5, true"})
-    void comparesTheAddressOfANode(String address, String constraint, boolean met) {
+    void evaluatesNodeIpConstraints(String address, String constraint, boolean expected) {
         Node.Builder node = Node.newBuilder();
         node.getDescriptionBuilder().setTrafficAddress(address);
 
         assertThat(Constraints.areMet(Placement.newBuilder().addConstraints(constraint).build(), node.build()))
-                .isEqualTo(met);
+                .isEqualTo(expected);
     }
 
     private static ServiceSpec spec(String fields) throws TextFormat.ParseException {

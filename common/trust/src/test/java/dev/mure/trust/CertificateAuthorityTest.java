@@ -18,24 +18,24 @@ import org.junit.jupiter.api.Test;
 
 class CertificateAuthorityTest {
 
-    private static final NodeIdentity NODE = new NodeIdentity("n1", NodeRole.MANAGER, TestAuthority.CLUSTER);
+    private static final NodeIdentity NODE = new NodeIdentity("n1", NodeRole.MANAGER, TestCa.CLUSTER);
 
-    private final TestAuthority cluster = new TestAuthority();
+    private final TestCa cluster = new TestCa();
     private final Instant now = Instant.now().truncatedTo(ChronoUnit.SECONDS);
 
     @Test
-    void theSubjectIsWhatTheAuthoritySays() throws Exception {
+    void caDeterminesTheSubject() throws Exception {
         byte[] request = CertificateRequest.encode(NodeKey.generate(), ServerNames.NONE);
         X509Certificate certificate = cluster.authority.issue(CertificateRequest.parse(request).publicKey(), NODE,
                 cluster.random, now);
         assertThat(NodeIdentity.of(certificate)).isEqualTo(NODE);
         assertThat(certificate.getSubjectX500Principal().getName())
-                .isEqualTo("CN=n1,OU=mure-manager,O=" + TestAuthority.CLUSTER);
+                .isEqualTo("CN=n1,OU=mure-manager,O=" + TestCa.CLUSTER);
         assertThat(certificate.getSubjectAlternativeNames()).contains(List.of(2, "n1"), List.of(2, "mure-manager"));
     }
 
     @Test
-    void managersAreFoundAtTheirHostsAndWorkersNowhere() throws Exception {
+    void onlyManagerCertificatesIncludeHostNames() throws Exception {
         ServerNames hosts = ServerNames.of(List.of("manager1.example.org", "10.0.0.1", "fd00::1"));
         CertificateRequest request =
                 CertificateRequest.parse(CertificateRequest.encode(NodeKey.generate(), hosts));
@@ -44,13 +44,13 @@ class CertificateAuthorityTest {
                 cluster.random, now).getSubjectAlternativeNames())
                 .contains(List.of(2, "manager1.example.org"), List.of(7, "10.0.0.1"), List.of(7, "fd00:0:0:0:0:0:0:1"));
         assertThat(cluster.authority.issue(request.publicKey(),
-                new NodeIdentity("n2", NodeRole.WORKER, TestAuthority.CLUSTER), hosts,
+                new NodeIdentity("n2", NodeRole.WORKER, TestCa.CLUSTER), hosts,
                 CertificateAuthority.NODE_LIFETIME, cluster.random, now).getSubjectAlternativeNames())
                 .containsExactlyInAnyOrder(List.of(2, "n2"), List.of(2, "mure-worker"));
     }
 
     @Test
-    void aCertificateLivesNinetyDaysAndIsBackdatedAnHour() {
+    void certificateIsValidForNinetyDaysAndBackdatedAnHour() {
         X509Certificate certificate = cluster.credentials(NODE, now).certificate();
         assertThat(certificate.getNotBefore().toInstant()).isEqualTo(now.minus(Duration.ofHours(1)));
         assertThat(certificate.getNotAfter().toInstant()).isEqualTo(now.plus(Duration.ofDays(90)));
@@ -58,9 +58,9 @@ class CertificateAuthorityTest {
 
     @Test
     void noCertificateOutlivesItsRoot() {
-        Instant end = cluster.authority.root().certificate().getNotAfter().toInstant();
-        assertThat(cluster.credentials(NODE, end.minusSeconds(60)).certificate().getNotAfter().toInstant())
-                .isEqualTo(end);
+        Instant rootExpiry = cluster.authority.root().certificate().getNotAfter().toInstant();
+        assertThat(cluster.credentials(NODE, rootExpiry.minusSeconds(60)).certificate().getNotAfter().toInstant())
+                .isEqualTo(rootExpiry);
     }
 
     @Test
@@ -71,31 +71,31 @@ class CertificateAuthorityTest {
     }
 
     @Test
-    void isTheSameAfterItWasWrittenAndRead() throws Exception {
-        CertificateAuthority read = CertificateAuthority.parse(cluster.authority.root().encoded(),
+    void survivesAnEncodeAndParseRoundTrip() throws Exception {
+        CertificateAuthority restored = CertificateAuthority.parse(cluster.authority.root().encoded(),
                 cluster.authority.encodedKey());
-        X509Certificate certificate = read.issue(NodeKey.generate().getPublic(), NODE, cluster.random, now);
+        X509Certificate certificate = restored.issue(NodeKey.generate().getPublic(), NODE, cluster.random, now);
         TrustChain.verify(List.of(cluster.authority.root()), Instant.now(), certificate);
     }
 
     @Test
-    void aRootDoesNotStandBehindAnothersCertificates() {
-        RootCertificate other = new TestAuthority().authority.root();
+    void rejectsCertificatesFromAnotherRoot() {
+        RootCertificate other = new TestCa().authority.root();
         assertThatThrownBy(
                 () -> TrustChain.verify(List.of(other), Instant.now(), cluster.credentials(NODE, now).certificate()))
                 .isInstanceOf(CertificateException.class).hasMessageContaining("not of this cluster");
     }
 
     @Test
-    void whatHasExpiredIsNotTrusted() {
+    void rejectsAnExpiredCertificate() {
         X509Certificate expired = cluster.credentials(NODE, now.minus(Duration.ofDays(91))).certificate();
         assertThatThrownBy(() -> TrustChain.verify(List.of(cluster.authority.root()), Instant.now(), expired))
                 .isInstanceOf(CertificateException.class).hasMessage("the certificate has expired");
     }
 
     @Test
-    void keysOfOtherKindsAreNotSigned() throws Exception {
-        for (KeyPair keys : List.of(curve("secp384r1"), rsa())) {
+    void rejectsRequestsWithUnsupportedKeyTypes() throws Exception {
+        for (KeyPair keys : List.of(ecKeys("secp384r1"), rsaKeys())) {
             assertThatThrownBy(() -> CertificateRequest.parse(request(keys)))
                     .isInstanceOf(IllegalArgumentException.class).hasMessageContaining("P-256");
         }
@@ -109,7 +109,7 @@ class CertificateAuthorityTest {
     }
 
     @Test
-    void garbageIsNoRequest() {
+    void rejectsMalformedRequests() {
         for (byte[] garbage : List.of(new byte[0], new byte[]{0x30, 3, 1, 2, 3}, new byte[5000])) {
             assertThatThrownBy(() -> CertificateRequest.parse(garbage)).isInstanceOf(IllegalArgumentException.class)
                     .hasMessageStartingWith("the certificate request");
@@ -125,13 +125,13 @@ class CertificateAuthorityTest {
                 .getEncoded();
     }
 
-    private static KeyPair curve(String name) throws GeneralSecurityException {
+    private static KeyPair ecKeys(String name) throws GeneralSecurityException {
         KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
         generator.initialize(new ECGenParameterSpec(name));
         return generator.generateKeyPair();
     }
 
-    private static KeyPair rsa() throws GeneralSecurityException {
+    private static KeyPair rsaKeys() throws GeneralSecurityException {
         KeyPairGenerator generator = KeyPairGenerator.getInstance("RSA");
         generator.initialize(2048);
         return generator.generateKeyPair();
@@ -142,15 +142,15 @@ class CertificateAuthorityTest {
      * cross-signed certificate for a root.
      */
     @Test
-    void whatLinksTwoRootsNamesTheKeysOfBoth() {
-        String subjectKey = "2.5.29.14";
-        String authorityKey = "2.5.29.35";
+    void crossSignedCertificateHasBothKeyIdentifiers() {
+        String subjectKeyIdOid = "2.5.29.14";
+        String authorityKeyIdOid = "2.5.29.35";
         X509Certificate cross =
                 cluster.authority.crossSign(cluster.successor().root(), cluster.random, Instant.now())
                         .crossCertificate();
         assertThat(cross.getSubjectX500Principal()).isEqualTo(cross.getIssuerX500Principal());
-        assertThat(cross.getExtensionValue(subjectKey)).isNotNull();
-        assertThat(cross.getExtensionValue(authorityKey)).isNotNull();
+        assertThat(cross.getExtensionValue(subjectKeyIdOid)).isNotNull();
+        assertThat(cross.getExtensionValue(authorityKeyIdOid)).isNotNull();
     }
 
     /**
@@ -158,42 +158,42 @@ class CertificateAuthorityTest {
      * self-issued ones.
      */
     @Test
-    void whileARootIsReplacedNoAuthorityHasMoreBelowItThanItAllows() {
+    void pathLengthConstraintsAllowRootRotation() {
         X509Certificate[] chain = cluster.credentials("m", NodeRole.MANAGER, cluster.successor()).chain();
-        X509Certificate link = chain[1];
-        assertThat(link.getBasicConstraints()).isGreaterThanOrEqualTo(0);
+        X509Certificate crossSigned = chain[1];
+        assertThat(crossSigned.getBasicConstraints()).isGreaterThanOrEqualTo(0);
         assertThat(cluster.authority.root().certificate().getBasicConstraints()).isGreaterThanOrEqualTo(1);
-        assertThat(link.getIssuerX500Principal())
+        assertThat(crossSigned.getIssuerX500Principal())
                 .isEqualTo(cluster.authority.root().certificate().getSubjectX500Principal());
     }
 
     @Test
-    void takesOverAnAuthorityThatIsFit() {
-        CertificateAuthority own = cluster.successor();
-        assertThat(CertificateAuthority.ofOperator(own.root().encoded(), own.encodedKey(), Instant.now()).root())
-                .isEqualTo(own.root());
+    void importsAValidOperatorCa() {
+        CertificateAuthority operatorCa = cluster.successor();
+        assertThat(CertificateAuthority.ofOperator(operatorCa.root().encoded(), operatorCa.encodedKey(), Instant.now()).root())
+                .isEqualTo(operatorCa.root());
     }
 
     @Test
-    void refusesAnAuthorityThatIsNotFit() {
-        CertificateAuthority own = cluster.successor();
+    void rejectsAnUnsuitableOperatorCa() {
+        CertificateAuthority operatorCa = cluster.successor();
         Instant now = Instant.now();
         Credentials node = cluster.credentials("n", NodeRole.WORKER);
-        assertUnfit(() -> CertificateAuthority.ofOperator(own.root().encoded(), cluster.authority.encodedKey(), now),
+        assertRejected(() -> CertificateAuthority.ofOperator(operatorCa.root().encoded(), cluster.authority.encodedKey(), now),
                 "the key does not match the certificate");
-        assertUnfit(() -> CertificateAuthority.ofOperator(Certificates.encoded(node.certificate()),
+        assertRejected(() -> CertificateAuthority.ofOperator(Certificates.encoded(node.certificate()),
                 node.key().getEncoded(), now), "it is not a CA certificate");
-        assertUnfit(() -> CertificateAuthority.ofOperator(own.root().encoded(), own.encodedKey(),
+        assertRejected(() -> CertificateAuthority.ofOperator(operatorCa.root().encoded(), operatorCa.encodedKey(),
                 now.plus(Duration.ofDays(19 * 365 + 1))), "it must be valid for at least 365 days");
-        assertUnfit(() -> CertificateAuthority.ofOperator(own.root().encoded(), own.encodedKey(),
+        assertRejected(() -> CertificateAuthority.ofOperator(operatorCa.root().encoded(), operatorCa.encodedKey(),
                 now.minus(Duration.ofDays(1))), "it is not valid yet");
-        assertUnfit(() -> CertificateAuthority.ofOperator(own.encodedKey(), own.encodedKey(), now), "can't be read");
-        assertUnfit(() -> CertificateAuthority.ofOperator(
-                Certificates.encoded(cluster.authority.crossSign(own.root(), cluster.random, now).crossCertificate()),
-                own.encodedKey(), now), "it is not self-signed");
+        assertRejected(() -> CertificateAuthority.ofOperator(operatorCa.encodedKey(), operatorCa.encodedKey(), now), "can't be read");
+        assertRejected(() -> CertificateAuthority.ofOperator(
+                Certificates.encoded(cluster.authority.crossSign(operatorCa.root(), cluster.random, now).crossCertificate()),
+                operatorCa.encodedKey(), now), "it is not self-signed");
     }
 
-    private static void assertUnfit(ThrowingCallable taking, String why) {
-        assertThatThrownBy(taking).isInstanceOf(IllegalArgumentException.class).hasMessageContaining(why);
+    private static void assertRejected(ThrowingCallable action, String message) {
+        assertThatThrownBy(action).isInstanceOf(IllegalArgumentException.class).hasMessageContaining(message);
     }
 }

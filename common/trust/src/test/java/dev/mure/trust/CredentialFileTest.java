@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class CredentialFileTest {
 
-    private final TestAuthority cluster = new TestAuthority();
+    private final TestCa cluster = new TestCa();
     @TempDir
     private Path dir;
     private DataDirectory directory;
@@ -29,26 +29,26 @@ class CredentialFileTest {
     }
 
     @Test
-    void holdsNothingAtFirst() throws Exception {
+    void isInitiallyEmpty() throws Exception {
         assertThat(file.read()).isEmpty();
     }
 
     @Test
-    void givesBackWhatWasWritten() throws Exception {
+    void credentialsRoundTrip() throws Exception {
         Credentials credentials = cluster.credentials("n", NodeRole.WORKER);
         file.write(credentials);
         assertThat(file.read()).contains(credentials);
     }
 
     @Test
-    void onlyItsOwnerMayReadIt() throws Exception {
+    void isReadableOnlyByItsOwner() throws Exception {
         file.write(cluster.credentials("n", NodeRole.WORKER));
         assertThat(permissions(file.path())).isEqualTo("rw-------");
         assertThat(permissions(directory.resolve("certificates"))).isEqualTo("rwx------");
     }
 
     @Test
-    void aDamagedFileSaysWhatToDo() throws Exception {
+    void reportsACorruptFileWithAdvice() throws Exception {
         file.write(cluster.credentials("n", NodeRole.WORKER));
         Files.writeString(file.path(), "nothing");
         assertThatThrownBy(file::read).isInstanceOf(IOException.class)
@@ -56,7 +56,7 @@ class CredentialFileTest {
     }
 
     @Test
-    void aRequestIsRepeatedWithTheSameKeyUntilItIsAnswered() throws Exception {
+    void reusesTheRequestKeyUntilACertificateIsIssued() throws Exception {
         KeyPair first = file.getOrCreateRequestKeys();
         KeyPair second = new CredentialFile(directory).getOrCreateRequestKeys();
         assertThat(second.getPublic()).isEqualTo(first.getPublic());
@@ -66,9 +66,9 @@ class CredentialFileTest {
     }
 
     @Test
-    void aTokenTakesNoCertificateOfAnotherCluster() {
-        JoinToken token = JoinToken.of(new TestAuthority().authority.root(), JoinToken.newSecret(cluster.random));
-        NodeIdentity node = new NodeIdentity("n", NodeRole.WORKER, TestAuthority.CLUSTER);
+    void enrolmentRejectsACertificateOfAnotherCluster() {
+        JoinToken token = JoinToken.of(new TestCa().authority.root(), JoinToken.newSecret(cluster.random));
+        NodeIdentity node = new NodeIdentity("n", NodeRole.WORKER, TestCa.CLUSTER);
         assertThatThrownBy(() -> new CertificateEnroller(file).enroll(token, cluster.signer(node, Instant.now())))
                 .isInstanceOf(IOException.class).hasMessageContaining("another cluster");
         assertThat(file.path()).doesNotExist();
@@ -76,7 +76,7 @@ class CredentialFileTest {
 
     /** A join token can remain in a unit file for years. */
     @Test
-    void knowsTheTokenItJoinedWithFromOneThatWasMadeWhileTheNodeWasAway() throws Exception {
+    void isOutdatedOnlyByATokenForAnUnknownRoot() throws Exception {
         CertificateAuthority successor = cluster.successor();
         JoinToken old = JoinToken.of(cluster.authority.root(), JoinToken.newSecret(cluster.random));
         JoinToken fresh = JoinToken.of(successor.root(), JoinToken.newSecret(cluster.random));
@@ -96,7 +96,7 @@ class CredentialFileTest {
     }
 
     @Test
-    void theAuthorityIsKeptUntilTheStateHasIt() throws Exception {
+    void storesTheNewCaUntilItIsDeleted() throws Exception {
         AuthorityFile authority = new AuthorityFile(directory, SecretCipher.NONE);
         assertThat(authority.read()).isEmpty();
         authority.write(cluster.authority);

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class JoinTokenOptionTest {
 
-    private final TestAuthority cluster = new TestAuthority();
+    private final TestCa cluster = new TestCa();
     private final String token =
             JoinToken.of(cluster.authority.root(), JoinToken.newSecret(cluster.random)).text();
 
@@ -22,24 +22,24 @@ class JoinTokenOptionTest {
     Path directory;
 
     @Test
-    void readsFilesAsEditorsAndShellsSaveThem() throws IOException {
-        for (byte[] saved : new byte[][]{(token + "\n").getBytes(StandardCharsets.UTF_8),
+    void readsFilesWithAByteOrderMarkOrLineEnding() throws IOException {
+        for (byte[] content : new byte[][]{(token + "\n").getBytes(StandardCharsets.UTF_8),
             ("\uFEFF" + token + "\r\n").getBytes(StandardCharsets.UTF_8),
             ("\uFEFF" + token + "\r\n").getBytes(StandardCharsets.UTF_16LE)}) {
-            assertThat(in(saved)).hasValueSatisfying(read -> assertThat(read.text()).isEqualTo(token));
+            assertThat(readTokenFile(content)).hasValueSatisfying(parsed -> assertThat(parsed.text()).isEqualTo(token));
         }
     }
 
     @Test
-    void saysWhyAFileIsNoTextWithoutRepeatingIt() {
-        assertThatThrownBy(() -> in(token.getBytes(StandardCharsets.UTF_16LE)))
+    void reportsInvalidEncodingWithoutEchoingTheToken() {
+        assertThatThrownBy(() -> readTokenFile(token.getBytes(StandardCharsets.UTF_16LE)))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageStartingWith("--token-file " + directory.resolve("token") + ": line 1 has a NUL byte")
                 .hasMessageNotContaining(token);
     }
 
-    private Optional<JoinToken> in(byte[] saved) throws IOException {
-        Path file = Files.write(directory.resolve("token"), saved);
+    private Optional<JoinToken> readTokenFile(byte[] content) throws IOException {
+        Path file = Files.write(directory.resolve("token"), content);
         return JoinTokenOption.find(Optional.empty(), Optional.of(file), Map.of());
     }
 }

@@ -10,11 +10,11 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class JoinTokenTest {
 
-    private final TestAuthority cluster = new TestAuthority();
+    private final TestCa cluster = new TestCa();
     private final RootCertificate root = cluster.authority.root();
 
     @Test
-    void hasTheFormOfDockersTokens() {
+    void followsDockersTokenFormat() {
         String text = JoinToken.of(root, JoinToken.newSecret(cluster.random)).text();
         assertThat(text).matches("MURETKN-1-[0-9a-z]{50}-[0-9a-z]{25}");
         assertThat(JoinToken.parse(" " + text + "\n").text()).isEqualTo(text);
@@ -24,13 +24,13 @@ class JoinTokenTest {
     void pinsOneRoot() {
         JoinToken token = JoinToken.of(root, JoinToken.newSecret(cluster.random));
         RootCertificate other =
-                CertificateAuthority.create(TestAuthority.CLUSTER, cluster.random, Instant.now()).root();
+                CertificateAuthority.create(TestCa.CLUSTER, cluster.random, Instant.now()).root();
         assertThat(token.pins(root)).isTrue();
         assertThat(token.pins(other)).isFalse();
     }
 
     @Test
-    void knowsItsSecretOnly() {
+    void matchesOnlyItsOwnSecret() {
         String secret = JoinToken.newSecret(cluster.random);
         JoinToken token = JoinToken.of(root, secret);
         assertThat(token.hasSecret(secret)).isTrue();
@@ -39,7 +39,7 @@ class JoinTokenTest {
     }
 
     @Test
-    void doesNotGetIntoLogs() {
+    void toStringHidesTheSecret() {
         String secret = JoinToken.newSecret(cluster.random);
         assertThat(JoinToken.of(root, secret).toString()).doesNotContain(secret);
     }
@@ -47,7 +47,7 @@ class JoinTokenTest {
     @ParameterizedTest
     @ValueSource(strings = {"", "SWMTKN-1-x-y", "MURETKN-2-", "MURETKN-1-0000-1111",
         "MURETKN-1-5y4ny8xxrqp6kvxycfzzrk7r0z5wqcbmzwfzjm0lh5u4xiv3kb-ABCDEFGHIJKLMNOPQRSTUVWXY"})
-    void refusesWhatIsNoToken(String text) {
+    void rejectsMalformedTokens(String text) {
         assertThatThrownBy(() -> JoinToken.parse(text)).isInstanceOf(IllegalArgumentException.class)
                 .hasMessageStartingWith("not a join token").hasMessageContaining("mure swarm join-token")
                 .hasMessageNotContaining("ABCDEF");

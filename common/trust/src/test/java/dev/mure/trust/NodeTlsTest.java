@@ -34,7 +34,7 @@ class NodeTlsTest {
 
     private static final Set<NodeRole> MANAGERS = Set.of(NodeRole.MANAGER);
 
-    private final TestAuthority cluster = new TestAuthority();
+    private final TestCa cluster = new TestCa();
     private final NodeTls manager = new NodeTls(cluster.credentials("m1", NodeRole.MANAGER));
     private final NodeTls manager2 = new NodeTls(cluster.credentials("m2", NodeRole.MANAGER));
     private final NodeTls worker = new NodeTls(cluster.credentials("w1", NodeRole.WORKER));
@@ -42,7 +42,7 @@ class NodeTlsTest {
     @Test
     void managersAcceptEachOther() throws Exception {
         assertThat(handshake(manager, manager.trustManager(MANAGERS), manager2, manager2.trustManager(MANAGERS)))
-                .isEqualTo(new NodeIdentity("m2", NodeRole.MANAGER, TestAuthority.CLUSTER));
+                .isEqualTo(new NodeIdentity("m2", NodeRole.MANAGER, TestCa.CLUSTER));
     }
 
     /**
@@ -51,24 +51,24 @@ class NodeTlsTest {
      */
     @ParameterizedTest
     @ValueSource(strings = {"-P100D", "PT10H"})
-    void whoIsKnownByItsKeyIsAcceptedWhateverItsCertificatesDates(Duration issued) throws Exception {
-        Instant time = Instant.now().plus(issued);
+    void acceptsAKnownKeyRegardlessOfCertificateDates(Duration issueOffset) throws Exception {
+        Instant time = Instant.now().plus(issueOffset);
         NodeTls m1 =
-                new NodeTls(cluster.credentials(new NodeIdentity("m1", NodeRole.MANAGER, TestAuthority.CLUSTER), time));
+                new NodeTls(cluster.credentials(new NodeIdentity("m1", NodeRole.MANAGER, TestCa.CLUSTER), time));
         NodeTls m2 =
-                new NodeTls(cluster.credentials(new NodeIdentity("m2", NodeRole.MANAGER, TestAuthority.CLUSTER), time));
-        assertThat(handshake(m1, knowing(m1, m2), m2, knowing(m2, m1)))
-                .isEqualTo(new NodeIdentity("m2", NodeRole.MANAGER, TestAuthority.CLUSTER));
-        assertThatThrownBy(() -> handshake(m1, knowing(m1, manager), m2, knowing(m2, m1)))
+                new NodeTls(cluster.credentials(new NodeIdentity("m2", NodeRole.MANAGER, TestCa.CLUSTER), time));
+        assertThat(handshake(m1, trustingKnownPeer(m1, m2), m2, trustingKnownPeer(m2, m1)))
+                .isEqualTo(new NodeIdentity("m2", NodeRole.MANAGER, TestCa.CLUSTER));
+        assertThatThrownBy(() -> handshake(m1, trustingKnownPeer(m1, manager), m2, trustingKnownPeer(m2, m1)))
                 .isInstanceOf(SSLException.class).hasMessageContaining("the certificate ");
-        TestAuthority strangers = new TestAuthority();
-        NodeTls stranger = new NodeTls(
-                strangers.credentials(new NodeIdentity("m2", NodeRole.MANAGER, TestAuthority.CLUSTER), time));
-        assertThatThrownBy(() -> handshake(m1, knowing(m1, stranger), stranger, knowing(stranger, m1)))
+        TestCa foreignCa = new TestCa();
+        NodeTls foreignNode = new NodeTls(
+                foreignCa.credentials(new NodeIdentity("m2", NodeRole.MANAGER, TestCa.CLUSTER), time));
+        assertThatThrownBy(() -> handshake(m1, trustingKnownPeer(m1, foreignNode), foreignNode, trustingKnownPeer(foreignNode, m1)))
                 .isInstanceOf(SSLException.class).hasMessageContaining("not of this cluster");
     }
 
-    private static X509ExtendedTrustManager knowing(NodeTls node, NodeTls known) {
+    private static X509ExtendedTrustManager trustingKnownPeer(NodeTls node, NodeTls known) {
         return node.trustManager(MANAGERS, known.credentials().certificate()::equals);
     }
 
@@ -77,52 +77,52 @@ class NodeTlsTest {
      * period.
      */
     @Test
-    void aRootWhoseTimeIsOverIsReplacedWithoutLockingAnybodyOut() throws Exception {
-        CertificateAuthority old = CertificateAuthority.create(TestAuthority.CLUSTER, cluster.random, Instant.EPOCH);
-        NodeTls before = new NodeTls(Credentials.ofFirstManager(old,
-                new NodeIdentity("m1", NodeRole.MANAGER, TestAuthority.CLUSTER), cluster.random, Instant.now()));
-        CertificateAuthority next = cluster.successor();
+    void rotatesAnExpiredRootWithoutLockingNodesOut() throws Exception {
+        CertificateAuthority expiredCa = CertificateAuthority.create(TestCa.CLUSTER, cluster.random, Instant.EPOCH);
+        NodeTls oldNode = new NodeTls(Credentials.ofFirstManager(expiredCa,
+                new NodeIdentity("m1", NodeRole.MANAGER, TestCa.CLUSTER), cluster.random, Instant.now()));
+        CertificateAuthority successor = cluster.successor();
         KeyPair keys = NodeKey.generate();
-        NodeTls after = new NodeTls(Credentials.of(keys.getPrivate(),
-                next.issue(keys.getPublic(), new NodeIdentity("m2", NodeRole.MANAGER, TestAuthority.CLUSTER),
+        NodeTls renewedNode = new NodeTls(Credentials.of(keys.getPrivate(),
+                successor.issue(keys.getPublic(), new NodeIdentity("m2", NodeRole.MANAGER, TestCa.CLUSTER),
                         cluster.random,
                         Instant.now()),
-                next.root(), Optional.of(old.crossSign(next.root(), cluster.random, Instant.now()))));
-        assertThat(handshake(before, before.trustManager(MANAGERS), after, after.trustManager(MANAGERS))).isNotNull();
-        assertThat(handshake(after, after.trustManager(MANAGERS), before, before.trustManager(MANAGERS))).isNotNull();
+                successor.root(), Optional.of(expiredCa.crossSign(successor.root(), cluster.random, Instant.now()))));
+        assertThat(handshake(oldNode, oldNode.trustManager(MANAGERS), renewedNode, renewedNode.trustManager(MANAGERS))).isNotNull();
+        assertThat(handshake(renewedNode, renewedNode.trustManager(MANAGERS), oldNode, oldNode.trustManager(MANAGERS))).isNotNull();
     }
 
     @Test
-    void aWorkerIsNotLetInWhereOnlyManagersAre() {
+    void rejectsAWorkerWhereOnlyManagersAreAllowed() {
         assertThatThrownBy(
                 () -> handshake(manager, manager.trustManager(MANAGERS), worker, worker.trustManager(MANAGERS)))
                 .isInstanceOf(SSLException.class).hasMessageContaining("is not allowed on this endpoint");
     }
 
     @Test
-    void aWorkerCanNotPassForAManager() {
+    void workerCannotImpersonateAManager() {
         assertThatThrownBy(() -> handshake(worker, worker.trustManager(Set.of(NodeRole.values())), manager,
                 manager.trustManager(MANAGERS))).isInstanceOf(SSLException.class);
     }
 
     @Test
-    void nodesOfAnotherClusterAreNotLetIn() {
-        NodeTls stranger = new NodeTls(new TestAuthority().credentials("m2", NodeRole.MANAGER));
-        assertThatThrownBy(() -> handshake(manager, manager.trustManager(MANAGERS), stranger,
+    void rejectsNodesOfAnotherCluster() {
+        NodeTls foreignNode = new NodeTls(new TestCa().credentials("m2", NodeRole.MANAGER));
+        assertThatThrownBy(() -> handshake(manager, manager.trustManager(MANAGERS), foreignNode,
                 new NodeTls(cluster.credentials("x", NodeRole.MANAGER)).trustManager(MANAGERS)))
                 .isInstanceOf(SSLException.class).hasMessageContaining("not of this cluster");
     }
 
     @Test
-    void aTokenAcceptsTheManagersOfItsClusterOnly() throws Exception {
+    void tokenTrustsOnlyManagersOfItsCluster() throws Exception {
         JoinToken token = JoinToken.of(cluster.authority.root(), JoinToken.newSecret(cluster.random));
         assertThat(handshake(manager, manager.trustManager(MANAGERS), manager2, NodeTls.trustManagerPinnedBy(token)))
                 .isNotNull();
-        JoinToken others =
-                JoinToken.of(new TestAuthority().authority.root(), JoinToken.newSecret(cluster.random));
+        JoinToken foreignToken =
+                JoinToken.of(new TestCa().authority.root(), JoinToken.newSecret(cluster.random));
         assertThatThrownBy(
                 () -> handshake(manager, manager.trustManager(MANAGERS), manager2,
-                        NodeTls.trustManagerPinnedBy(others)))
+                        NodeTls.trustManagerPinnedBy(foreignToken)))
                 .isInstanceOf(SSLException.class);
     }
 
@@ -130,19 +130,19 @@ class NodeTlsTest {
     void newConnectionsUseANewCertificate() throws Exception {
         Credentials renewed = cluster.credentials("m2", NodeRole.MANAGER);
         manager2.adopt(renewed);
-        assertThat(peer(manager, manager.trustManager(MANAGERS), manager2, manager2.trustManager(MANAGERS)))
+        assertThat(peerCertificate(manager, manager.trustManager(MANAGERS), manager2, manager2.trustManager(MANAGERS)))
                 .isEqualTo(renewed.certificate());
     }
 
     /** Covers both directions, for every pair of certificate generations that can meet during a root rotation. */
     @Test
-    void nodesOfAllGenerationsAcceptEachOtherWhileTheRootIsReplaced() throws Exception {
+    void allGenerationsAcceptEachOtherDuringRootRotation() throws Exception {
         CertificateAuthority successor = cluster.successor();
         // An operator-supplied CA with a different subject name.
-        CertificateAuthority afterAll = CertificateAuthority.create("elsewhere", cluster.random, Instant.now());
+        CertificateAuthority operatorCa = CertificateAuthority.create("elsewhere", cluster.random, Instant.now());
         List<NodeTls> generations = List.of(manager,
                 new NodeTls(cluster.credentials("m3", NodeRole.MANAGER, successor)),
-                new NodeTls(cluster.credentials("m4", NodeRole.MANAGER, afterAll)));
+                new NodeTls(cluster.credentials("m4", NodeRole.MANAGER, operatorCa)));
         for (NodeTls server : generations) {
             for (NodeTls client : generations) {
                 assertThat(handshake(server, server.trustManager(MANAGERS), client, client.trustManager(MANAGERS)))
@@ -152,7 +152,7 @@ class NodeTlsTest {
     }
 
     @Test
-    void theOldRootCountsNoMoreOnceItIsReplaced() throws Exception {
+    void rejectsTheOldRootAfterRotation() throws Exception {
         CertificateAuthority successor = cluster.successor();
         NodeTls renewed = new NodeTls(cluster.credentials("m3", NodeRole.MANAGER, successor));
         NodeTls late = new NodeTls(cluster.credentials("m4", NodeRole.MANAGER, successor));
@@ -165,7 +165,7 @@ class NodeTlsTest {
     }
 
     @Test
-    void aTokenOfEitherRootAcceptsManagersWhileTheRootIsReplaced() throws Exception {
+    void tokenOfEitherRootTrustsManagersDuringRotation() throws Exception {
         CertificateAuthority successor = cluster.successor();
         NodeTls renewed = new NodeTls(cluster.credentials("m3", NodeRole.MANAGER, successor));
         for (RootCertificate root : List.of(cluster.authority.root(), successor.root())) {
@@ -178,7 +178,7 @@ class NodeTlsTest {
 
     /** The CLI and other clients have only one root, and verify with their platform's standard trust manager. */
     @Test
-    void aClientThatKnowsOneOfTheRootsFollowsTheChain() throws Exception {
+    void clientWithEitherRootValidatesTheChain() throws Exception {
         CertificateAuthority successor = cluster.successor();
         NodeTls renewed = new NodeTls(cluster.credentials("m3", NodeRole.MANAGER, successor));
         for (RootCertificate root : List.of(cluster.authority.root(), successor.root())) {
@@ -200,33 +200,33 @@ class NodeTlsTest {
 
     /** A cross-signed certificate counts only if the trusted root signed it. */
     @Test
-    void aStrangersRootIsNotTrustedForBeingSentAlong() {
-        TestAuthority strangers = new TestAuthority();
-        CertificateAuthority forged = strangers.successor();
-        NodeTls stranger = new NodeTls(strangers.credentials("m2", NodeRole.MANAGER, forged));
-        assertThatThrownBy(() -> handshake(manager, manager.trustManager(MANAGERS), stranger,
-                stranger.trustManager(MANAGERS))).isInstanceOf(SSLException.class)
+    void doesNotTrustAForeignRootSentInTheChain() {
+        TestCa foreignCa = new TestCa();
+        CertificateAuthority forged = foreignCa.successor();
+        NodeTls foreignNode = new NodeTls(foreignCa.credentials("m2", NodeRole.MANAGER, forged));
+        assertThatThrownBy(() -> handshake(manager, manager.trustManager(MANAGERS), foreignNode,
+                foreignNode.trustManager(MANAGERS))).isInstanceOf(SSLException.class)
                 .hasMessageContaining("not of this cluster");
     }
 
-    private static NodeIdentity handshake(NodeTls server, X509ExtendedTrustManager ofServer, NodeTls client,
-            X509ExtendedTrustManager ofClient) throws Exception {
-        return NodeIdentity.of(peer(server, ofServer, client, ofClient));
+    private static NodeIdentity handshake(NodeTls server, X509ExtendedTrustManager serverTrust, NodeTls client,
+            X509ExtendedTrustManager clientTrust) throws Exception {
+        return NodeIdentity.of(peerCertificate(server, serverTrust, client, clientTrust));
     }
 
     /**
      * Performs a handshake and returns the client's certificate as the server sees it. If either side rejects the
      * other, fails with the messages of both.
      */
-    private static X509Certificate peer(NodeTls server, X509ExtendedTrustManager ofServer, NodeTls client,
-            X509ExtendedTrustManager ofClient) throws Exception {
-        try (SSLServerSocket listening = (SSLServerSocket) context(server.keyManager(), ofServer)
+    private static X509Certificate peerCertificate(NodeTls server, X509ExtendedTrustManager serverTrust, NodeTls client,
+            X509ExtendedTrustManager clientTrust) throws Exception {
+        try (SSLServerSocket serverSocket = (SSLServerSocket) context(server.keyManager(), serverTrust)
                 .getServerSocketFactory().createServerSocket(0, 1, InetAddress.getLoopbackAddress());
                 var threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            listening.setNeedClientAuth(true);
-            CompletableFuture<String> clientEnd = CompletableFuture.supplyAsync(() -> {
-                try (SSLSocket socket = (SSLSocket) context(client.keyManager(), ofClient).getSocketFactory()
-                        .createSocket(InetAddress.getLoopbackAddress(), listening.getLocalPort())) {
+            serverSocket.setNeedClientAuth(true);
+            CompletableFuture<String> clientResult = CompletableFuture.supplyAsync(() -> {
+                try (SSLSocket socket = (SSLSocket) context(client.keyManager(), clientTrust).getSocketFactory()
+                        .createSocket(InetAddress.getLoopbackAddress(), serverSocket.getLocalPort())) {
                     socket.startHandshake();
                     int _ = socket.getInputStream().read();
                     return "fine";
@@ -234,14 +234,14 @@ class NodeTlsTest {
                     return String.valueOf(e.getMessage());
                 }
             }, threads);
-            try (SSLSocket accepted = (SSLSocket) listening.accept()) {
+            try (SSLSocket accepted = (SSLSocket) serverSocket.accept()) {
                 accepted.startHandshake();
                 accepted.getOutputStream().write(1);
                 X509Certificate certificate = (X509Certificate) accepted.getSession().getPeerCertificates()[0];
-                assertThat(clientEnd.join()).isEqualTo("fine");
+                assertThat(clientResult.join()).isEqualTo("fine");
                 return certificate;
             } catch (IOException e) {
-                throw new SSLException("server: " + e.getMessage() + ", client: " + clientEnd.join(), e);
+                throw new SSLException("server: " + e.getMessage() + ", client: " + clientResult.join(), e);
             }
         }
     }

@@ -14,17 +14,17 @@ class RenewalTimeTest {
 
     @ParameterizedTest
     @CsvSource({"0, 0.5", "0.5, 0.65", "1, 0.8"})
-    void liesBetweenHalfAndFourFifthsOfTheLife(double chance, double part) {
+    void fallsBetweenHalfAndFourFifthsOfTheLifetime(double random, double fraction) {
         Credentials credentials =
-                new TestAuthority().credentials(new NodeIdentity("n", NodeRole.WORKER, TestAuthority.CLUSTER), now);
-        Duration life = Duration.ofDays(90);
-        assertThat(RenewalTime.of(credentials.certificate(), chance))
-                .isEqualTo(now.plusMillis(Math.round(life.toMillis() * part)));
+                new TestCa().credentials(new NodeIdentity("n", NodeRole.WORKER, TestCa.CLUSTER), now);
+        Duration lifetime = Duration.ofDays(90);
+        assertThat(RenewalTime.of(credentials.certificate(), random))
+                .isEqualTo(now.plusMillis(Math.round(lifetime.toMillis() * fraction)));
     }
 
     @ParameterizedTest
     @CsvSource({"1, 5", "2, 10", "3, 20", "10, 2560", "11, 3600", "1000, 3600"})
-    void retriesComeLaterAndLater(int failures, long seconds) {
+    void retriesBackOffExponentially(int failures, long seconds) {
         assertThat(RenewalTime.retryDelay(failures)).isEqualTo(Duration.ofSeconds(seconds));
     }
 }

@@ -10,14 +10,14 @@ import org.junit.jupiter.api.Test;
 class TrustFailureReasonTest {
 
     @Test
-    void theReasonIsFoundUnderTheWordsOfAnEngine() {
-        SSLHandshakeException engine = new SSLHandshakeException("General problem");
-        engine.initCause(new CertificateException("node x is no manager"));
-        assertThat(TrustFailureReason.find(new IOException(engine))).contains("node x is no manager");
+    void findsTheReasonBeneathTheSslEnginesException() {
+        SSLHandshakeException handshakeFailure = new SSLHandshakeException("General problem");
+        handshakeFailure.initCause(new CertificateException("node x is no manager"));
+        assertThat(TrustFailureReason.find(new IOException(handshakeFailure))).contains("node x is no manager");
     }
 
     @Test
-    void otherFailuresHaveNone() {
+    void isEmptyForOtherFailures() {
         assertThat(TrustFailureReason.find(new IOException("refused"))).isEmpty();
         assertThat(TrustFailureReason.find(null)).isEmpty();
     }

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("random")
 class TrustFuzzTest {
 
-    private final TestAuthority cluster = new TestAuthority();
+    private final TestCa cluster = new TestCa();
     private final Credentials credentials = cluster.credentials("m1", NodeRole.MANAGER);
 
     @TempDir
@@ -28,8 +28,8 @@ class TrustFuzzTest {
 
     @Test
     void joinTokens() {
-        List<String> good = List.of(JoinToken.of(cluster.authority.root(), JoinToken.newSecret(cluster.random)).text());
-        Fuzz.allowing(IllegalArgumentException.class).fuzzStrings(good, JoinToken::parse);
+        List<String> valid = List.of(JoinToken.of(cluster.authority.root(), JoinToken.newSecret(cluster.random)).text());
+        Fuzz.allowing(IllegalArgumentException.class).fuzzStrings(valid, JoinToken::parse);
     }
 
     @Test
@@ -40,21 +40,21 @@ class TrustFuzzTest {
     }
 
     @Test
-    void keysOfOperators() {
+    void operatorKeys() {
         KeyPair keys = NodeKey.generate();
         Fuzz.allowing(IllegalArgumentException.class).fuzzBytes(List.of(keys.getPublic().getEncoded()),
                 OperatorKey::parse);
     }
 
     @Test
-    void certificatesAndWhomTheyName() {
+    void certificatesAndPeerIdentities() {
         Fuzz.allowing(CertificateException.class)
                 .fuzzBytes(List.of(Certificates.encoded(credentials.certificate()), credentials.root().encoded()),
                         der -> PeerIdentity.of(Certificates.parse(der)));
     }
 
     @Test
-    void authorities() {
+    void caKeys() {
         byte[] root = cluster.authority.root().encoded();
         Fuzz.allowing(GeneralSecurityException.class).fuzzBytes(List.of(cluster.authority.encodedKey()),
                 key -> CertificateAuthority.parse(root, key));

@@ -32,7 +32,7 @@ public final class BenchMain {
                 Map.entry("docker-clients", new DockerClientsBenchmark()),
                 Map.entry("fleet", new FleetBenchmark()),
                 Map.entry("rest", new IdleBenchmark()),
-                Map.entry("followers", new FollowersBenchmark()),
+                Map.entry("followers", new LogFollowersBenchmark()),
                 Map.entry("import", new ImportBenchmark()),
                 Map.entry("ingress", new IngressBenchmark()),
                 Map.entry("virtual-ip", new VirtualIpBenchmark()),
@@ -41,20 +41,20 @@ public final class BenchMain {
         String name = arguments.length == 0 ? "" : arguments[0];
         Benchmark benchmark = benchmarks.get(name);
         if (benchmark == null) {
-            wrongUsage("usage: bench NAME [options], where NAME is one of " + benchmarks.keySet());
+            exitWithUsageError("usage: bench NAME [options], where NAME is one of " + benchmarks.keySet());
             return;
         }
         try {
-            List<String> rest = Arrays.asList(arguments).subList(1, arguments.length);
+            List<String> optionArguments = Arrays.asList(arguments).subList(1, arguments.length);
             JsonObject result = new JsonObject();
             result.addProperty("name", name);
             for (Map.Entry<String, JsonElement> entry : benchmark
-                    .run(new CommandLineOptions(rest, benchmark.options(), benchmark.flags())).entrySet()) {
+                    .run(new CommandLineOptions(optionArguments, benchmark.options(), benchmark.flags())).entrySet()) {
                 result.add(entry.getKey(), entry.getValue());
             }
             System.out.println(new GsonBuilder().disableHtmlEscaping().create().toJson(result));
         } catch (IllegalArgumentException e) {
-            wrongUsage(String.valueOf(e.getMessage()));
+            exitWithUsageError(String.valueOf(e.getMessage()));
         }
     }
 
@@ -63,7 +63,7 @@ public final class BenchMain {
         System.err.println(line);
     }
 
-    private static void wrongUsage(String line) {
+    private static void exitWithUsageError(String line) {
         System.err.println("bench: " + line);
         System.exit(WRONG_USAGE);
     }

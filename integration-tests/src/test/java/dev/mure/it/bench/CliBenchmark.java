@@ -12,7 +12,7 @@ import java.util.List;
 /** Measures the wall time of {@code mure service ls} against a running cluster, from process start to exit. */
 final class CliBenchmark implements Benchmark {
 
-    private static final int WARM_UP = 3;
+    private static final int WARM_UP_RUNS = 3;
 
     @Override
     public List<String> options() {
@@ -27,10 +27,10 @@ final class CliBenchmark implements Benchmark {
             for (int i = 1; i <= 5; i++) {
                 cluster.control().create(Specs.service("service-" + i, "redis:3.0.6", 1));
             }
-            for (int i = 0; i < WARM_UP + count; i++) {
+            for (int i = 0; i < WARM_UP_RUNS + count; i++) {
                 CliResult result = cluster.cli().run("service", "ls");
                 result.succeeded();
-                if (i >= WARM_UP) {
+                if (i >= WARM_UP_RUNS) {
                     samples.add(result.took());
                 }
             }

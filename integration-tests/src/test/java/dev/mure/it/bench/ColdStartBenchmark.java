@@ -23,10 +23,10 @@ import org.awaitility.Awaitility;
  */
 final class ColdStartBenchmark implements Benchmark {
 
-    private static final int REPLICAS = 1_000;
-    private static final Duration LIMIT = Duration.ofMinutes(10);
-    private static final Duration LOOK = Duration.ofMillis(20);
-    private static final Duration ANSWER = Duration.ofSeconds(2);
+    private static final int REPLICAS_PER_SERVICE = 1_000;
+    private static final Duration TIMEOUT = Duration.ofMinutes(10);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
+    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(2);
 
     @Override
     public List<String> options() {
@@ -37,68 +37,68 @@ final class ColdStartBenchmark implements Benchmark {
     public JsonObject run(CommandLineOptions options) throws IOException {
         int tasks = options.number("--tasks", 100_000);
         int starts = options.number("--starts", 3);
-        Measurements ready = new Measurements();
-        Measurements written = new Measurements();
+        Measurements timeToReady = new Measurements();
+        Measurements timeToWrite = new Measurements();
         JsonObject json = new JsonObject();
         json.addProperty("measured", "start of 3 managers at once -> all ready, and -> a write acknowledged");
         json.addProperty("tasks", tasks);
         try (LocalCluster cluster = LocalCluster.start(ClusterShape.of(3, 0), new AgentRuntime.Processes())) {
-            long begun = System.nanoTime();
-            fill(cluster, tasks);
-            json.addProperty("made_in_s", Measurements.rounded(secondsSince(begun)));
+            long startNanos = System.nanoTime();
+            createTasks(cluster, tasks);
+            json.addProperty("made_in_s", Measurements.rounded(secondsSince(startNanos)));
             for (int i = 1; i <= starts; i++) {
                 cluster.managers().forEach(manager -> manager.process().kill());
-                begun = System.nanoTime();
+                startNanos = System.nanoTime();
                 cluster.managers().forEach(manager -> manager.process().start());
-                await("every manager is ready", () -> cluster.managers().stream().allMatch(ColdStartBenchmark::ready));
-                ready.add(Duration.ofNanos(System.nanoTime() - begun));
+                await("every manager is ready", () -> cluster.managers().stream().allMatch(ColdStartBenchmark::isReady));
+                timeToReady.add(Duration.ofNanos(System.nanoTime() - startNanos));
                 cluster.control().create(Specs.service("written-" + i, "redis:3.0.6", 0));
-                written.add(Duration.ofNanos(System.nanoTime() - begun));
+                timeToWrite.add(Duration.ofNanos(System.nanoTime() - startNanos));
                 BenchMain.progress("start " + i + " of " + starts + ": ready and written to after "
-                        + Measurements.rounded(secondsSince(begun)) + " s");
+                        + Measurements.rounded(secondsSince(startNanos)) + " s");
             }
             ScrapedMetrics leader = ScrapedMetrics.of(cluster.awaitLeader());
             json.addProperty("tasks_held", leader.value("mure_state_objects{kind=\"task\"}"));
             json.addProperty("snapshot_bytes", leader.values().getOrDefault("mure_snapshot_bytes", 0.0));
             json.addProperty("leader_resident_bytes", leader.value("process_resident_memory_bytes"));
         }
-        ready.describe(json, "ready_");
-        written.describe(json, "written_");
+        timeToReady.describe(json, "ready_");
+        timeToWrite.describe(json, "written_");
         return json;
     }
 
-    private static void fill(LocalCluster cluster, int tasks) {
-        for (int made = 0, service = 1; made < tasks; service++) {
-            int replicas = Math.min(REPLICAS, tasks - made);
+    private static void createTasks(LocalCluster cluster, int tasks) {
+        for (int created = 0, service = 1; created < tasks; service++) {
+            int replicas = Math.min(REPLICAS_PER_SERVICE, tasks - created);
             cluster.control().create(Specs.service("s" + service, "redis:3.0.6", replicas));
-            made += replicas;
+            created += replicas;
             if (service % 10 == 0) {
-                BenchMain.progress(made + " tasks asked for");
+                BenchMain.progress(created + " tasks asked for");
             }
         }
-        await("all tasks are there", () -> held(cluster) >= tasks);
+        await("all tasks are there", () -> minTaskCount(cluster) >= tasks);
     }
 
-    private static double held(LocalCluster cluster) throws IOException {
-        double least = Double.MAX_VALUE;
+    private static double minTaskCount(LocalCluster cluster) throws IOException {
+        double min = Double.MAX_VALUE;
         for (ManagerNode manager : cluster.managers()) {
-            least = Math.min(least, ScrapedMetrics.of(manager).value("mure_state_objects{kind=\"task\"}"));
+            min = Math.min(min, ScrapedMetrics.of(manager).value("mure_state_objects{kind=\"task\"}"));
         }
-        return least;
+        return min;
     }
 
     private interface Condition {
         boolean holds() throws IOException;
     }
 
-    private static void await(String what, Condition condition) {
-        Awaitility.await(what).atMost(LIMIT).pollInterval(LOOK).pollDelay(Duration.ZERO).ignoreExceptions()
+    private static void await(String description, Condition condition) {
+        Awaitility.await(description).atMost(TIMEOUT).pollInterval(POLL_INTERVAL).pollDelay(Duration.ZERO).ignoreExceptions()
                 .until(condition::holds);
     }
 
-    private static boolean ready(ManagerNode manager) {
+    private static boolean isReady(ManagerNode manager) {
         try {
-            return manager.api().exchange(Request.get("/health/ready"), ANSWER).status() == 200;
+            return manager.api().exchange(Request.get("/health/ready"), REQUEST_TIMEOUT).status() == 200;
         } catch (IOException e) {
             return false;
         }

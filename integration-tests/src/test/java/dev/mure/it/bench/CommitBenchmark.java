@@ -34,7 +34,7 @@ final class CommitBenchmark implements Benchmark {
         try (ReplicatedStore mure = MureStore.start(throughLeader)) {
             measure(mure, options, json);
         }
-        Optional<Path> etcd = options.has("--no-etcd") ? Optional.empty() : EtcdStore.program();
+        Optional<Path> etcd = options.has("--no-etcd") ? Optional.empty() : EtcdStore.findExecutable();
         if (etcd.isPresent()) {
             try (ReplicatedStore store = EtcdStore.start(etcd.get(), throughLeader)) {
                 measure(store, options, json);
@@ -49,9 +49,9 @@ final class CommitBenchmark implements Benchmark {
         Duration warmUp = Duration.ofSeconds(options.number("--warm-up", 10));
         Duration duration = Duration.ofSeconds(options.number("--seconds", 10));
         WriteLoad.run(store, clients, warmUp);
-        for (int number : List.of(1, clients)) {
-            WriteLoad load = WriteLoad.run(store, number, duration);
-            load.describe(json, store.name() + (number == 1 ? "_one_" : "_many_"));
+        for (int clientCount : List.of(1, clients)) {
+            WriteLoad load = WriteLoad.run(store, clientCount, duration);
+            load.describe(json, store.name() + (clientCount == 1 ? "_one_" : "_many_"));
             BenchMain.progress(store.name() + ", " + load);
         }
     }

@@ -10,25 +10,25 @@ import java.util.Objects;
 final class Comparison {
 
     /** Takes one sample of a metric. */
-    interface Figure {
-        double take() throws IOException;
+    interface Metric {
+        double measure() throws IOException;
     }
 
-    private final Map<String, Figure> figures = new LinkedHashMap<>();
+    private final Map<String, Metric> metrics = new LinkedHashMap<>();
     private final Map<String, Measurements> samples = new LinkedHashMap<>();
 
-    void add(String name, Figure figure) {
-        figures.put(name, figure);
+    void add(String name, Metric metric) {
+        metrics.put(name, metric);
         samples.put(name, new Measurements());
     }
 
     /** Samples every metric once per round, after one warm-up round. */
-    void take(int rounds) throws IOException {
+    void measure(int rounds) throws IOException {
         for (int round = 0; round <= rounds; round++) {
-            for (Map.Entry<String, Figure> figure : figures.entrySet()) {
-                double taken = figure.getValue().take();
+            for (Map.Entry<String, Metric> metric : metrics.entrySet()) {
+                double value = metric.getValue().measure();
                 if (round > 0) {
-                    samples(figure.getKey()).add(taken);
+                    samples(metric.getKey()).add(value);
                 }
             }
             BenchMain.progress("round " + round + " of " + rounds);

@@ -24,7 +24,7 @@ import java.util.concurrent.atomic.AtomicLong;
 final class DockerClientsBenchmark implements Benchmark {
 
     /** A client's delay between two rounds of requests. */
-    private static final Duration PAUSE = Duration.ofMillis(200);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
     private static final Duration WARM_UP = Duration.ofSeconds(60);
 
     @Override
@@ -44,42 +44,42 @@ final class DockerClientsBenchmark implements Benchmark {
             AtomicLong requests = new AtomicLong();
             List<Thread> clients = new ArrayList<>();
             for (int i = 0; i < count; i++) {
-                String id = cluster.control().create(homeless("waiting-" + i));
+                String id = cluster.control().create(unschedulable("waiting-" + i));
                 clients.add(Thread.ofPlatform().daemon().name("client-" + i)
-                        .start(() -> ask(leader, id, requests)));
+                        .start(() -> poll(leader, id, requests)));
             }
             Thread.sleep(WARM_UP);
             long before = requests.get();
-            CpuTime processor = new CpuTime(leader.process().pid());
+            CpuTime cpuTime = new CpuTime(leader.process().pid());
             Thread.sleep(Duration.ofSeconds(seconds));
-            json.addProperty("processors", processor.cores());
+            json.addProperty("processors", cpuTime.cores());
             json.addProperty("requests_a_second_of_each", (double) (requests.get() - before) / seconds / count);
             clients.forEach(Thread::interrupt);
         }
         return json;
     }
 
-    private static ServiceSpec homeless(String name) {
+    private static ServiceSpec unschedulable(String name) {
         ServiceSpec.Builder spec = Specs.service(name, "redis:3.0.6", 1).toBuilder();
         spec.getTaskBuilder().getPlacementBuilder().addConstraints("node.labels.none==there");
         return spec.build();
     }
 
-    private static void ask(ManagerNode leader, String id, AtomicLong requests) {
-        List<String> round = List.of(
+    private static void poll(ManagerNode leader, String id, AtomicLong requests) {
+        List<String> paths = List.of(
                 "/v1.41/tasks?filters=%7B%22_up-to-date%22%3A%7B%22true%22%3Atrue%7D%2C%22service%22%3A%7B%22" + id
                         + "%22%3Atrue%7D%7D",
                 "/v1.41/nodes", "/v1.41/services/" + id + "?insertDefaults=false");
         try (HttpConnection connection = leader.api().connect()) {
             while (true) {
-                for (String path : round) {
+                for (String path : paths) {
                     int status = connection.exchange(Request.get(path)).status();
                     if (status != 200) {
                         throw new IOException(path + " is answered with " + status);
                     }
                     requests.incrementAndGet();
                 }
-                Thread.sleep(PAUSE);
+                Thread.sleep(POLL_INTERVAL);
             }
         } catch (InterruptedException | IOException e) {
             if (!Thread.currentThread().isInterrupted() && e instanceof IOException) {

@@ -27,19 +27,19 @@ import org.awaitility.Awaitility;
  */
 final class EtcdStore implements ReplicatedStore {
 
-    private static final Duration START_LIMIT = Duration.ofSeconds(30);
+    private static final Duration START_TIMEOUT = Duration.ofSeconds(30);
     private static final int MEMBERS = 3;
     private static final String PADDING = "x".repeat(246);
 
     private final TestFolder directory = TestFolder.create();
     private final List<Process> members = new ArrayList<>();
     private final List<Integer> clientPorts = Stream.generate(FreePorts::next).limit(MEMBERS).toList();
-    private int asked;
+    private int targetPort;
 
     private EtcdStore() {}
 
     /** Returns the path of the etcd executable, if it is installed. */
-    static Optional<Path> program() {
+    static Optional<Path> findExecutable() {
         return Stream.of(System.getenv().getOrDefault("PATH", "").split(File.pathSeparator))
                 .map(directory -> Path.of(directory, "etcd"))
                 .filter(Files::isExecutable)
@@ -47,11 +47,11 @@ final class EtcdStore implements ReplicatedStore {
     }
 
     /** Starts the members and waits for a leader. */
-    static EtcdStore start(Path program, boolean throughLeader) throws IOException {
+    static EtcdStore start(Path executable, boolean throughLeader) throws IOException {
         EtcdStore store = new EtcdStore();
         try {
-            store.startMembers(program);
-            store.asked = store.awaitLeader(throughLeader);
+            store.startMembers(executable);
+            store.targetPort = store.awaitLeader(throughLeader);
             return store;
         } catch (IOException | RuntimeException e) {
             store.close();
@@ -59,21 +59,21 @@ final class EtcdStore implements ReplicatedStore {
         }
     }
 
-    private void startMembers(Path program) throws IOException {
+    private void startMembers(Path executable) throws IOException {
         List<Integer> peerPorts = Stream.generate(FreePorts::next).limit(MEMBERS).toList();
         List<String> names = List.of("e1", "e2", "e3");
-        List<String> initial = new ArrayList<>();
+        List<String> initialCluster = new ArrayList<>();
         for (int i = 0; i < MEMBERS; i++) {
-            initial.add(names.get(i) + "=" + url(peerPorts.get(i)));
+            initialCluster.add(names.get(i) + "=" + url(peerPorts.get(i)));
         }
         for (int i = 0; i < MEMBERS; i++) {
-            members.add(new ProcessBuilder(program.toString(), "--name", names.get(i),
+            members.add(new ProcessBuilder(executable.toString(), "--name", names.get(i),
                     "--data-dir", directory.folder(names.get(i)).toString(),
                     "--listen-client-urls", url(clientPorts.get(i)),
                     "--advertise-client-urls", url(clientPorts.get(i)),
                     "--listen-peer-urls", url(peerPorts.get(i)),
                     "--initial-advertise-peer-urls", url(peerPorts.get(i)),
-                    "--initial-cluster", String.join(",", initial), "--initial-cluster-state", "new",
+                    "--initial-cluster", String.join(",", initialCluster), "--initial-cluster-state", "new",
                     "--logger", "zap", "--log-level", "error")
                     .redirectErrorStream(true)
                     .redirectOutput(directory.path().resolve(names.get(i) + ".log").toFile())
@@ -86,12 +86,12 @@ final class EtcdStore implements ReplicatedStore {
     }
 
     /** Waits for a leader, and returns the client port of the leader or of a follower. */
-    private int awaitLeader(boolean leading) {
-        return Awaitility.await("etcd has a leader").atMost(START_LIMIT).ignoreExceptions()
-                .until(() -> member(leading), Optional::isPresent).orElseThrow();
+    private int awaitLeader(boolean wantLeader) {
+        return Awaitility.await("etcd has a leader").atMost(START_TIMEOUT).ignoreExceptions()
+                .until(() -> findMemberPort(wantLeader), Optional::isPresent).orElseThrow();
     }
 
-    private Optional<Integer> member(boolean leading) throws IOException {
+    private Optional<Integer> findMemberPort(boolean wantLeader) throws IOException {
         for (int port : clientPorts) {
             try (HttpConnection connection = HttpConnection.open(HttpTarget.loopback(port), null)) {
                 JsonObject status = JsonParser.parseString(
@@ -99,7 +99,7 @@ final class EtcdStore implements ReplicatedStore {
                         .getAsJsonObject();
                 String leader = status.get("leader").getAsString();
                 String self = status.getAsJsonObject("header").get("member_id").getAsString();
-                if (!leader.equals("0") && leader.equals(self) == leading) {
+                if (!leader.equals("0") && leader.equals(self) == wantLeader) {
                     return Optional.of(port);
                 }
             }
@@ -114,16 +114,16 @@ final class EtcdStore implements ReplicatedStore {
 
     @Override
     public Client connect() throws IOException {
-        HttpConnection connection = HttpConnection.open(HttpTarget.loopback(asked), null);
+        HttpConnection connection = HttpConnection.open(HttpTarget.loopback(targetPort), null);
         String key = base64("bench");
         return new Client() {
             @Override
             public void write(int number) throws IOException {
                 String value = base64(String.format("%010d", number) + PADDING);
-                Response answer = connection.exchange(Request.post("/v3/kv/put")
+                Response response = connection.exchange(Request.post("/v3/kv/put")
                         .withJson("{\"key\":\"" + key + "\",\"value\":\"" + value + "\"}"));
-                if (answer.status() != 200) {
-                    throw new IOException(answer.text());
+                if (response.status() != 200) {
+                    throw new IOException(response.text());
                 }
             }
 

@@ -27,13 +27,13 @@ import java.util.concurrent.locks.LockSupport;
  */
 final class FailoverBenchmark implements Benchmark {
 
-    private static final Duration LIMIT = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
     /**
      * Long, because a manager holds a request while it waits for a leader, and retrying would be no faster than
      * waiting.
      */
-    private static final Duration TRY_LIMIT = Duration.ofSeconds(30);
-    private static final long PAUSE_NANOS = 2_000_000;
+    private static final Duration ATTEMPT_TIMEOUT = Duration.ofSeconds(30);
+    private static final long RETRY_DELAY_NANOS = 2_000_000;
 
     @Override
     public List<String> options() {
@@ -61,7 +61,7 @@ final class FailoverBenchmark implements Benchmark {
                     "leader SIGKILL in a rolling update -> two more new tasks RUNNING, 3 managers, 2 agents with processes",
                     2, kills, cluster -> {
                         InterruptedRollout rollout = InterruptedRollout.prepare(cluster);
-                        return (leader, other, _) -> rollout.kill(leader, other);
+                        return (leader, other, _) -> rollout.killLeaderDuringUpdate(leader, other);
                     });
         }
         return measure("leader SIGKILL -> next write acknowledged through another manager, 3 managers",
@@ -70,41 +70,41 @@ final class FailoverBenchmark implements Benchmark {
 
     /** Stops the leader and returns the time until the cluster made progress again. */
     private interface Interruption {
-        Duration end(ManagerNode leader, ManagerNode other, String name) throws IOException, InterruptedException;
+        Duration interrupt(ManagerNode leader, ManagerNode other, String name) throws IOException, InterruptedException;
     }
 
     /** Creates the interruption once the cluster is running. */
-    private interface Preparation {
-        Interruption of(LocalCluster cluster) throws InterruptedException;
+    private interface InterruptionFactory {
+        Interruption create(LocalCluster cluster) throws InterruptedException;
     }
 
-    private static JsonObject measure(String what, int agents, int kills, Preparation preparation)
+    private static JsonObject measure(String description, int agents, int kills, InterruptionFactory factory)
             throws IOException, InterruptedException {
         Measurements samples = new Measurements();
         try (LocalCluster cluster = LocalCluster.start(ClusterShape.of(3, agents), new AgentRuntime.Processes())) {
-            Interruption interruption = preparation.of(cluster);
+            Interruption interruption = factory.create(cluster);
             for (int i = 1; i <= kills; i++) {
                 ManagerNode leader = cluster.awaitLeader();
-                Duration took = interruption.end(leader, cluster.follower(), "written-" + i);
-                samples.add(took);
-                BenchMain.progress(i + " of " + kills + ": " + took.toMillis() + " ms");
+                Duration elapsed = interruption.interrupt(leader, cluster.follower(), "written-" + i);
+                samples.add(elapsed);
+                BenchMain.progress(i + " of " + kills + ": " + elapsed.toMillis() + " ms");
                 leader.process().start();
                 cluster.awaitComplete();
             }
         }
         JsonObject json = new JsonObject();
-        json.addProperty("measured", what);
+        json.addProperty("measured", description);
         samples.describe(json);
         return json;
     }
 
     private static Duration stopAndWrite(ManagerNode leader, ManagerNode other, String prefix)
             throws InterruptedException {
-        try (WriteGaps gaps = WriteGaps.start(other, prefix)) {
+        try (WriteGapProbe gaps = WriteGapProbe.start(other, prefix)) {
             gaps.awaitWrites(20);
             leader.process().terminate();
             gaps.awaitWrites(20);
-            return gaps.longest();
+            return gaps.longestGap();
         }
     }
 
@@ -112,21 +112,21 @@ final class FailoverBenchmark implements Benchmark {
         CreateServiceRequest.Builder request =
                 CreateServiceRequest.newBuilder().setSpec(Specs.service(name, "redis:3.0.6", 0));
         long index = other.reader().staleCluster().getIndex();
-        long killed = System.nanoTime();
+        long killedAtNanos = System.nanoTime();
         // Waits for the exit, so that the write cannot reach a leader that is still alive.
         leader.process().kill();
         request.getRequestBuilder().setId(name).setFirstIndex(0);
         while (true) {
             try {
-                other.api().call("CreateService", request.build(), CreateServiceResponse.parser(), TRY_LIMIT);
-                return Duration.ofNanos(System.nanoTime() - killed);
+                other.api().call("CreateService", request.build(), CreateServiceResponse.parser(), ATTEMPT_TIMEOUT);
+                return Duration.ofNanos(System.nanoTime() - killedAtNanos);
             } catch (ControlException e) {
-                if (!e.isRetryable() || System.nanoTime() - killed > LIMIT.toNanos()) {
+                if (!e.isRetryable() || System.nanoTime() - killedAtNanos > TIMEOUT.toNanos()) {
                     throw e;
                 }
             }
             request.getRequestBuilder().setFirstIndex(Math.max(1, index));
-            LockSupport.parkNanos(PAUSE_NANOS);
+            LockSupport.parkNanos(RETRY_DELAY_NANOS);
         }
     }
 }

@@ -35,10 +35,10 @@ final class FleetBenchmark implements Benchmark {
      * Number of nodes to kill one at a time. Several samples are needed because the recovery time depends on when the
      * last heartbeat was sent.
      */
-    private static final int DEAD_NODES = 3;
-    private static final String UPDATED = "updated";
-    private static final Duration REST = Duration.ofSeconds(10);
-    private static final Duration LIMIT = Duration.ofMinutes(5);
+    private static final int SINGLE_NODE_KILLS = 3;
+    private static final String UPDATED_SERVICE = "updated";
+    private static final Duration IDLE_PERIOD = Duration.ofSeconds(10);
+    private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
     @Override
     public List<String> options() {
@@ -70,17 +70,17 @@ final class FleetBenchmark implements Benchmark {
             fleet.growTo(agents);
             run.deploy(options.has("--published"));
             long term = cluster.reader().cluster().getTerm();
-            run.rest();
-            run.list();
+            run.measureIdle();
+            run.measureServiceList();
             if (Browser.isInstalled() && !options.has("--no-page")) {
                 new UiMeasurements(cluster, "service-0").measure(json);
             }
-            run.update();
-            for (int i = 1; i <= DEAD_NODES; i++) {
+            run.measureUpdate();
+            for (int i = 1; i <= SINGLE_NODE_KILLS; i++) {
                 run.killNodes("dead_node_" + i, 1);
             }
             run.killNodes("dead_tenth", agents / 10);
-            run.count("elections_without_a_fault", cluster.reader().cluster().getTerm() - term);
+            run.report("elections_without_a_fault", cluster.reader().cluster().getTerm() - term);
             run.killLeader();
         }
         return json;
@@ -89,77 +89,77 @@ final class FleetBenchmark implements Benchmark {
     private record Run(LocalCluster cluster, Fleet fleet, int tasks, JsonObject json) {
 
         void deploy(boolean published) {
-            ServiceSpec.Builder updated = Specs.service(UPDATED, "web:1", UPDATED_TASKS).toBuilder();
+            ServiceSpec.Builder updated = Specs.service(UPDATED_SERVICE, "web:1", UPDATED_TASKS).toBuilder();
             updated.getUpdateBuilder().setParallelism(Share.newBuilder().setCount(PARALLELISM));
             if (published) {
                 updated.getEndpointBuilder().addPorts(IngressPort.newBuilder().setTargetPort(80));
             }
-            time("all_started_s", () -> {
+            reportTime("all_started_s", () -> {
                 cluster.control().create(updated.build());
                 for (int i = 0; i < SERVICES - 1; i++) {
                     cluster.control().create(
                             Specs.service("service-" + i, "other:1", (tasks - UPDATED_TASKS + i) / (SERVICES - 1)));
                 }
-            }, () -> fleet.running() == tasks);
+            }, () -> fleet.runningTasks() == tasks);
         }
 
-        void rest() throws IOException, InterruptedException {
-            Thread.sleep(REST);
+        void measureIdle() throws IOException, InterruptedException {
+            Thread.sleep(IDLE_PERIOD);
             long leader = cluster.leader().process().pid();
-            CpuTime processor = new CpuTime(leader);
-            Thread.sleep(REST);
-            note("rest_leader_cores", processor.cores());
-            count("leader_resident_mb", ProcessMemory.resident(leader) >> 10);
+            CpuTime cpu = new CpuTime(leader);
+            Thread.sleep(IDLE_PERIOD);
+            reportRounded("rest_leader_cores", cpu.cores());
+            report("leader_resident_mb", ProcessMemory.resident(leader) >> 10);
         }
 
-        void list() {
+        void measureServiceList() {
             Measurements times = new Measurements();
             for (int i = 0; i < 5; i++) {
                 var listing = cluster.cli().run("service", "ls");
                 listing.succeeded();
                 times.add(listing.took());
             }
-            note("service_ls_s", times.median());
+            reportRounded("service_ls_s", times.median());
         }
 
-        void update() {
-            CpuTime processor = new CpuTime(cluster.leader().process().pid());
-            time("update_s", () -> cluster.control().updateImage(UPDATED, "web:2"),
-                    () -> fleet.running("web:2") == UPDATED_TASKS);
-            note("update_leader_processor_s", processor.used().toMillis() / 1e3);
+        void measureUpdate() {
+            CpuTime cpu = new CpuTime(cluster.leader().process().pid());
+            reportTime("update_s", () -> cluster.control().updateImage(UPDATED_SERVICE, "web:2"),
+                    () -> fleet.runningTasks("web:2") == UPDATED_TASKS);
+            reportRounded("update_leader_processor_s", cpu.used().toMillis() / 1e3);
         }
 
         void killNodes(String name, int count) {
-            long started = fleet.started();
-            long begun = System.nanoTime();
-            time(name + "_first_task_s", () -> fleet.kill(count), () -> fleet.started() > started);
-            await(name).atMost(LIMIT).until(() -> fleet.running() == tasks);
-            note(name + "_tasks_elsewhere_s", (System.nanoTime() - begun) / 1e9);
+            long startedBefore = fleet.startedTasks();
+            long startNanos = System.nanoTime();
+            reportTime(name + "_first_task_s", () -> fleet.kill(count), () -> fleet.startedTasks() > startedBefore);
+            await(name).atMost(TIMEOUT).until(() -> fleet.runningTasks() == tasks);
+            reportRounded(name + "_tasks_elsewhere_s", (System.nanoTime() - startNanos) / 1e9);
         }
 
         /** Measures the heap last, because that pauses the leader long enough to trigger an election. */
         void killLeader() throws IOException, InterruptedException {
             ManagerNode leader = cluster.leader();
-            long started = fleet.started();
-            time("killed_leader_all_back_s", leader::kill, fleet::isAttached);
-            Thread.sleep(REST);
-            count("killed_leader_tasks_replaced", fleet.started() - started);
-            count("leader_heap_mb", ProcessMemory.afterCollection(cluster.leader().process().pid()).heap() >> 10);
+            long startedBefore = fleet.startedTasks();
+            reportTime("killed_leader_all_back_s", leader::kill, fleet::isConnected);
+            Thread.sleep(IDLE_PERIOD);
+            report("killed_leader_tasks_replaced", fleet.startedTasks() - startedBefore);
+            report("leader_heap_mb", ProcessMemory.afterCollection(cluster.leader().process().pid()).heap() >> 10);
         }
 
-        private void time(String name, Runnable cause, Callable<Boolean> done) {
-            long begun = System.nanoTime();
-            cause.run();
-            await(name).atMost(LIMIT).until(done);
-            note(name, (System.nanoTime() - begun) / 1e9);
+        private void reportTime(String name, Runnable action, Callable<Boolean> done) {
+            long startNanos = System.nanoTime();
+            action.run();
+            await(name).atMost(TIMEOUT).until(done);
+            reportRounded(name, (System.nanoTime() - startNanos) / 1e9);
         }
 
-        private void note(String name, double figure) {
-            count(name, Measurements.rounded(figure));
+        private void reportRounded(String name, double value) {
+            report(name, Measurements.rounded(value));
         }
 
-        void count(String name, Number figure) {
-            json.addProperty(name, figure);
+        void report(String name, Number value) {
+            json.addProperty(name, value);
             BenchMain.progress(name + ": " + json.get(name));
         }
     }

@@ -29,15 +29,15 @@ final class Haproxy implements AutoCloseable {
 
     private final Network.Host host;
     private final Path directory;
-    private final String trust;
-    private final StringBuilder here = new StringBuilder(DEFAULTS);
-    private final StringBuilder there = new StringBuilder(DEFAULTS);
+    private final String tlsOptions;
+    private final StringBuilder localConfig = new StringBuilder(DEFAULTS);
+    private final StringBuilder remoteConfig = new StringBuilder(DEFAULTS);
     private final List<Process> processes = new ArrayList<>();
 
-    private Haproxy(Network.Host host, Path directory, String trust) {
+    private Haproxy(Network.Host host, Path directory, String tlsOptions) {
         this.host = host;
         this.directory = directory;
-        this.trust = trust;
+        this.tlsOptions = tlsOptions;
     }
 
     /** Generates the TLS certificate. No proxy runs until {@link #start} is called. */
@@ -48,38 +48,38 @@ final class Haproxy implements AutoCloseable {
         String _ = SystemCommand.run(List.of("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt",
                 "ec_paramgen_curve:prime256v1", "-nodes",
                 "-days", "2", "-subj", "/CN=bench", "-keyout", key.toString(), "-out", certificate.toString()));
-        Path both =
+        Path bundle =
                 Files.writeString(directory.resolve("both.pem"), Files.readString(certificate) + Files.readString(key));
-        return new Haproxy(host, directory, "ssl crt " + both + " ca-file " + certificate + " verify required");
+        return new Haproxy(host, directory, "ssl crt " + bundle + " ca-file " + certificate + " verify required");
     }
 
     /** Adds a route from the first instance directly to a task's port, and returns the port to connect to. */
-    int toTask(int task) {
+    int addLocalRoute(int taskPort) {
         int port = FreePorts.next();
-        listen(here, port, "", task, "");
+        addListener(localConfig, port, "", taskPort, "");
         return port;
     }
 
     /** Adds a route to a task's port through both instances, and returns the port to connect to. */
-    int toOther(int task) {
+    int addRemoteRoute(int taskPort) {
         int port = FreePorts.next();
-        int door = FreePorts.next();
-        listen(here, port, "", door, trust);
-        listen(there, door, trust, task, "");
+        int tlsPort = FreePorts.next();
+        addListener(localConfig, port, "", tlsPort, tlsOptions);
+        addListener(remoteConfig, tlsPort, tlsOptions, taskPort, "");
         return port;
     }
 
-    private void listen(StringBuilder config, int port, String how, int next, String way) {
+    private void addListener(StringBuilder config, int port, String bindOptions, int serverPort, String serverOptions) {
         config.append("""
                 listen port%d
                   bind %s:%d %s
                   server next 127.0.0.1:%d %s
-                """.formatted(port, host.address(), port, how, next, way));
+                """.formatted(port, host.address(), port, bindOptions, serverPort, serverOptions));
     }
 
     void start() throws IOException {
-        launch("here", here.toString());
-        launch("there", there.toString());
+        launch("here", localConfig.toString());
+        launch("there", remoteConfig.toString());
     }
 
     private void launch(String name, String config) throws IOException {

@@ -15,7 +15,7 @@ final class HttpLoad {
     private HttpLoad() {}
 
     /** A workload and the metric that is measured for it. */
-    enum Kind {
+    enum Workload {
         /** Megabytes per second of endless responses. */
         DOWNLOAD_MB_S(4, true, "Transfer/sec:"),
         /** Requests per second with short responses, on keep-alive connections. */
@@ -28,26 +28,26 @@ final class HttpLoad {
         SINGLE_LATENCY_US(1, false, "50%");
 
         private final int connections;
-        private final boolean kept;
+        private final boolean keepAlive;
         private final String line;
 
-        Kind(int connections, boolean kept, String line) {
+        Workload(int connections, boolean keepAlive, String line) {
             this.connections = connections;
-            this.kept = kept;
+            this.keepAlive = keepAlive;
             this.line = line;
         }
 
-        boolean isLong() {
+        boolean isDownload() {
             return this == DOWNLOAD_MB_S;
         }
 
-        boolean isBetterWhenLess() {
+        boolean isLowerBetter() {
             return line.equals("50%");
         }
     }
 
-    static double measure(Kind kind, int port, int seconds) throws IOException {
-        return measure(kind, List.of(), "127.0.0.1", port, seconds);
+    static double measure(Workload workload, int port, int seconds) throws IOException {
+        return measure(workload, List.of(), "127.0.0.1", port, seconds);
     }
 
     /**
@@ -55,28 +55,28 @@ final class HttpLoad {
      *
      * @param launcher the command prefix that runs a program on the client's host
      */
-    static double measure(Kind kind, List<String> launcher, String address, int port, int seconds)
+    static double measure(Workload workload, List<String> launcher, String address, int port, int seconds)
             throws IOException {
         List<String> command = new ArrayList<>(launcher);
         command.addAll(List.of("wrk", "--threads", "1", "--connections",
-                Integer.toString(kind.connections), "--duration", seconds + "s", "--latency"));
-        if (!kind.kept) {
+                Integer.toString(workload.connections), "--duration", seconds + "s", "--latency"));
+        if (!workload.keepAlive) {
             command.addAll(List.of("--header", "Connection: close"));
         }
         command.add("http://" + address + ":" + port + "/");
         Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
-        String said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        if (said.contains("Socket errors") || said.contains("Non-2xx")) {
-            throw new IOException(kind + " to port " + port + ": " + said);
+        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        if (output.contains("Socket errors") || output.contains("Non-2xx")) {
+            throw new IOException(workload + " to port " + port + ": " + output);
         }
-        return said.lines().map(String::strip).filter(line -> line.startsWith(kind.line))
-                .map(line -> value(line.substring(kind.line.length())))
+        return output.lines().map(String::strip).filter(line -> line.startsWith(workload.line))
+                .map(line -> parseValue(line.substring(workload.line.length())))
                 .findFirst()
-                .orElseThrow(() -> new IOException(String.join(" ", command) + ": " + said));
+                .orElseThrow(() -> new IOException(String.join(" ", command) + ": " + output));
     }
 
     /** Converts a number with a unit, as {@code wrk} prints it, to megabytes, microseconds or requests. */
-    static double value(String text) {
+    static double parseValue(String text) {
         Matcher matcher = NUMBER.matcher(text.strip());
         if (!matcher.matches()) {
             throw new IllegalArgumentException("not a figure: " + text);

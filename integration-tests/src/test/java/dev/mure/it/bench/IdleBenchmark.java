@@ -29,7 +29,7 @@ final class IdleBenchmark implements Benchmark {
 
     private static final String IMAGE = "redis:3.0.6";
     private static final String AGENT = "a1";
-    private static final String ALONE = "alone";
+    private static final String STANDALONE = "alone";
     private static final String SWARM = "swarm";
 
     @Override
@@ -39,27 +39,27 @@ final class IdleBenchmark implements Benchmark {
 
     @Override
     public JsonObject run(CommandLineOptions options) throws IOException, InterruptedException {
-        DockerEngine.missing().ifPresent(why -> {
-            throw new IllegalArgumentException("rest: " + why);
+        DockerEngine.unavailableReason().ifPresent(reason -> {
+            throw new IllegalArgumentException("rest: " + reason);
         });
-        Duration span = Duration.ofSeconds(options.number("--seconds", 60));
+        Duration period = Duration.ofSeconds(options.number("--seconds", 60));
         JsonObject json = new JsonObject();
         json.addProperty("measured", "resident memory and share of a core at rest");
-        EngineHosts hosts = new EngineHosts(AGENT, ALONE, SWARM);
-        AgentRuntime runtime = hosts.runtime();
-        int election = options.number("--election-ms", 150);
-        json.addProperty("election_timeout_ms", election);
-        ClusterShape shape = ClusterShape.of(3, 1).withElectionTimeout(Duration.ofMillis(election));
+        EngineHosts hosts = new EngineHosts(AGENT, STANDALONE, SWARM);
+        AgentRuntime runtime = hosts.start();
+        int electionTimeoutMillis = options.number("--election-ms", 150);
+        json.addProperty("election_timeout_ms", electionTimeoutMillis);
+        ClusterShape shape = ClusterShape.of(3, 1).withElectionTimeout(Duration.ofMillis(electionTimeoutMillis));
         try (LocalCluster cluster = LocalCluster.start(shape, runtime, hosts.network())) {
             DockerEngine swarm = hosts.engine(SWARM);
             docker(swarm, "swarm init --advertise-addr " + hosts.network().host(SWARM).address());
             docker(swarm, "service create --detach --no-resolve-image --name redis --replicas 0 " + IMAGE);
             cluster.cli().run("service", "create", "--name", "redis", "--replicas", "0", IMAGE).succeeded();
-            EngineApi alone = hosts.engine(ALONE).api();
+            EngineApi standalone = hosts.engine(STANDALONE).api();
             int running = 0;
             for (int tasks : List.of(1, options.number("--tasks", 50))) {
                 for (; running < tasks; running++) {
-                    alone.start(alone.create(IMAGE));
+                    standalone.start(standalone.create(IMAGE));
                 }
                 docker(swarm, "service scale --detach redis=" + tasks);
                 await("the swarm's tasks").atMost(Duration.ofMinutes(3))
@@ -71,9 +71,9 @@ final class IdleBenchmark implements Benchmark {
                 processes.put("follower", cluster.follower().process().pid());
                 processes.put("agent", cluster.agent(AGENT).pid());
                 processes.put("dockerd_under_mure", hosts.engine(AGENT).pid());
-                processes.put("dockerd_alone", hosts.engine(ALONE).pid());
+                processes.put("dockerd_alone", hosts.engine(STANDALONE).pid());
                 processes.put("dockerd_with_swarm", swarm.pid());
-                json.add("tasks_" + tasks, measure(processes, span));
+                json.add("tasks_" + tasks, measure(processes, period));
                 BenchMain.progress(tasks + " tasks: " + json.get("tasks_" + tasks));
             }
         }
@@ -81,15 +81,15 @@ final class IdleBenchmark implements Benchmark {
     }
 
     /** Lets the processes settle for {@code period}, then measures them for the same time. */
-    private static JsonObject measure(Map<String, Long> processes, Duration span)
+    private static JsonObject measure(Map<String, Long> processes, Duration period)
             throws IOException, InterruptedException {
-        Thread.sleep(span);
-        List<Map.Entry<String, CpuTime>> times = processes.entrySet().stream()
+        Thread.sleep(period);
+        List<Map.Entry<String, CpuTime>> cpuTimes = processes.entrySet().stream()
                 .map(process -> Map.entry(process.getKey(), new CpuTime(process.getValue())))
                 .toList();
-        Thread.sleep(span);
+        Thread.sleep(period);
         JsonObject json = new JsonObject();
-        times.forEach(time -> json.addProperty(time.getKey() + "_percent_of_a_core",
+        cpuTimes.forEach(time -> json.addProperty(time.getKey() + "_percent_of_a_core",
                 Measurements.rounded(100 * time.getValue().cores())));
         for (Map.Entry<String, Long> process : processes.entrySet()) {
             json.addProperty(process.getKey() + "_mb", ProcessMemory.resident(process.getValue()) >> 10);
@@ -97,9 +97,9 @@ final class IdleBenchmark implements Benchmark {
         return json;
     }
 
-    private static String docker(DockerEngine engine, String words) {
+    private static String docker(DockerEngine engine, String arguments) {
         return SystemCommand.run(Stream.concat(
                 Stream.of(DockerEngine.client().toString(), "--host", "unix://" + engine.socket()),
-                Stream.of(words.split(" "))).toList());
+                Stream.of(arguments.split(" "))).toList());
     }
 }

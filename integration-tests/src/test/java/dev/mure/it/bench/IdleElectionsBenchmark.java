@@ -19,10 +19,10 @@ import java.util.concurrent.TimeUnit;
  */
 final class IdleElectionsBenchmark implements Benchmark {
 
-    private static final Duration LOOK = Duration.ofSeconds(10);
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(10);
 
     private static final String ELECTIONS = "mure_raft_elections_total";
-    private static final String LEADERS = "mure_raft_leader_changes_total";
+    private static final String LEADER_CHANGES = "mure_raft_leader_changes_total";
 
     @Override
     public List<String> options() {
@@ -44,21 +44,21 @@ final class IdleElectionsBenchmark implements Benchmark {
         try (LocalCluster cluster = LocalCluster.start(ClusterShape.of(3, 0), new AgentRuntime.Processes())) {
             cluster.awaitLeader();
             double electionsBefore = sum(cluster, ELECTIONS);
-            double leadersBefore = sum(cluster, LEADERS);
+            double leaderChangesBefore = sum(cluster, LEADER_CHANGES);
             double termBefore = ScrapedMetrics.of(cluster.awaitLeader()).value("mure_raft_term");
-            List<Process> burners = busy ? burners() : List.of();
+            List<Process> burners = busy ? startCpuBurners() : List.of();
             try {
-                long end = System.nanoTime() + TimeUnit.MINUTES.toNanos(minutes);
-                while (System.nanoTime() < end) {
-                    Thread.sleep(LOOK);
-                    BenchMain.progress((end - System.nanoTime()) / 1_000_000_000 + " s left, "
+                long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(minutes);
+                while (System.nanoTime() < deadline) {
+                    Thread.sleep(POLL_INTERVAL);
+                    BenchMain.progress((deadline - System.nanoTime()) / 1_000_000_000 + " s left, "
                             + (int) (sum(cluster, ELECTIONS) - electionsBefore) + " elections");
                 }
             } finally {
                 burners.forEach(Process::destroyForcibly);
             }
             json.addProperty("elections", (int) (sum(cluster, ELECTIONS) - electionsBefore));
-            json.addProperty("leader_changes", (int) (sum(cluster, LEADERS) - leadersBefore));
+            json.addProperty("leader_changes", (int) (sum(cluster, LEADER_CHANGES) - leaderChangesBefore));
             json.addProperty("terms",
                     (int) (ScrapedMetrics.of(cluster.awaitLeader()).value("mure_raft_term") - termBefore));
         }
@@ -73,7 +73,7 @@ final class IdleElectionsBenchmark implements Benchmark {
         return sum;
     }
 
-    private static List<Process> burners() throws IOException {
+    private static List<Process> startCpuBurners() throws IOException {
         List<Process> burners = new ArrayList<>();
         for (int i = 0; i < Runtime.getRuntime().availableProcessors(); i++) {
             // The loop exits with this process, however this process ends.

@@ -31,7 +31,7 @@ final class ImportBenchmark implements Benchmark {
     public JsonObject run(CommandLineOptions options) {
         int rounds = options.number("--rounds", 5);
         RealSwarm swarm = new RealSwarm();
-        try (LocalCluster cluster = LocalCluster.start(ClusterShape.of(1, 2), swarm.runtime(), swarm.network())) {
+        try (LocalCluster cluster = LocalCluster.start(ClusterShape.of(1, 2), swarm.start(), swarm.network())) {
             swarm.docker("network create --driver overlay shop");
             swarm.docker(
                     "service create -d --no-resolve-image --name db --network shop --mount source=data,target=/data"
@@ -39,28 +39,28 @@ final class ImportBenchmark implements Benchmark {
                             + swarm.nodeId(RealSwarm.WORKER)
                             + " redis:3.0.6");
             swarm.awaitServices("db=1/1");
-            Measurements forth = new Measurements();
-            Measurements back = new Measurements();
+            Measurements toMure = new Measurements();
+            Measurements toSwarm = new Measurements();
             for (int round = 1; round <= rounds; round++) {
-                forth.add(gap(swarm, cluster.cli()));
-                back.add(gap(swarm, cluster.cli(), "--back"));
+                toMure.add(measureDowntime(swarm, cluster.cli()));
+                toSwarm.add(measureDowntime(swarm, cluster.cli(), "--back"));
             }
             JsonObject json = new JsonObject();
             json.addProperty("measured", "the longest time between two answers while a service moves");
-            forth.describe(json, "to_mure_");
-            back.describe(json, "back_");
+            toMure.describe(json, "to_mure_");
+            toSwarm.describe(json, "back_");
             return json;
         }
     }
 
-    private static Duration gap(RealSwarm swarm, MureCli mure, String... arguments) {
-        try (RequestLoad visits = RequestLoad.toRedis(swarm.network(), PORT, List.of(RealSwarm.WORKER), 1)) {
-            awaitVisits(swarm);
+    private static Duration measureDowntime(RealSwarm swarm, MureCli mure, String... arguments) {
+        try (RequestLoad load = RequestLoad.toRedis(swarm.network(), PORT, List.of(RealSwarm.WORKER), 1)) {
+            awaitLoad(swarm);
             swarm.startImport(mure, arguments).await(Duration.ofMinutes(3)).succeeded();
-            awaitVisits(swarm);
-            Duration gap = Duration.ofMillis(visits.end().gapMillis());
-            BenchMain.progress("import " + String.join(" ", arguments) + ": " + gap.toMillis() + " ms");
-            return gap;
+            awaitLoad(swarm);
+            Duration downtime = Duration.ofMillis(load.stop().maxGapMillis());
+            BenchMain.progress("import " + String.join(" ", arguments) + ": " + downtime.toMillis() + " ms");
+            return downtime;
         }
     }
 
@@ -68,11 +68,11 @@ final class ImportBenchmark implements Benchmark {
      * Waits until the load reaches Redis, because a gap is only measured between two responses. Redis numbers its
      * connections, so a skipped id shows that another client connected between two of ours.
      */
-    private static void awaitVisits(RealSwarm swarm) {
-        LongSupplier connection = () -> Long.parseLong(swarm.redis(RealSwarm.WORKER, PORT, "client id"));
+    private static void awaitLoad(RealSwarm swarm) {
+        LongSupplier nextConnectionId = () -> Long.parseLong(swarm.redis(RealSwarm.WORKER, PORT, "client id"));
         CommandWaits.awaiting("the visitors get answers").untilAsserted(() -> {
-            long first = connection.getAsLong();
-            assertThat(connection.getAsLong()).isGreaterThan(first + 1);
+            long first = nextConnectionId.getAsLong();
+            assertThat(nextConnectionId.getAsLong()).isGreaterThan(first + 1);
         });
     }
 }

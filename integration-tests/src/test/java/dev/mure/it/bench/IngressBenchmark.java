@@ -4,7 +4,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonObject;
 import dev.mure.it.CommandLineOptions;
-import dev.mure.it.bench.HttpLoad.Kind;
+import dev.mure.it.bench.HttpLoad.Workload;
 import dev.mure.it.cluster.NamespaceNetwork;
 import dev.mure.it.cluster.TestImages;
 import dev.mure.lab.AgentRuntime;
@@ -33,10 +33,10 @@ import java.util.stream.IntStream;
  */
 final class IngressBenchmark implements Benchmark {
 
-    private static final Duration SOON = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     /** Location of a task relative to the node that receives the connection. */
-    private enum Place {
+    private enum Placement {
         SAME_NODE, OTHER_NODE
     }
 
@@ -49,29 +49,29 @@ final class IngressBenchmark implements Benchmark {
     public JsonObject run(CommandLineOptions options) throws Exception {
         int rounds = options.number("--rounds", 3);
         int seconds = options.number("--seconds", 2);
-        JsonObject json = overLoopback(rounds, seconds);
-        if (NamespaceNetwork.isPossible()) {
-            fromAnotherHost(rounds, seconds, json);
+        JsonObject json = measureOverLoopback(rounds, seconds);
+        if (NamespaceNetwork.isSupported()) {
+            measureFromAnotherHost(rounds, seconds, json);
         }
         return json;
     }
 
-    private static void fromAnotherHost(int rounds, int seconds, JsonObject json) throws IOException {
+    private static void measureFromAnotherHost(int rounds, int seconds, JsonObject json) throws IOException {
         NamespaceNetwork network = NamespaceNetwork.create();
         try (LocalCluster cluster = LocalCluster.start(ClusterShape.of(1, 1), new AgentRuntime.Processes(), network);
                 Haproxy haproxy = Haproxy.prepare(network.host("a1"))) {
             TestImages.addTo(cluster);
-            Target target = Target.ofNew("near");
-            Map<String, Integer> ports = target.ways(haproxy::toTask).getFirst();
+            Target target = Target.withFreePorts("near");
+            Map<String, Integer> ports = target.routes(haproxy::addLocalRoute).getFirst();
             ports.remove("direct");
             haproxy.start();
             String node = network.host("a1").address();
             target.create(cluster.cli(), node, 1);
-            List<String> visitor = network.host("visitor").launcher();
+            List<String> clientLauncher = network.host("visitor").launcher();
             Comparison comparison = new Comparison();
-            ports.forEach((way, port) -> comparison.add("single_requests_s_from_another_host_" + way,
-                    () -> HttpLoad.measure(Kind.SINGLE_REQUESTS_S, visitor, node, port, seconds)));
-            comparison.take(rounds);
+            ports.forEach((route, port) -> comparison.add("single_requests_s_from_another_host_" + route,
+                    () -> HttpLoad.measure(Workload.SINGLE_REQUESTS_S, clientLauncher, node, port, seconds)));
+            comparison.measure(rounds);
             comparison.describe(json);
             json.addProperty("single_requests_s_from_another_host_of_haproxy",
                     Measurements.rounded(comparison.median("single_requests_s_from_another_host_mure")
@@ -79,29 +79,29 @@ final class IngressBenchmark implements Benchmark {
         }
     }
 
-    private static JsonObject overLoopback(int rounds, int seconds) throws IOException {
-        Network.Host here = new Network.Loopback().host("a1");
-        Target near = Target.ofNew("near");
-        Target far = Target.ofNew("far");
+    private static JsonObject measureOverLoopback(int rounds, int seconds) throws IOException {
+        Network.Host host = new Network.Loopback().host("a1");
+        Target local = Target.withFreePorts("near");
+        Target remote = Target.withFreePorts("far");
         try (LocalCluster cluster = LocalCluster.start(ClusterShape.of(1, 1), new AgentRuntime.Processes());
-                Haproxy haproxy = Haproxy.prepare(here)) {
+                Haproxy haproxy = Haproxy.prepare(host)) {
             TestImages.addTo(cluster);
-            Map<Place, List<Map<String, Integer>>> ways = new EnumMap<>(Place.class);
-            ways.put(Place.SAME_NODE, near.ways(haproxy::toTask));
-            ways.put(Place.OTHER_NODE, far.ways(haproxy::toOther));
+            Map<Placement, List<Map<String, Integer>>> routes = new EnumMap<>(Placement.class);
+            routes.put(Placement.SAME_NODE, local.routes(haproxy::addLocalRoute));
+            routes.put(Placement.OTHER_NODE, remote.routes(haproxy::addRemoteRoute));
             haproxy.start();
             MureCli mure = cluster.cli();
-            near.create(mure, here.address(), 1);
-            far.create(mure, here.address(), 0);
-            awaitOpen(near.published.getLast());
-            awaitOpen(far.published.getLast());
+            local.create(mure, host.address(), 1);
+            remote.create(mure, host.address(), 0);
+            awaitOpen(local.publishedPorts.getLast());
+            awaitOpen(remote.publishedPorts.getLast());
             // The first agent now listens on all published ports. The second service's task goes to the second agent.
             cluster.join("a2");
             mure.run("node", "update", "--availability", "pause", "a1").succeeded();
             mure.run("service", "scale", "far=1").succeeded();
-            awaitOpen(far.own.getLast());
-            awaitOpen(far.own.getFirst());
-            return measure(ways, rounds, seconds);
+            awaitOpen(remote.taskPorts.getLast());
+            awaitOpen(remote.taskPorts.getFirst());
+            return measure(routes, rounds, seconds);
         }
     }
 
@@ -111,34 +111,34 @@ final class IngressBenchmark implements Benchmark {
      * @param publishedPorts the ports published on every node
      * @param taskPorts the ports on which the task listens
      */
-    private record Target(String name, List<Integer> published, List<Integer> own) {
+    private record Target(String name, List<Integer> publishedPorts, List<Integer> taskPorts) {
 
-        static Target ofNew(String name) {
+        static Target withFreePorts(String name) {
             return new Target(name, List.of(FreePorts.next(), FreePorts.next()),
                     List.of(FreePorts.next(), FreePorts.next()));
         }
 
         void create(MureCli mure, String address, int replicas) {
             mure.run("service", "create", "--name", name, "--replicas", Integer.toString(replicas),
-                    "--env", "PORT_80=" + own.getFirst(), "--env", "PORT_81=" + own.getLast(),
-                    "--publish", address + ":" + published.getFirst() + ":80",
-                    "--publish", address + ":" + published.getLast() + ":81", "fast:1").succeeded();
+                    "--env", "PORT_80=" + taskPorts.getFirst(), "--env", "PORT_81=" + taskPorts.getLast(),
+                    "--publish", address + ":" + publishedPorts.getFirst() + ":80",
+                    "--publish", address + ":" + publishedPorts.getLast() + ":81", "fast:1").succeeded();
         }
 
         /** Returns the port to connect to for each route: one map for short responses and one for endless responses. */
-        List<Map<String, Integer>> ways(IntUnaryOperator haproxy) {
-            return IntStream.range(0, own.size()).mapToObj(i -> {
+        List<Map<String, Integer>> routes(IntUnaryOperator haproxy) {
+            return IntStream.range(0, taskPorts.size()).mapToObj(i -> {
                 Map<String, Integer> ports = new LinkedHashMap<>();
-                ports.put("direct", own.get(i));
-                ports.put("haproxy", haproxy.applyAsInt(own.get(i)));
-                ports.put("mure", published.get(i));
+                ports.put("direct", taskPorts.get(i));
+                ports.put("haproxy", haproxy.applyAsInt(taskPorts.get(i)));
+                ports.put("mure", publishedPorts.get(i));
                 return ports;
             }).toList();
         }
     }
 
     private static void awaitOpen(int port) {
-        await("port " + port).atMost(SOON).until(() -> {
+        await("port " + port).atMost(TIMEOUT).until(() -> {
             try (Socket _ = new Socket(InetAddress.getLoopbackAddress(), port)) {
                 return true;
             } catch (IOException e) {
@@ -147,29 +147,29 @@ final class IngressBenchmark implements Benchmark {
         });
     }
 
-    private static JsonObject measure(Map<Place, List<Map<String, Integer>>> ways, int rounds, int seconds)
+    private static JsonObject measure(Map<Placement, List<Map<String, Integer>>> routes, int rounds, int seconds)
             throws IOException {
         Comparison comparison = new Comparison();
-        for (Kind kind : Kind.values()) {
-            ways.forEach((place, ports) -> ports.get(kind.isLong() ? 1 : 0).forEach((way, port) -> comparison
-                    .add(name(kind, place, way), () -> HttpLoad.measure(kind, port, seconds))));
+        for (Workload workload : Workload.values()) {
+            routes.forEach((placement, ports) -> ports.get(workload.isDownload() ? 1 : 0).forEach((route, port) -> comparison
+                    .add(resultName(workload, placement, route), () -> HttpLoad.measure(workload, port, seconds))));
         }
-        comparison.take(rounds);
+        comparison.measure(rounds);
         JsonObject json = new JsonObject();
         json.addProperty("measured", "a published port beside haproxy and a direct connection");
         comparison.describe(json);
-        for (Kind kind : Kind.values()) {
-            for (Place place : ways.keySet()) {
-                double mure = comparison.median(name(kind, place, "mure"));
-                double haproxy = comparison.median(name(kind, place, "haproxy"));
-                json.addProperty(name(kind, place, "of_haproxy"),
-                        Measurements.rounded(kind.isBetterWhenLess() ? haproxy / mure : mure / haproxy));
+        for (Workload workload : Workload.values()) {
+            for (Placement placement : routes.keySet()) {
+                double mure = comparison.median(resultName(workload, placement, "mure"));
+                double haproxy = comparison.median(resultName(workload, placement, "haproxy"));
+                json.addProperty(resultName(workload, placement, "of_haproxy"),
+                        Measurements.rounded(workload.isLowerBetter() ? haproxy / mure : mure / haproxy));
             }
         }
         return json;
     }
 
-    private static String name(Kind kind, Place place, String way) {
-        return (kind + "_" + place + "_" + way).toLowerCase(Locale.ROOT);
+    private static String resultName(Workload workload, Placement placement, String route) {
+        return (workload + "_" + placement + "_" + route).toLowerCase(Locale.ROOT);
     }
 }

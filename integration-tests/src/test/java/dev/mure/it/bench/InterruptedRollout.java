@@ -19,21 +19,21 @@ import org.jspecify.annotations.Nullable;
  */
 final class InterruptedRollout {
 
-    private static final Duration LIMIT = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final String SERVICE = "rolled";
-    private static final String FIRST = "redis:3.0.6";
-    private static final String SECOND = "redis:3.0.7";
+    private static final String FIRST_IMAGE = "redis:3.0.6";
+    private static final String SECOND_IMAGE = "redis:3.0.7";
     private static final int TASKS = 20;
     /** Number of new tasks that run when the leader is killed, so that the update is well under way. */
-    private static final int BEFORE = 3;
+    private static final int RUNNING_BEFORE_KILL = 3;
 
-    private String image = FIRST;
+    private String image = FIRST_IMAGE;
 
     private InterruptedRollout() {}
 
     /** Creates the service and waits until all its tasks run. */
     static InterruptedRollout prepare(LocalCluster cluster) throws InterruptedException {
-        ServiceSpec spec = Specs.withMonitor(Specs.service(SERVICE, FIRST, TASKS), 1);
+        ServiceSpec spec = Specs.withMonitor(Specs.service(SERVICE, FIRST_IMAGE, TASKS), 1);
         cluster.control().create(spec);
         try (Progress progress = new Progress(cluster.awaitLeader(), 0, 1)) {
             progress.await(TASKS);
@@ -45,17 +45,17 @@ final class InterruptedRollout {
      * Updates the service and kills the leader during the rollout. Returns the time from the kill until two more new
      * tasks run: the first may have been assigned to start before the kill, but not the second.
      */
-    Duration kill(ManagerNode leader, ManagerNode other) throws InterruptedException {
-        image = image.equals(FIRST) ? SECOND : FIRST;
-        UpdateServiceResponse answer = other.control().update(SERVICE, current -> Specs.withImage(current, image));
-        try (Progress progress = new Progress(other, answer.getIndex(), answer.getRevision())) {
-            progress.await(BEFORE);
-            long killed = System.nanoTime();
+    Duration killLeaderDuringUpdate(ManagerNode leader, ManagerNode survivor) throws InterruptedException {
+        image = image.equals(FIRST_IMAGE) ? SECOND_IMAGE : FIRST_IMAGE;
+        UpdateServiceResponse response = survivor.control().update(SERVICE, current -> Specs.withImage(current, image));
+        try (Progress progress = new Progress(survivor, response.getIndex(), response.getRevision())) {
+            progress.await(RUNNING_BEFORE_KILL);
+            long killedNanos = System.nanoTime();
             leader.process().kill();
             progress.await(progress.running() + 2);
-            Duration took = Duration.ofNanos(System.nanoTime() - killed);
+            Duration elapsed = Duration.ofNanos(System.nanoTime() - killedNanos);
             progress.await(TASKS);
-            return took;
+            return elapsed;
         }
     }
 
@@ -63,21 +63,21 @@ final class InterruptedRollout {
     private static final class Progress implements AutoCloseable {
 
         private final ManagerNode manager;
-        private final Thread watch;
+        private final Thread watcher;
         private int running;
         private boolean closed;
         private @Nullable Throwable failure;
 
         Progress(ManagerNode manager, long index, long revision) {
             this.manager = manager;
-            this.watch = Thread.ofVirtual().name("rollout-watch").start(() -> watch(index, revision));
+            this.watcher = Thread.ofVirtual().name("rollout-watch").start(() -> watch(index, revision));
         }
 
         private void watch(long index, long revision) {
             try {
                 manager.api()
                         .watch(WatchServiceRequest.newBuilder().setService(SERVICE).setMinIndex(index).build(),
-                                progress -> note(running(progress, revision)), LIMIT);
+                                progress -> onProgress(running(progress, revision)), TIMEOUT);
             } catch (IOException | RuntimeException e) {
                 fail(e);
             }
@@ -85,17 +85,17 @@ final class InterruptedRollout {
 
         private static int running(ServiceProgress progress, long revision) {
             return Math.toIntExact(progress.getTasksList().stream().map(TaskView::getTask)
-                    .filter(task -> runs(task, revision)).count());
+                    .filter(task -> isRunning(task, revision)).count());
         }
 
-        private static boolean runs(Task task, long revision) {
+        private static boolean isRunning(Task task, long revision) {
             return task.getRevision() == revision && task.getStatus().getState() == TaskState.TASK_STATE_RUNNING;
         }
 
-        private synchronized boolean note(int now) {
-            running = now;
+        private synchronized boolean onProgress(int count) {
+            running = count;
             notifyAll();
-            return closed || now == TASKS;
+            return closed || count == TASKS;
         }
 
         private synchronized void fail(Throwable e) {
@@ -108,10 +108,10 @@ final class InterruptedRollout {
         }
 
         /** Waits until at least {@code count} tasks run. */
-        synchronized void await(int wanted) throws InterruptedException {
-            long end = System.nanoTime() + LIMIT.toNanos();
-            while (running < wanted) {
-                if (failure != null || System.nanoTime() > end) {
+        synchronized void await(int count) throws InterruptedException {
+            long deadline = System.nanoTime() + TIMEOUT.toNanos();
+            while (running < count) {
+                if (failure != null || System.nanoTime() > deadline) {
                     throw new IllegalStateException("the update stands at " + running + " of " + TASKS, failure);
                 }
                 wait(100);
@@ -123,9 +123,9 @@ final class InterruptedRollout {
             synchronized (this) {
                 closed = true;
             }
-            watch.interrupt();
+            watcher.interrupt();
             try {
-                watch.join();
+                watcher.join();
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             }

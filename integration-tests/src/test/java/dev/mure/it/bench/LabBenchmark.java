@@ -18,20 +18,20 @@ final class LabBenchmark implements Benchmark {
     @Override
     public JsonObject run(CommandLineOptions options) {
         int starts = options.number("--starts", 5);
-        Measurements ready = new Measurements();
+        Measurements startTimes = new Measurements();
         try (TestFolder home = TestFolder.create()) {
             MureCli mure = MureCli.withoutCluster(home).with("MURE_LAB", "bench-" + ProcessHandle.current().pid());
             for (int i = 1; i <= starts; i++) {
                 CliResult start = mure.run("lab", "start", "--managers", "5", "--agents", "3");
                 start.succeeded();
                 mure.run("lab", "stop").succeeded();
-                ready.add(start.took());
+                startTimes.add(start.took());
                 BenchMain.progress("start " + i + " of " + starts + ": " + start.took().toMillis() + " ms");
             }
         }
         JsonObject json = new JsonObject();
         json.addProperty("measured", "mure lab start --managers 5 --agents 3");
-        ready.describe(json, "");
+        startTimes.describe(json, "");
         return json;
     }
 }

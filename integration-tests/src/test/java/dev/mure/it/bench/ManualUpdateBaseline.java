@@ -19,21 +19,21 @@ final class ManualUpdateBaseline {
 
     /** Starts containers of the old image, then measures how long it takes to replace them all. */
     Duration replace(String oldImage, String newImage, int count) {
-        List<String> old = new ArrayList<>();
-        List<String> replaced = new ArrayList<>();
+        List<String> oldContainers = new ArrayList<>();
+        List<String> newContainers = new ArrayList<>();
         for (int i = 0; i < count; i++) {
-            old.add(engine.create(oldImage));
-            engine.start(old.getLast());
+            oldContainers.add(engine.create(oldImage));
+            engine.start(oldContainers.getLast());
         }
-        long started = System.nanoTime();
-        for (String container : old) {
+        long startNanos = System.nanoTime();
+        for (String container : oldContainers) {
             engine.stop(container);
-            replaced.add(engine.create(newImage));
-            engine.start(replaced.getLast());
+            newContainers.add(engine.create(newImage));
+            engine.start(newContainers.getLast());
         }
-        Duration took = Duration.ofNanos(System.nanoTime() - started);
-        old.forEach(engine::remove);
-        replaced.forEach(engine::remove);
-        return took;
+        Duration elapsed = Duration.ofNanos(System.nanoTime() - startNanos);
+        oldContainers.forEach(engine::remove);
+        newContainers.forEach(engine::remove);
+        return elapsed;
     }
 }

@@ -36,9 +36,9 @@ final class Measurements {
     }
 
     /** Returns the smallest sample that is greater than or equal to at least the given fraction of all samples. */
-    double quantile(double share) {
+    double quantile(double fraction) {
         List<Double> sorted = sorted();
-        return sorted.get(Math.max(0, (int) Math.ceil(share * sorted.size()) - 1));
+        return sorted.get(Math.max(0, (int) Math.ceil(fraction * sorted.size()) - 1));
     }
 
     double max() {

@@ -23,21 +23,21 @@ final class MureStore implements ReplicatedStore {
     private static final String PADDING = "x".repeat(246);
 
     private final LocalCluster cluster;
-    private final ManagerNode asked;
-    private final String node;
+    private final ManagerNode manager;
+    private final String nodeId;
 
-    private MureStore(LocalCluster cluster, ManagerNode asked, String node) {
+    private MureStore(LocalCluster cluster, ManagerNode manager, String nodeId) {
         this.cluster = cluster;
-        this.asked = asked;
-        this.node = node;
+        this.manager = manager;
+        this.nodeId = nodeId;
     }
 
     /** Starts the cluster. Clients write through the leader or through a follower. */
     static MureStore start(boolean throughLeader) {
         LocalCluster cluster = LocalCluster.start(ClusterShape.of(3, 0), new AgentRuntime.Processes());
         ManagerNode leader = cluster.awaitLeader();
-        String node = cluster.control().nodes().getFirst().getNode().getId();
-        return new MureStore(cluster, throughLeader ? leader : cluster.follower(), node);
+        String nodeId = cluster.control().nodes().getFirst().getNode().getId();
+        return new MureStore(cluster, throughLeader ? leader : cluster.follower(), nodeId);
     }
 
     @Override
@@ -47,20 +47,20 @@ final class MureStore implements ReplicatedStore {
 
     @Override
     public Client connect() throws IOException {
-        HttpConnection connection = asked.api().connect();
+        HttpConnection connection = manager.api().connect();
         return new Client() {
             @Override
             public void write(int number) throws IOException {
                 UpdateNodeRequest request = UpdateNodeRequest.newBuilder()
                         .setRequest(RequestId.newBuilder().setId(UUID.randomUUID().toString()))
-                        .setNode(node)
+                        .setNode(nodeId)
                         .addAddLabels(Label.newBuilder().setKey("bench")
                                 .setValue(String.format("%010d", number) + PADDING))
                         .build();
-                Response answer = connection.exchange(Request.post("/mure.v1.Control/UpdateNode")
+                Response response = connection.exchange(Request.post("/mure.v1.Control/UpdateNode")
                         .withBody("application/proto", request.toByteString()));
-                if (answer.status() != 200) {
-                    throw new IOException(answer.text());
+                if (response.status() != 200) {
+                    throw new IOException(response.text());
                 }
             }
 

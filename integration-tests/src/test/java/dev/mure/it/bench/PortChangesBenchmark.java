@@ -35,21 +35,21 @@ final class PortChangesBenchmark implements Benchmark {
         NamespaceNetwork network = NamespaceNetwork.create();
         try (LocalCluster cluster =
                 LocalCluster.start(ClusterShape.of(1, agents), new AgentRuntime.Processes(), network);
-                OpenPorts ports = OpenPorts.from(network.host("visitors"),
+                OpenPortProbe probe = OpenPortProbe.start(network.host("visitors"),
                         cluster.agents().stream().map(agent -> network.host(agent.name()).address()).toList())) {
             MureClient control = cluster.control();
-            long begun = System.nanoTime();
+            long startNanos = System.nanoTime();
             for (int i = 0; i < services; i++) {
-                String _ = control.create(with(Specs.service("s" + i, "redis:3.0.6", 0), FIRST_PORT + i));
+                String _ = control.create(withPublishedPort(Specs.service("s" + i, "redis:3.0.6", 0), FIRST_PORT + i));
             }
-            Duration made = Duration.ofNanos(ports.awaitOpen(FIRST_PORT + services - 1) - begun);
-            BenchMain.progress(services + " services after " + made.toMillis() + " ms");
+            Duration creationTime = Duration.ofNanos(probe.awaitOpen(FIRST_PORT + services - 1) - startNanos);
+            BenchMain.progress(services + " services after " + creationTime.toMillis() + " ms");
             Measurements samples = new Measurements();
             for (int i = 0; i < changes; i++) {
                 int port = FIRST_NEW_PORT + i;
-                long before = System.nanoTime();
-                var _ = control.update("s" + i * 7 % services, spec -> with(spec, port));
-                samples.add(Duration.ofNanos(ports.awaitOpen(port) - before));
+                long updateNanos = System.nanoTime();
+                var _ = control.update("s" + i * 7 % services, spec -> withPublishedPort(spec, port));
+                samples.add(Duration.ofNanos(probe.awaitOpen(port) - updateNanos));
             }
             JsonObject json = new JsonObject();
             json.addProperty("measured", "a published port is added, until all nodes answer on it");
@@ -60,9 +60,9 @@ final class PortChangesBenchmark implements Benchmark {
         }
     }
 
-    private static ServiceSpec with(ServiceSpec spec, int port) {
-        ServiceSpec.Builder changed = spec.toBuilder();
-        changed.getEndpointBuilder().addPorts(IngressPort.newBuilder().setTargetPort(80).setPublishedPort(port));
-        return changed.build();
+    private static ServiceSpec withPublishedPort(ServiceSpec spec, int port) {
+        ServiceSpec.Builder builder = spec.toBuilder();
+        builder.getEndpointBuilder().addPorts(IngressPort.newBuilder().setTargetPort(80).setPublishedPort(port));
+        return builder.build();
     }
 }

@@ -7,7 +7,7 @@ import dev.mure.it.cluster.TestImages;
 import dev.mure.it.traffic.EngineHosts;
 import dev.mure.it.traffic.RequestLoad;
 import dev.mure.it.traffic.ServiceLifecycle;
-import dev.mure.it.traffic.ServiceLifecycle.Program;
+import dev.mure.it.traffic.ServiceLifecycle.Workload;
 import dev.mure.lab.AgentRuntime;
 import dev.mure.lab.ClusterShape;
 import dev.mure.lab.LocalCluster;
@@ -24,7 +24,7 @@ final class RequestsBenchmark implements Benchmark {
 
     private static final List<String> NODES = List.of("a1", "a2", "a3");
     /** Together the clients of all nodes send 500 requests per second. */
-    private static final int CLIENTS = 6;
+    private static final int CLIENTS_PER_NODE = 6;
 
     @Override
     public List<String> options() {
@@ -38,30 +38,30 @@ final class RequestsBenchmark implements Benchmark {
         json.addProperty("measured", "requests to a published port without an answer while everything changes");
         boolean containers = options.choice("--runtime", "process", "docker").equals("docker");
         EngineHosts hosts = new EngineHosts(NODES.toArray(String[]::new));
-        AgentRuntime runtime = containers ? hosts.runtime() : new AgentRuntime.Processes();
+        AgentRuntime runtime = containers ? hosts.start() : new AgentRuntime.Processes();
         Network network = containers ? hosts.network() : NamespaceNetwork.create();
         try (LocalCluster cluster = LocalCluster.start(ClusterShape.of(3, 3), runtime, network)) {
             TestImages.addTo(cluster);
-            ServiceLifecycle service = new ServiceLifecycle(cluster, containers ? Program.CONTAINER : Program.PROCESS);
-            service.begin();
-            long begun = System.nanoTime();
-            try (RequestLoad visits = containers
-                    ? RequestLoad.toRedis(network, 8080, NODES, CLIENTS)
-                    : RequestLoad.toPort(8080, network, NODES, CLIENTS)) {
+            ServiceLifecycle service = new ServiceLifecycle(cluster, containers ? Workload.CONTAINER : Workload.PROCESS);
+            service.create();
+            long startNanos = System.nanoTime();
+            try (RequestLoad load = containers
+                    ? RequestLoad.toRedis(network, 8080, NODES, CLIENTS_PER_NODE)
+                    : RequestLoad.toHttp(8080, network, NODES, CLIENTS_PER_NODE)) {
                 for (int round = 1; round <= rounds; round++) {
-                    service.goOn();
+                    service.applyChanges();
                     if (containers) {
-                        service.startAgentsAnew();
+                        service.restartAgents();
                     }
                     BenchMain.progress("round " + round + " of " + rounds + " after "
-                            + TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - begun) + " s");
+                            + TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - startNanos) + " s");
                 }
-                RequestLoad.Count count = visits.end();
-                json.addProperty("requests", count.sent());
-                json.addProperty("lost", count.lost());
-                json.addProperty("slowest_ms", count.slowestMillis());
-                json.addProperty("took_s", TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - begun));
-                count.losses().forEach(BenchMain::progress);
+                RequestLoad.Result result = load.stop();
+                json.addProperty("requests", result.sent());
+                json.addProperty("lost", result.lost());
+                json.addProperty("slowest_ms", result.maxLatencyMillis());
+                json.addProperty("took_s", TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - startNanos));
+                result.losses().forEach(BenchMain::progress);
             }
         }
         return json;

@@ -41,9 +41,9 @@ import java.util.stream.Collectors;
  */
 final class RollingUpdateBenchmark implements Benchmark {
 
-    private static final Duration LIMIT = Duration.ofMinutes(5);
-    private static final String OLD = "redis:3.0.6";
-    private static final String NEW = "redis:3.0.7";
+    private static final Duration TIMEOUT = Duration.ofMinutes(5);
+    private static final String OLD_IMAGE = "redis:3.0.6";
+    private static final String NEW_IMAGE = "redis:3.0.7";
     private static final String SERVICE = "measured";
 
     @Override
@@ -63,8 +63,8 @@ final class RollingUpdateBenchmark implements Benchmark {
                 "update of " + tasks + " tasks, parallelism " + parallelism + ", runtime " + runtime
                         + ", " + agents + " agents: its answer -> last new task RUNNING");
         if (runtime.equals("docker")) {
-            DockerEngine.missing().ifPresent(why -> {
-                throw new IllegalArgumentException("--runtime docker: " + why);
+            DockerEngine.unavailableReason().ifPresent(reason -> {
+                throw new IllegalArgumentException("--runtime docker: " + reason);
             });
             try (DockerEngine engine = DockerEngine.start();
                     LocalCluster cluster = LocalCluster.start(ClusterShape.of(3, agents),
@@ -85,12 +85,12 @@ final class RollingUpdateBenchmark implements Benchmark {
             Optional<DockerEngine> engine, JsonObject json) throws IOException {
         Measurements updates = new Measurements();
         Measurements rollbacks = new Measurements();
-        Measurements slots = new Measurements();
-        Measurements decided = new Measurements();
-        Measurements handGaps = new Measurements();
-        Measurements hands = new Measurements();
+        Measurements slotTimes = new Measurements();
+        Measurements controlLatency = new Measurements();
+        Measurements manualGaps = new Measurements();
+        Measurements manualUpdates = new Measurements();
         Measurements ratios = new Measurements();
-        ServiceSpec.Builder spec = Specs.withMonitor(Specs.service(SERVICE, OLD, tasks), 1).toBuilder();
+        ServiceSpec.Builder spec = Specs.withMonitor(Specs.service(SERVICE, OLD_IMAGE, tasks), 1).toBuilder();
         spec.getUpdateBuilder().setParallelism(Share.newBuilder().setCount(parallelism));
         spec.setRollback(spec.getUpdate());
         cluster.control().create(spec.build());
@@ -99,44 +99,44 @@ final class RollingUpdateBenchmark implements Benchmark {
         for (int round = 1 - rounds.warmUp(); round <= rounds.measured(); round++) {
             Instant beforeUpdate = Instant.now();
             List<Duration> update = update(manager, tasks);
-            List<Duration> decisions = new ArrayList<>(decisions(engine, beforeUpdate));
+            List<Duration> latencies = new ArrayList<>(controlLatencies(engine, beforeUpdate));
             Instant beforeRollback = Instant.now();
             List<Duration> rollback = rollback(manager, tasks);
-            decisions.addAll(decisions(engine, beforeRollback));
-            Instant beforeHand = Instant.now();
-            Optional<Duration> hand = engine.map(with -> new ManualUpdateBaseline(with.api()).replace(OLD, NEW, tasks));
-            List<Duration> gaps = decisions(engine, beforeHand).stream().limit(tasks).toList();
+            latencies.addAll(controlLatencies(engine, beforeRollback));
+            Instant beforeManual = Instant.now();
+            Optional<Duration> manual = engine.map(docker -> new ManualUpdateBaseline(docker.api()).replace(OLD_IMAGE, NEW_IMAGE, tasks));
+            List<Duration> gaps = controlLatencies(engine, beforeManual).stream().limit(tasks).toList();
             BenchMain.progress((round > 0 ? "round " + round : "warm-up") + ": update " + update.getLast().toMillis()
                     + " ms, rollback " + rollback.getLast().toMillis() + " ms"
-                    + hand.map(took -> ", by hand " + took.toMillis() + " ms").orElse(""));
+                    + manual.map(elapsed -> ", by hand " + elapsed.toMillis() + " ms").orElse(""));
             if (round > 0) {
                 updates.add(update.getLast());
                 rollbacks.add(rollback.getLast());
-                addGaps(update, slots);
-                addGaps(rollback, slots);
-                decisions.forEach(decided::add);
-                gaps.forEach(handGaps::add);
-                hand.ifPresent(took -> {
-                    hands.add(took);
-                    ratios.addRatio(update.getLast(), took);
+                addGaps(update, slotTimes);
+                addGaps(rollback, slotTimes);
+                latencies.forEach(controlLatency::add);
+                gaps.forEach(manualGaps::add);
+                manual.ifPresent(elapsed -> {
+                    manualUpdates.add(elapsed);
+                    ratios.addRatio(update.getLast(), elapsed);
                 });
             }
         }
         updates.describe(json);
         rollbacks.describe(json, "rollback_");
-        slots.describe(json, "slot_");
-        decided.describe(json, "control_");
-        handGaps.describe(json, "by_hand_gap_");
-        hands.describe(json, "by_hand_");
+        slotTimes.describe(json, "slot_");
+        controlLatency.describe(json, "control_");
+        manualGaps.describe(json, "by_hand_gap_");
+        manualUpdates.describe(json, "by_hand_");
         if (ratios.count() > 0) {
             json.addProperty("ratio", Measurements.rounded(ratios.median()));
             json.addProperty("ratio_max", Measurements.rounded(ratios.max()));
         }
     }
 
-    private static void addGaps(List<Duration> running, Measurements slots) {
-        for (int i = 1; i < running.size(); i++) {
-            slots.add(running.get(i).minus(running.get(i - 1)));
+    private static void addGaps(List<Duration> runningAfter, Measurements slotTimes) {
+        for (int i = 1; i < runningAfter.size(); i++) {
+            slotTimes.add(runningAfter.get(i).minus(runningAfter.get(i - 1)));
         }
     }
 
@@ -144,7 +144,7 @@ final class RollingUpdateBenchmark implements Benchmark {
      * Returns the time from each start of a new container until the call that stops the next old one arrives, assuming
      * parallelism 1. These intervals contain none of the engine's own work.
      */
-    private static List<Duration> decisions(Optional<DockerEngine> engine, Instant since) {
+    private static List<Duration> controlLatencies(Optional<DockerEngine> engine, Instant since) {
         if (engine.isEmpty()) {
             return List.of();
         }
@@ -163,45 +163,45 @@ final class RollingUpdateBenchmark implements Benchmark {
      * until the task was seen running.
      */
     private static List<Duration> update(ManagerNode manager, int tasks) throws IOException {
-        UpdateServiceResponse answer = manager.control().update(SERVICE, current -> Specs.withImage(current, NEW));
-        List<Duration> running = watchRunning(manager, answer.getIndex(), answer.getRevision(), tasks);
+        UpdateServiceResponse response = manager.control().update(SERVICE, current -> Specs.withImage(current, NEW_IMAGE));
+        List<Duration> runningAfter = watchRunning(manager, response.getIndex(), response.getRevision(), tasks);
         awaitState(manager, RolloutState.ROLLOUT_STATE_COMPLETED);
-        return running;
+        return runningAfter;
     }
 
     /** Like {@link #update}, for the rollback. */
     private static List<Duration> rollback(ManagerNode manager, int tasks) throws IOException {
-        RollbackServiceResponse answer = manager.control().rollback(SERVICE);
-        List<Duration> running = watchRunning(manager, answer.getIndex(), answer.getRevision(), tasks);
+        RollbackServiceResponse response = manager.control().rollback(SERVICE);
+        List<Duration> runningAfter = watchRunning(manager, response.getIndex(), response.getRevision(), tasks);
         awaitState(manager, RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED);
-        return running;
+        return runningAfter;
     }
 
     private static List<Duration> watchRunning(ManagerNode manager, long index, long revision, int tasks)
             throws IOException {
-        long started = System.nanoTime();
-        List<Duration> seen = new ArrayList<>();
+        long startNanos = System.nanoTime();
+        List<Duration> runningAfter = new ArrayList<>();
         manager.api().watch(WatchServiceRequest.newBuilder().setService(SERVICE).setMinIndex(index).build(),
                 progress -> {
-                    Duration now = Duration.ofNanos(System.nanoTime() - started);
-                    while (seen.size() < running(progress, revision)) {
-                        seen.add(now);
+                    Duration elapsed = Duration.ofNanos(System.nanoTime() - startNanos);
+                    while (runningAfter.size() < countRunning(progress, revision)) {
+                        runningAfter.add(elapsed);
                     }
-                    return seen.size() == tasks;
-                }, LIMIT);
-        return seen;
+                    return runningAfter.size() == tasks;
+                }, TIMEOUT);
+        return runningAfter;
     }
 
     private static void awaitState(ManagerNode manager, RolloutState state) throws IOException {
         manager.api().watch(WatchServiceRequest.newBuilder().setService(SERVICE).build(),
-                progress -> progress.getRollout().getRollout().getState() == state, LIMIT);
+                progress -> progress.getRollout().getRollout().getState() == state, TIMEOUT);
     }
 
-    private static long running(ServiceProgress progress, long revision) {
-        return progress.getTasksList().stream().map(TaskView::getTask).filter(task -> runs(task, revision)).count();
+    private static long countRunning(ServiceProgress progress, long revision) {
+        return progress.getTasksList().stream().map(TaskView::getTask).filter(task -> isRunning(task, revision)).count();
     }
 
-    private static boolean runs(Task task, long revision) {
+    private static boolean isRunning(Task task, long revision) {
         return task.getRevision() == revision && task.getStatus().getState() == TaskState.TASK_STATE_RUNNING;
     }
 

@@ -17,10 +17,10 @@ import java.util.function.IntConsumer;
  */
 final class UiMeasurements {
 
-    private static final int OPENINGS = 5;
-    private static final Duration BETWEEN_OPENINGS = Duration.ofSeconds(2);
+    private static final int PAGE_LOADS = 5;
+    private static final Duration PAGE_LOAD_INTERVAL = Duration.ofSeconds(2);
     private static final int CHANGES = 16;
-    private static final Duration BETWEEN_CHANGES = Duration.ofMillis(1_300);
+    private static final Duration CHANGE_INTERVAL = Duration.ofMillis(1_300);
 
     private final LocalCluster cluster;
     private final ManagerNode manager;
@@ -39,43 +39,43 @@ final class UiMeasurements {
 
     void measure(JsonObject json) throws InterruptedException {
         try (Browser browser = Browser.start(); RunningUi ui = RunningUi.start(cluster.cli(manager.host()))) {
-            json.addProperty("page_closed_manager_cores", Measurements.rounded(coresWhileItChanges(_ -> {})));
-            Measurements openings = new Measurements();
-            for (int i = 0; i < OPENINGS; i++) {
+            json.addProperty("page_closed_manager_cores", Measurements.rounded(measureCoresWhileScaling(_ -> {})));
+            Measurements pageLoads = new Measurements();
+            for (int i = 0; i < PAGE_LOADS; i++) {
                 browser.open(ui.address());
-                openings.add(awaitClosely(browser, "[data-service]"));
+                pageLoads.add(pollForSelector(browser, "[data-service]"));
                 // The page made all nodes collect task usage, which competes for CPU with the next page load.
-                Thread.sleep(BETWEEN_OPENINGS);
+                Thread.sleep(PAGE_LOAD_INTERVAL);
             }
-            openings.describe(json, "page_first_rows_");
+            pageLoads.describe(json, "page_first_rows_");
             Measurements changes = new Measurements();
-            json.addProperty("page_open_manager_cores", Measurements.rounded(coresWhileItChanges(wanted -> {
-                long begun = System.nanoTime();
-                Duration _ = awaitClosely(browser, "[data-service='" + service + "'][data-count$='/" + wanted + "']");
-                changes.add(Duration.ofNanos(System.nanoTime() - begun));
+            json.addProperty("page_open_manager_cores", Measurements.rounded(measureCoresWhileScaling(desired -> {
+                long startNanos = System.nanoTime();
+                Duration _ = pollForSelector(browser, "[data-service='" + service + "'][data-count$='/" + desired + "']");
+                changes.add(Duration.ofNanos(System.nanoTime() - startNanos));
             })));
             changes.describe(json, "page_change_");
         }
     }
 
-    private double coresWhileItChanges(IntConsumer changed) throws InterruptedException {
-        CpuTime processor = new CpuTime(manager.process().pid());
+    private double measureCoresWhileScaling(IntConsumer onScaled) throws InterruptedException {
+        CpuTime cpu = new CpuTime(manager.process().pid());
         for (int i = 1; i <= CHANGES; i++) {
-            int wanted = replicas + i % 2;
-            long begun = System.nanoTime();
+            int desired = replicas + i % 2;
+            long startNanos = System.nanoTime();
             cluster.control().update(service,
-                    spec -> spec.toBuilder().setReplicated(ReplicatedMode.newBuilder().setReplicas(wanted)).build());
-            changed.accept(wanted);
-            Thread.sleep(BETWEEN_CHANGES.minusNanos(System.nanoTime() - begun));
+                    spec -> spec.toBuilder().setReplicated(ReplicatedMode.newBuilder().setReplicas(desired)).build());
+            onScaled.accept(desired);
+            Thread.sleep(CHANGE_INTERVAL.minusNanos(System.nanoTime() - startNanos));
         }
-        return processor.cores();
+        return cpu.cores();
     }
 
     /**
      * Waits for the selector to match, and returns the time since navigation started. Polls inside the page, because
      * Playwright's own wait checks only twice a second.
      */
-    private static Duration awaitClosely(Browser browser, String selector) {
+    private static Duration pollForSelector(Browser browser, String selector) {
         Object millis = browser.evaluate("""
                 new Promise((found, missed) => {
                     const look = () => document.querySelector("%s") ? found(performance.now()) : setTimeout(look, 10);

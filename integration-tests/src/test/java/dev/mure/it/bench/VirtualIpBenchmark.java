@@ -28,11 +28,11 @@ import java.util.Map;
 final class VirtualIpBenchmark implements Benchmark {
 
     private static final int PORT = 6379;
-    private static final int FIRST_PROXY = 7_000;
-    private static final Duration SOON = Duration.ofSeconds(60);
+    private static final int FIRST_PROXY_PORT = 7_000;
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     /** A {@code redis-benchmark} workload and its number of requests per run. */
-    private enum Kind {
+    private enum Workload {
         KEPT(40_000, "-t ping_mbulk"),
         SINGLE(4_000, "-t ping_mbulk -k 0"),
         LARGE(300, "-t set -d 200000");
@@ -40,7 +40,7 @@ final class VirtualIpBenchmark implements Benchmark {
         private final int requests;
         private final String options;
 
-        Kind(int requests, String options) {
+        Workload(int requests, String options) {
             this.requests = requests;
             this.options = options;
         }
@@ -56,17 +56,17 @@ final class VirtualIpBenchmark implements Benchmark {
         int rounds = options.number("--rounds", 3);
         EngineHosts hosts = new EngineHosts("a1", "a2");
         try (LocalCluster cluster =
-                LocalCluster.start(ClusterShape.of(1, 2), hosts.runtime(), hosts.network())) {
-            Network.Host caller = hosts.network().host("a1");
-            Map<String, Map<String, String>> places = new LinkedHashMap<>();
+                LocalCluster.start(ClusterShape.of(1, 2), hosts.start(), hosts.network())) {
+            Network.Host client = hosts.network().host("a1");
+            Map<String, Map<String, String>> routesByPlacement = new LinkedHashMap<>();
             cluster.cli().run("network", "create", "shop").succeeded();
-            for (String place : List.of("same_node", "other_node")) {
-                places.put(place, ways(cluster, place, caller, FIRST_PROXY + places.size()));
+            for (String placement : List.of("same_node", "other_node")) {
+                routesByPlacement.put(placement, createService(cluster, placement, client, FIRST_PROXY_PORT + routesByPlacement.size()));
             }
-            Process haproxy = haproxy(caller, places);
+            Process haproxy = startHaproxy(client, routesByPlacement);
             try {
-                places.values().forEach(ways -> ways.values().forEach(address -> awaitAnswer(caller, address)));
-                return measure(caller, places, rounds);
+                routesByPlacement.values().forEach(routes -> routes.values().forEach(address -> awaitPong(client, address)));
+                return measure(client, routesByPlacement, rounds);
             } finally {
                 var _ = haproxy.destroyForcibly().onExit().join();
             }
@@ -74,26 +74,26 @@ final class VirtualIpBenchmark implements Benchmark {
     }
 
     /** Creates a service with the given placement, and returns the address of its task for each route. */
-    private static Map<String, String> ways(LocalCluster cluster, String place, Network.Host caller, int proxy) {
+    private static Map<String, String> createService(LocalCluster cluster, String placement, Network.Host client, int proxyPort) {
         MureCli mure = cluster.cli();
-        mure.run("service", "create", "--name", place, "--network", "shop", "--constraint",
-                "node.hostname==" + (place.startsWith("same") ? "a1" : "a2"), "redis:3.0.6").succeeded();
-        String virtual = mure.run("network", "inspect", "--verbose", "--format",
-                "{{(index .Services \"" + place + "\").VIP}}", "shop").succeeded().strip();
-        String own = new ObservedService(cluster, place).awaitTask(place, ObservedService::runs).getAddresses(0)
+        mure.run("service", "create", "--name", placement, "--network", "shop", "--constraint",
+                "node.hostname==" + (placement.startsWith("same") ? "a1" : "a2"), "redis:3.0.6").succeeded();
+        String virtualIp = mure.run("network", "inspect", "--verbose", "--format",
+                "{{(index .Services \"" + placement + "\").VIP}}", "shop").succeeded().strip();
+        String taskAddress = new ObservedService(cluster, placement).awaitTask(placement, ObservedService::isRunning).getAddresses(0)
                 .getAddress();
-        Map<String, String> ways = new LinkedHashMap<>();
-        ways.put("direct", own + ":" + PORT);
-        ways.put("haproxy", caller.address() + ":" + proxy);
-        ways.put("virtual_ip", virtual + ":" + PORT);
-        return ways;
+        Map<String, String> routes = new LinkedHashMap<>();
+        routes.put("direct", taskAddress + ":" + PORT);
+        routes.put("haproxy", client.address() + ":" + proxyPort);
+        routes.put("virtual_ip", virtualIp + ":" + PORT);
+        return routes;
     }
 
-    private static Process haproxy(Network.Host host, Map<String, Map<String, String>> places) throws IOException {
+    private static Process startHaproxy(Network.Host host, Map<String, Map<String, String>> routesByPlacement) throws IOException {
         StringBuilder config = new StringBuilder(
                 "defaults\n mode tcp\n timeout connect 5s\n timeout client 60s\n timeout server 60s\n");
-        places.forEach((place, ways) -> config.append("listen %s\n bind %s\n server task %s\n"
-                .formatted(place, ways.get("haproxy"), ways.get("direct"))));
+        routesByPlacement.forEach((placement, routes) -> config.append("listen %s\n bind %s\n server task %s\n"
+                .formatted(placement, routes.get("haproxy"), routes.get("direct"))));
         Path file = Files.writeString(Files.createTempFile("mure-haproxy", ".cfg"), config);
         file.toFile().deleteOnExit();
         List<String> command = new ArrayList<>(host.launcher());
@@ -101,52 +101,52 @@ final class VirtualIpBenchmark implements Benchmark {
         return new ProcessBuilder(command).inheritIO().redirectOutput(ProcessBuilder.Redirect.DISCARD).start();
     }
 
-    private static void awaitAnswer(Network.Host caller, String address) {
-        await(address).atMost(SOON).ignoreExceptionsInstanceOf(AssertionError.class)
-                .until(() -> SystemCommand.run(command(caller, "redis-cli", address, List.of("PING"))), "PONG"::equals);
+    private static void awaitPong(Network.Host client, String address) {
+        await(address).atMost(TIMEOUT).ignoreExceptionsInstanceOf(AssertionError.class)
+                .until(() -> SystemCommand.run(command(client, "redis-cli", address, List.of("PING"))), "PONG"::equals);
     }
 
-    private static JsonObject measure(Network.Host caller, Map<String, Map<String, String>> places, int rounds)
+    private static JsonObject measure(Network.Host client, Map<String, Map<String, String>> routesByPlacement, int rounds)
             throws IOException {
         Comparison comparison = new Comparison();
-        for (Kind kind : Kind.values()) {
-            List<String> question = new ArrayList<>(List.of(kind.options.split(" ")));
-            question.addAll(List.of("--csv", "-c", "32", "-n", Integer.toString(kind.requests)));
-            places.forEach((place, ways) -> ways.forEach((way, address) -> comparison
-                    .add(name(kind, place, way), () -> ask(caller, address, question))));
+        for (Workload workload : Workload.values()) {
+            List<String> arguments = new ArrayList<>(List.of(workload.options.split(" ")));
+            arguments.addAll(List.of("--csv", "-c", "32", "-n", Integer.toString(workload.requests)));
+            routesByPlacement.forEach((placement, routes) -> routes.forEach((route, address) -> comparison
+                    .add(resultName(workload, placement, route), () -> runRedisBenchmark(client, address, arguments))));
         }
-        comparison.take(rounds);
+        comparison.measure(rounds);
         JsonObject json = new JsonObject();
         json.addProperty("measured", "requests a second to a virtual IP, a task's own address and haproxy");
         comparison.describe(json);
-        for (Kind kind : Kind.values()) {
-            for (String place : places.keySet()) {
-                for (String other : List.of("direct", "haproxy")) {
-                    json.addProperty(name(kind, place, "of_" + other),
-                            Measurements.rounded(comparison.median(name(kind, place, "virtual_ip"))
-                                    / comparison.median(name(kind, place, other))));
+        for (Workload workload : Workload.values()) {
+            for (String placement : routesByPlacement.keySet()) {
+                for (String baseline : List.of("direct", "haproxy")) {
+                    json.addProperty(resultName(workload, placement, "of_" + baseline),
+                            Measurements.rounded(comparison.median(resultName(workload, placement, "virtual_ip"))
+                                    / comparison.median(resultName(workload, placement, baseline))));
                 }
             }
         }
         return json;
     }
 
-    private static String name(Kind kind, String place, String way) {
-        return kind.name().toLowerCase(Locale.ROOT) + '_' + place + '_' + way;
+    private static String resultName(Workload workload, String placement, String route) {
+        return workload.name().toLowerCase(Locale.ROOT) + '_' + placement + '_' + route;
     }
 
     /** Runs {@code redis-benchmark} and returns requests per second. */
-    private static double ask(Network.Host caller, String address, List<String> question) {
-        String last = SystemCommand.run(command(caller, "redis-benchmark", address, question))
+    private static double runRedisBenchmark(Network.Host client, String address, List<String> arguments) {
+        String lastLine = SystemCommand.run(command(client, "redis-benchmark", address, arguments))
                 .lines().reduce((_, line) -> line).orElseThrow();
-        return Double.parseDouble(last.split(",", -1)[1].replace("\"", ""));
+        return Double.parseDouble(lastLine.split(",", -1)[1].replace("\"", ""));
     }
 
-    private static List<String> command(Network.Host caller, String program, String address, List<String> rest) {
+    private static List<String> command(Network.Host client, String program, String address, List<String> arguments) {
         int colon = address.lastIndexOf(':');
-        List<String> command = new ArrayList<>(caller.launcher());
+        List<String> command = new ArrayList<>(client.launcher());
         command.addAll(List.of(program, "-h", address.substring(0, colon), "-p", address.substring(colon + 1)));
-        command.addAll(rest);
+        command.addAll(arguments);
         return command;
     }
 }

@@ -20,54 +20,54 @@ import org.HdrHistogram.Histogram;
  * @param latencies the latency of each write, in nanoseconds
  * @param elapsed the duration of the whole run
  */
-record WriteLoad(int clients, Histogram nanos, Duration took) {
+record WriteLoad(int clients, Histogram latencies, Duration elapsed) {
 
     private static final double NANOS_PER_MILLI = 1e6;
     private static final double NANOS_PER_SECOND = 1e9;
-    private static final int DIGITS = 3;
+    private static final int SIGNIFICANT_DIGITS = 3;
 
     /** Writes for the given duration. A failed write fails the run. */
     static WriteLoad run(ReplicatedStore store, int clients, Duration duration)
             throws IOException, InterruptedException {
-        AtomicInteger numbers = new AtomicInteger();
+        AtomicInteger sequence = new AtomicInteger();
         List<Future<Histogram>> writers = new ArrayList<>();
-        Histogram all = new Histogram(DIGITS);
-        long begun = System.nanoTime();
+        Histogram merged = new Histogram(SIGNIFICANT_DIGITS);
+        long startNanos = System.nanoTime();
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
             for (int i = 0; i < clients; i++) {
-                writers.add(threads.submit(() -> write(store, numbers, begun + duration.toNanos())));
+                writers.add(threads.submit(() -> write(store, sequence, startNanos + duration.toNanos())));
             }
             for (Future<Histogram> writer : writers) {
-                all.add(writer.get());
+                merged.add(writer.get());
             }
         } catch (ExecutionException e) {
             throw new IOException("a write failed: " + e.getCause(), e);
         }
-        return new WriteLoad(clients, all, Duration.ofNanos(System.nanoTime() - begun));
+        return new WriteLoad(clients, merged, Duration.ofNanos(System.nanoTime() - startNanos));
     }
 
-    private static Histogram write(ReplicatedStore store, AtomicInteger numbers, long end) throws IOException {
-        Histogram nanos = new Histogram(DIGITS);
+    private static Histogram write(ReplicatedStore store, AtomicInteger sequence, long deadline) throws IOException {
+        Histogram latencies = new Histogram(SIGNIFICANT_DIGITS);
         try (ReplicatedStore.Client client = store.connect()) {
-            for (long now = System.nanoTime(); now < end;) {
-                client.write(numbers.incrementAndGet());
+            for (long now = System.nanoTime(); now < deadline;) {
+                client.write(sequence.incrementAndGet());
                 long after = System.nanoTime();
-                nanos.recordValue(after - now);
+                latencies.recordValue(after - now);
                 now = after;
             }
         }
-        return nanos;
+        return latencies;
     }
 
-    double perSecond() {
-        return nanos.getTotalCount() / (took.toNanos() / NANOS_PER_SECOND);
+    double writesPerSecond() {
+        return latencies.getTotalCount() / (elapsed.toNanos() / NANOS_PER_SECOND);
     }
 
     /** Adds {@code …writes}, {@code …writes_per_s} and the latencies in milliseconds. */
     void describe(JsonObject json, String prefix) {
         json.addProperty(prefix + "clients", clients);
-        json.addProperty(prefix + "writes", nanos.getTotalCount());
-        json.addProperty(prefix + "writes_per_s", rounded(perSecond(), 0));
+        json.addProperty(prefix + "writes", latencies.getTotalCount());
+        json.addProperty(prefix + "writes_per_s", rounded(writesPerSecond(), 0));
         json.addProperty(prefix + "p50_ms", millis(50));
         json.addProperty(prefix + "p99_ms", millis(99));
         json.addProperty(prefix + "max_ms", millis(100));
@@ -75,12 +75,12 @@ record WriteLoad(int clients, Histogram nanos, Duration took) {
 
     @Override
     public String toString() {
-        return clients + (clients == 1 ? " client: " : " clients: ") + rounded(perSecond(), 0) + " writes/s, p50 "
+        return clients + (clients == 1 ? " client: " : " clients: ") + rounded(writesPerSecond(), 0) + " writes/s, p50 "
                 + millis(50) + " ms, p99 " + millis(99) + " ms, max " + millis(100) + " ms";
     }
 
     private BigDecimal millis(double percentile) {
-        return rounded(nanos.getValueAtPercentile(percentile) / NANOS_PER_MILLI, 2);
+        return rounded(latencies.getValueAtPercentile(percentile) / NANOS_PER_MILLI, 2);
     }
 
     private static BigDecimal rounded(double value, int scale) {

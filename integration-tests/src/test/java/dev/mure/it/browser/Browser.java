@@ -23,48 +23,48 @@ import org.jspecify.annotations.Nullable;
 /** Drives the host's Chromium, headless, with one tab of 1440 by 900 pixels. Not thread-safe. */
 public final class Browser implements AutoCloseable {
 
-    public static final int DESKTOP = 1440;
-    public static final int PHONE = 390;
+    public static final int DESKTOP_WIDTH = 1440;
+    public static final int PHONE_WIDTH = 390;
 
     private static final int HEIGHT = 900;
-    private static final String AUDIT = """
+    private static final String AUDIT_SCRIPT = """
             async () => (await axe.run()).violations.flatMap((it) => it.nodes.map((node) => `${it.id}: ${node.html} ${node.failureSummary}`))
             """;
 
     private final Playwright playwright;
     private final Page page;
-    private final List<String> complaints = new ArrayList<>();
+    private final List<String> errors = new ArrayList<>();
 
     private Browser(Playwright playwright, Page page) {
         this.playwright = playwright;
         this.page = page;
         page.setDefaultTimeout((double) LocalCluster.SETTLE_LIMIT.toMillis());
-        page.onPageError(complaints::add);
+        page.onPageError(errors::add);
         page.onConsoleMessage(message -> {
             // Ignore failed requests: the web UI reports those itself.
             if (message.type().equals("error") && !message.text().startsWith("Failed to load resource")) {
-                complaints.add(message.text());
+                errors.add(message.text());
             }
         });
     }
 
     /** Returns true if Chromium and Node.js, which drives it, are installed. */
     public static boolean isInstalled() {
-        return onPath("chromium").isPresent() && onPath("node").isPresent();
+        return findOnPath("chromium").isPresent() && findOnPath("node").isPresent();
     }
 
     public static Browser start() {
         Playwright playwright = Playwright.create(new Playwright.CreateOptions().setEnv(Map.of(
                 "PLAYWRIGHT_SKIP_BROWSER_DOWNLOAD", "1",
-                "PLAYWRIGHT_NODEJS_PATH", onPath("node").orElseThrow().toString())));
+                "PLAYWRIGHT_NODEJS_PATH", findOnPath("node").orElseThrow().toString())));
         try {
             Page page = playwright.chromium()
-                    .launch(new BrowserType.LaunchOptions().setExecutablePath(onPath("chromium").orElseThrow())
+                    .launch(new BrowserType.LaunchOptions().setExecutablePath(findOnPath("chromium").orElseThrow())
                             .setArgs(List.of("--disable-gpu", "--disable-quic", "--disable-lcd-text",
                                     "--font-render-hinting=none")))
                     .newPage();
             Browser browser = new Browser(playwright, page);
-            browser.show(DESKTOP, false);
+            browser.emulate(DESKTOP_WIDTH, false);
             return browser;
         } catch (RuntimeException e) {
             playwright.close();
@@ -72,7 +72,7 @@ public final class Browser implements AutoCloseable {
         }
     }
 
-    private static Optional<Path> onPath(String program) {
+    private static Optional<Path> findOnPath(String program) {
         return Stream.of(Objects.requireNonNullElse(System.getenv("PATH"), "").split(":"))
                 .map(directory -> Path.of(directory, program)).filter(Files::isExecutable).findFirst();
     }
@@ -98,13 +98,13 @@ public final class Browser implements AutoCloseable {
         return page;
     }
 
-    public void show(int width, boolean dark) {
+    public void emulate(int width, boolean dark) {
         page.setViewportSize(width, HEIGHT);
         page.emulateMedia(new Page.EmulateMediaOptions().setColorScheme(dark ? ColorScheme.DARK : ColorScheme.LIGHT));
     }
 
     /** Returns the accessibility violations that axe-core finds in the current page. */
-    public List<String> violations() {
+    public List<String> accessibilityViolations() {
         if (Objects.equals(page.evaluate("'axe' in window"), false)) {
             try (InputStream script = Objects.requireNonNull(Browser.class.getResourceAsStream("/axe.min.js"))) {
                 page.evaluate(new String(script.readAllBytes(), StandardCharsets.UTF_8));
@@ -112,19 +112,19 @@ public final class Browser implements AutoCloseable {
                 throw new UncheckedIOException(e);
             }
         }
-        List<?> found = (List<?>) Objects.requireNonNull(page.evaluate(AUDIT));
+        List<?> found = (List<?>) Objects.requireNonNull(page.evaluate(AUDIT_SCRIPT));
         return found.stream().map(String::valueOf).toList();
     }
 
-    public void photograph(Path file) {
+    public void screenshot(Path file) {
         page.screenshot(new Page.ScreenshotOptions().setPath(file).setAnimations(ScreenshotAnimations.DISABLED));
     }
 
     /** Returns and clears the script errors and content security policy violations recorded since the last call. */
-    public List<String> complaints() {
-        List<String> all = List.copyOf(complaints);
-        complaints.clear();
-        return all;
+    public List<String> drainErrors() {
+        List<String> drained = List.copyOf(errors);
+        errors.clear();
+        return drained;
     }
 
     @Override

@@ -21,27 +21,27 @@ import javax.imageio.ImageIO;
  */
 final class ScreenshotCompressor {
 
-    private static final int COLOURS = 256;
+    private static final int MAX_COLOURS = 256;
     /** A rare colour gets its own palette entry only if its distance to every existing entry exceeds this. */
-    private static final int ALIKE = 30;
-    private static final int RARE = 2000;
+    private static final int MIN_DISTANCE = 30;
+    private static final int MAX_RARE_PIXELS = 2000;
 
     private ScreenshotCompressor() {}
 
-    static void shrink(Path file) {
+    static void compress(Path file) {
         try {
-            BufferedImage whole = ImageIO.read(file.toFile());
-            int width = whole.getWidth();
-            int height = whole.getHeight();
-            int[] pixels = whole.getRGB(0, 0, width, height, null, 0, width);
+            BufferedImage original = ImageIO.read(file.toFile());
+            int width = original.getWidth();
+            int height = original.getHeight();
+            int[] pixels = original.getRGB(0, 0, width, height, null, 0, width);
             int[] palette = paletteOf(pixels);
-            Map<Integer, Integer> places = new HashMap<>();
-            Arrays.setAll(pixels, at -> places.computeIfAbsent(pixels[at], colour -> IntStream.range(0, palette.length)
-                    .boxed().min(Comparator.comparingInt(place -> distance(palette[place], colour))).orElseThrow()));
-            BufferedImage small = new BufferedImage(width, height, BufferedImage.TYPE_BYTE_INDEXED,
+            Map<Integer, Integer> paletteIndexes = new HashMap<>();
+            Arrays.setAll(pixels, pixel -> paletteIndexes.computeIfAbsent(pixels[pixel], colour -> IntStream.range(0, palette.length)
+                    .boxed().min(Comparator.comparingInt(index -> distance(palette[index], colour))).orElseThrow()));
+            BufferedImage compressed = new BufferedImage(width, height, BufferedImage.TYPE_BYTE_INDEXED,
                     new IndexColorModel(8, palette.length, palette, 0, false, -1, 0));
-            small.getRaster().setPixels(0, 0, width, height, pixels);
-            ImageIO.write(small, "png", file.toFile());
+            compressed.getRaster().setPixels(0, 0, width, height, pixels);
+            ImageIO.write(compressed, "png", file.toFile());
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -53,16 +53,16 @@ final class ScreenshotCompressor {
         List<Integer> palette = new ArrayList<>();
         for (Map.Entry<Integer, Long> count : counts.entrySet().stream()
                 .sorted(Map.Entry.<Integer, Long>comparingByValue().reversed()).toList()) {
-            if (palette.size() < COLOURS && (count.getValue() > RARE
-                    || palette.stream().allMatch(chosen -> distance(chosen, count.getKey()) > ALIKE))) {
+            if (palette.size() < MAX_COLOURS && (count.getValue() > MAX_RARE_PIXELS
+                    || palette.stream().allMatch(chosen -> distance(chosen, count.getKey()) > MIN_DISTANCE))) {
                 palette.add(count.getKey());
             }
         }
         return palette.stream().mapToInt(Integer::intValue).toArray();
     }
 
-    private static int distance(int one, int other) {
-        return IntStream.of(0, 8, 16).map(shift -> ((one >> shift) & 255) - ((other >> shift) & 255))
+    private static int distance(int first, int second) {
+        return IntStream.of(0, 8, 16).map(shift -> ((first >> shift) & 255) - ((second >> shift) & 255))
                 .map(difference -> difference * difference).sum();
     }
 }

@@ -18,7 +18,7 @@ import org.assertj.core.api.Assertions;
 final class UiDriver {
 
     /** With {@code -Dmure.pictures=../docs/pictures}, the tests regenerate the manual's screenshots. */
-    private static final Path PICTURES = Path.of(System.getProperty("mure.pictures", "target/pictures"));
+    private static final Path SCREENSHOTS = Path.of(System.getProperty("mure.pictures", "target/pictures"));
 
     private final Browser browser;
     private final Page page;
@@ -29,69 +29,69 @@ final class UiDriver {
         PlaywrightAssertions.setDefaultAssertionTimeout((double) LocalCluster.SETTLE_LIMIT.toMillis());
     }
 
-    Locator at(String selector) {
+    Locator locator(String selector) {
         return page.locator(selector);
     }
 
     /** Locates the row of a service or node in the overview. */
     Locator row(String group, String name) {
-        return at("section[aria-label='%s'] :is([data-service='%s'], [data-node='%s'])".formatted(group, name, name));
+        return locator("section[aria-label='%s'] :is([data-service='%s'], [data-node='%s'])".formatted(group, name, name));
     }
 
     Locator panel(String title) {
-        return at("section[aria-label='" + title + "']");
+        return locator("section[aria-label='" + title + "']");
     }
 
-    void goesTo(String place) {
-        page.evaluate("(place) => { location.hash = place; }", place);
+    void navigate(String fragment) {
+        page.evaluate("(place) => { location.hash = place; }", fragment);
     }
 
-    void seesHeading(String pattern) {
-        assertThat(at("h1")).hasText(Pattern.compile("^" + pattern + "$"));
+    void assertHeading(String pattern) {
+        assertThat(locator("h1")).hasText(Pattern.compile("^" + pattern + "$"));
     }
 
-    void sees(Locator where, String... texts) {
+    void assertShows(Locator element, String... texts) {
         for (String text : texts) {
-            assertThat(where).containsText(text);
+            assertThat(element).containsText(text);
         }
     }
 
-    void presses(Locator within, String button) {
+    void click(Locator within, String button) {
         within.getByRole(AriaRole.BUTTON, new Locator.GetByRoleOptions().setName(button).setExact(true)).click();
     }
 
     /** Waits until the dialog shows the command line, clicks the button, and waits for the dialog to close. */
-    void confirms(String commandLine, String button) {
-        assertThat(at("dialog .foot code")).hasText(commandLine);
-        presses(at("dialog"), button);
-        assertThat(at("dialog")).hasCount(0);
+    void confirm(String commandLine, String button) {
+        assertThat(locator("dialog .foot code")).hasText(commandLine);
+        click(locator("dialog"), button);
+        assertThat(locator("dialog")).hasCount(0);
     }
 
-    void types(String... keys) {
+    void press(String... keys) {
         for (String key : keys) {
             page.keyboard().press(key);
         }
     }
 
-    void photographs(String name) {
+    void screenshot(String name) {
         page.mouse().move(0, 0);
-        Path file = PICTURES.resolve("ui-" + name + ".png");
-        browser.photograph(file);
-        ScreenshotCompressor.shrink(file);
+        Path file = SCREENSHOTS.resolve("ui-" + name + ".png");
+        browser.screenshot(file);
+        ScreenshotCompressor.compress(file);
     }
 
     /**
      * Asserts that axe-core finds no violation and that nothing is wider than the screen, on desktop and phone, in
      * light and dark mode.
      */
-    void findsItAccessible(String name) {
-        for (int width : List.of(Browser.PHONE, Browser.DESKTOP)) {
+    void assertAccessible(String name) {
+        for (int width : List.of(Browser.PHONE_WIDTH, Browser.DESKTOP_WIDTH)) {
             for (boolean dark : List.of(true, false)) {
-                browser.show(width, dark);
-                String what = name + "-" + width + (dark ? "-dark" : "");
-                browser.photograph(Path.of("target", "seen", what + ".png"));
-                Assertions.assertThat(browser.violations()).as(what).isEmpty();
-                Assertions.assertThat(browser.evaluate("document.documentElement.scrollWidth")).as(what)
+                browser.emulate(width, dark);
+                String variant = name + "-" + width + (dark ? "-dark" : "");
+                browser.screenshot(Path.of("target", "seen", variant + ".png"));
+                Assertions.assertThat(browser.accessibilityViolations()).as(variant).isEmpty();
+                Assertions.assertThat(browser.evaluate("document.documentElement.scrollWidth")).as(variant)
                         .isEqualTo(width);
             }
         }

@@ -8,12 +8,12 @@ import org.awaitility.core.ConditionFactory;
 /** Awaitility settings for conditions that run a command. */
 public final class CommandWaits {
 
-    private static final Duration PAUSE = Duration.ofSeconds(1);
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
 
     private CommandWaits() {}
 
     /** Polls only once a second, because each poll starts a process that takes CPU time from the work being awaited. */
-    public static ConditionFactory awaiting(String what) {
-        return Awaitility.await(what).atMost(LocalCluster.SETTLE_LIMIT).pollDelay(Duration.ZERO).pollInterval(PAUSE);
+    public static ConditionFactory awaiting(String description) {
+        return Awaitility.await(description).atMost(LocalCluster.SETTLE_LIMIT).pollDelay(Duration.ZERO).pollInterval(POLL_INTERVAL);
     }
 }

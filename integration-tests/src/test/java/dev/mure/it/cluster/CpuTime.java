@@ -6,21 +6,21 @@ import java.time.Duration;
 public final class CpuTime {
 
     private final ProcessHandle process;
-    private final Duration before;
-    private final long begunNanos = System.nanoTime();
+    private final Duration baseline;
+    private final long startNanos = System.nanoTime();
 
     public CpuTime(long pid) {
         process = ProcessHandle.of(pid).orElseThrow();
-        before = total();
+        baseline = total();
     }
 
     public Duration used() {
-        return total().minus(before);
+        return total().minus(baseline);
     }
 
     /** Returns the average number of cores in use; 1 is one fully busy core. */
     public double cores() {
-        return (double) used().toNanos() / (System.nanoTime() - begunNanos);
+        return (double) used().toNanos() / (System.nanoTime() - startNanos);
     }
 
     private Duration total() {

@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 public final class DirectorySnapshot implements AutoCloseable {
 
     private final Path directory;
-    private final TestFolder kept = TestFolder.create();
+    private final TestFolder backup = TestFolder.create();
 
     private DirectorySnapshot(Path directory) {
         this.directory = directory;
@@ -22,25 +22,25 @@ public final class DirectorySnapshot implements AutoCloseable {
 
     /** Copies a directory, which must not be modified concurrently. */
     public static DirectorySnapshot of(Path directory) {
-        DirectorySnapshot copy = new DirectorySnapshot(directory);
-        copy(directory, copy.kept.path());
-        return copy;
+        DirectorySnapshot snapshot = new DirectorySnapshot(directory);
+        copy(directory, snapshot.backup.path());
+        return snapshot;
     }
 
     /** Returns the non-empty regular files, relative to the directory. Sockets are excluded. */
     public List<Path> files() {
-        return files(kept.path());
+        return files(backup.path());
     }
 
     /** Restores the directory to the contents of this snapshot. */
     public void restore() {
         TestFolder.delete(directory);
-        copy(kept.path(), directory);
+        copy(backup.path(), directory);
     }
 
     private static List<Path> files(Path root) {
-        try (Stream<Path> all = Files.walk(root)) {
-            return all
+        try (Stream<Path> paths = Files.walk(root)) {
+            return paths
                     .filter(path -> Files.isRegularFile(path, LinkOption.NOFOLLOW_LINKS) && path.toFile().length() > 0)
                     .map(root::relativize)
                     .sorted().toList();
@@ -50,8 +50,8 @@ public final class DirectorySnapshot implements AutoCloseable {
     }
 
     private static void copy(Path from, Path to) {
-        try (Stream<Path> all = Files.walk(from)) {
-            for (Path path : all.toList()) {
+        try (Stream<Path> paths = Files.walk(from)) {
+            for (Path path : paths.toList()) {
                 Path target = to.resolve(from.relativize(path).toString());
                 if (Files.isDirectory(path)) {
                     if (!Files.exists(target)) {
@@ -70,6 +70,6 @@ public final class DirectorySnapshot implements AutoCloseable {
     @Override
     public void close() {
         restore();
-        kept.close();
+        backup.close();
     }
 }

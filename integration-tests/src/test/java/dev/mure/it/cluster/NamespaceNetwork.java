@@ -26,14 +26,14 @@ public final class NamespaceNetwork implements Network {
      * /run/wireguard, so hosts must not share that directory. The resolver options match those of a host that has ever
      * had a local domain.
      */
-    private static final String OWN_FILES = """
+    private static final String PRIVATE_MOUNTS_SCRIPT = """
             mkdir -p /run/wireguard "$1/wireguard" && mount --bind "$1/wireguard" /run/wireguard &&
             { cat /etc/resolv.conf; echo options ndots:1; } > "$1/resolv.conf.$$" &&
             mount --bind "$1/resolv.conf.$$" /etc/resolv.conf &&
             shift && exec "$@"
             """;
     /** No interface has this address, so the bridge cannot deliver packets that are sent to it. */
-    private static final String NOBODY = "02:00:00:00:00:01";
+    private static final String BLACKHOLE_MAC = "02:00:00:00:00:01";
 
     private record Direction(String from, String to) {}
 
@@ -41,37 +41,37 @@ public final class NamespaceNetwork implements Network {
             "mure" + ProcessHandle.current().pid() + "-" + Long.toString(System.nanoTime() % 46_656, 36);
     private final String hub = id + "-hub";
     private final Map<String, Host> hosts = new LinkedHashMap<>();
-    private final List<Direction> cut = new ArrayList<>();
+    private final List<Direction> cutLinks = new ArrayList<>();
 
     /** Hosts whose packet filter delays or drops incoming packets. */
-    private final Set<String> filtered = new LinkedHashSet<>();
-    private final List<DelayedPackets> delays = new ArrayList<>();
-    private final Set<String> shaped = new LinkedHashSet<>();
-    private final List<Runnable> ends = new ArrayList<>();
+    private final Set<String> filteredHosts = new LinkedHashSet<>();
+    private final List<PacketDelayer> delayers = new ArrayList<>();
+    private final Set<String> throttledHosts = new LinkedHashSet<>();
+    private final List<Runnable> cleanups = new ArrayList<>();
 
     private NamespaceNetwork() {}
 
     /** Returns true if this process is allowed to create network namespaces. */
-    public static boolean isPossible() {
-        return can(network -> {});
+    public static boolean isSupported() {
+        return supports(network -> {});
     }
 
     /** Returns true if packet loss can be injected, which requires iptables. */
-    public static boolean canLose() {
-        return can(network -> network.lose("probe", 1));
+    public static boolean canDropPackets() {
+        return supports(network -> network.lose("probe", 1));
     }
 
     /** Returns true if outgoing traffic can be throttled, which requires a kernel with the tbf qdisc. */
     public static boolean canThrottle() {
-        return can(network -> network.throttle("probe", 1000));
+        return supports(network -> network.throttle("probe", 1000));
     }
 
     /** Returns true if packets can be delayed, which requires iptables and a C compiler. */
     public static boolean canDelay() {
-        return DelayedPackets.isPossible() && can(network -> network.delay("probe", Duration.ofMillis(1)));
+        return PacketDelayer.isSupported() && supports(network -> network.delay("probe", Duration.ofMillis(1)));
     }
 
-    private static boolean can(Consumer<NamespaceNetwork> fault) {
+    private static boolean supports(Consumer<NamespaceNetwork> fault) {
         try (NamespaceNetwork network = create()) {
             network.host("probe");
             fault.accept(network);
@@ -92,10 +92,10 @@ public final class NamespaceNetwork implements Network {
 
     @Override
     public Host host(String node) {
-        return hosts.computeIfAbsent(node, this::make);
+        return hosts.computeIfAbsent(node, this::createHost);
     }
 
-    private Host make(String node) {
+    private Host createHost(String node) {
         String namespace = namespace(node);
         String address = SUBNET + (hosts.size() + 1);
         ip("netns", "add", namespace);
@@ -106,7 +106,7 @@ public final class NamespaceNetwork implements Network {
         ip("-n", namespace, "link", "set", "eth0", "up");
         // Avoid `ip netns exec`: it hides the cgroups that container engines need.
         return new Host(address, List.of("nsenter", "--net=/run/netns/" + namespace, "unshare", "--mount", "sh", "-c",
-                OWN_FILES, "sh", files(node).toString()));
+                PRIVATE_MOUNTS_SCRIPT, "sh", runDirectory(node).toString()));
     }
 
     /**
@@ -119,11 +119,11 @@ public final class NamespaceNetwork implements Network {
     }
 
     /** Registers a cleanup action that runs before the hosts are deleted. */
-    public void endsWith(Runnable end) {
-        ends.add(end);
+    public void onClose(Runnable cleanup) {
+        cleanups.add(cleanup);
     }
 
-    private Path files(String node) {
+    private Path runDirectory(String node) {
         return Path.of("/run", namespace(node));
     }
 
@@ -133,64 +133,64 @@ public final class NamespaceNetwork implements Network {
 
     @Override
     public void cut(String from, String to) {
-        ip("-n", namespace(from), "neigh", "replace", host(to).address(), "lladdr", NOBODY, "dev", "eth0", "nud",
+        ip("-n", namespace(from), "neigh", "replace", host(to).address(), "lladdr", BLACKHOLE_MAC, "dev", "eth0", "nud",
                 "permanent");
-        cut.add(new Direction(from, to));
+        cutLinks.add(new Direction(from, to));
     }
 
     @Override
     public void lose(String to, int percent) {
-        filter(to, "-m", "statistic", "--mode", "random", "--probability", Double.toString(percent / 100.0), "-j",
+        addFilterRule(to, "-m", "statistic", "--mode", "random", "--probability", Double.toString(percent / 100.0), "-j",
                 "DROP");
     }
 
     @Override
     public void delay(String to, Duration time) {
-        delays.add(DelayedPackets.start(host(to).launcher(), time));
-        filter(to, "-j", "NFQUEUE", "--queue-num", "0");
+        delayers.add(PacketDelayer.start(host(to).launcher(), time));
+        addFilterRule(to, "-j", "NFQUEUE", "--queue-num", "0");
     }
 
-    private void filter(String node, String... rule) {
+    private void addFilterRule(String node, String... rule) {
         List<String> command = new ArrayList<>(List.of("iptables", "-w", "-A", "INPUT", "-i", "eth0"));
         command.addAll(List.of(rule));
-        in(node, command.toArray(String[]::new));
-        filtered.add(node);
+        runOn(node, command.toArray(String[]::new));
+        filteredHosts.add(node);
     }
 
     @Override
     public void throttle(String from, int kilobitsPerSecond) {
-        in(from, "tc", "qdisc", "replace", "dev", "eth0", "root", "tbf", "rate", kilobitsPerSecond + "kbit", "burst",
+        runOn(from, "tc", "qdisc", "replace", "dev", "eth0", "root", "tbf", "rate", kilobitsPerSecond + "kbit", "burst",
                 "16kb", "latency", "500ms");
-        shaped.add(from);
+        throttledHosts.add(from);
     }
 
-    private void in(String node, String... command) {
-        List<String> there = new ArrayList<>(host(node).launcher());
-        there.addAll(List.of(command));
-        SystemCommand.run(there);
+    private void runOn(String node, String... command) {
+        List<String> commandLine = new ArrayList<>(host(node).launcher());
+        commandLine.addAll(List.of(command));
+        SystemCommand.run(commandLine);
     }
 
     @Override
     public void heal() {
-        filtered.forEach(node -> in(node, "iptables", "-w", "-F", "INPUT"));
-        filtered.clear();
-        delays.forEach(DelayedPackets::close);
-        delays.clear();
-        shaped.forEach(node -> in(node, "tc", "qdisc", "del", "dev", "eth0", "root"));
-        shaped.clear();
-        for (Direction direction : cut) {
+        filteredHosts.forEach(node -> runOn(node, "iptables", "-w", "-F", "INPUT"));
+        filteredHosts.clear();
+        delayers.forEach(PacketDelayer::close);
+        delayers.clear();
+        throttledHosts.forEach(node -> runOn(node, "tc", "qdisc", "del", "dev", "eth0", "root"));
+        throttledHosts.clear();
+        for (Direction direction : cutLinks) {
             ip("-n", namespace(direction.from), "neigh", "del", host(direction.to).address(), "dev", "eth0");
         }
-        cut.clear();
+        cutLinks.clear();
     }
 
     @Override
     public void close() {
-        ends.forEach(Runnable::run);
-        delays.forEach(DelayedPackets::close);
+        cleanups.forEach(Runnable::run);
+        delayers.forEach(PacketDelayer::close);
         for (String node : hosts.keySet()) {
             killAll(namespace(node));
-            SystemCommand.run(List.of("rm", "-rf", files(node).toString()));
+            SystemCommand.run(List.of("rm", "-rf", runDirectory(node).toString()));
         }
         Stream.concat(hosts.keySet().stream().map(this::namespace), Stream.of(hub))
                 .forEach(namespace -> ip("netns", "del", namespace));

@@ -23,8 +23,8 @@ public record ProcessMemory(long heap, long resident) {
 
     /** Forces a garbage collection in the process, then measures its memory. */
     public static ProcessMemory afterCollection(long pid) throws IOException, InterruptedException {
-        String _ = ask(pid, "GC.run");
-        String heap = ask(pid, "GC.heap_info");
+        String _ = runJcmd(pid, "GC.run");
+        String heap = runJcmd(pid, "GC.heap_info");
         return new ProcessMemory(sum(USED, heap), resident(pid));
     }
 
@@ -33,22 +33,22 @@ public record ProcessMemory(long heap, long resident) {
         return sum(RESIDENT, Files.readString(Path.of("/proc", Long.toString(pid), "status")));
     }
 
-    private static String ask(long pid, String what) throws IOException, InterruptedException {
+    private static String runJcmd(long pid, String command) throws IOException, InterruptedException {
         Process jcmd = new ProcessBuilder(List.of(Path.of(System.getProperty("java.home"), "bin", "jcmd").toString(),
-                Long.toString(pid), what)).redirectErrorStream(true).start();
-        String answer = new String(jcmd.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+                Long.toString(pid), command)).redirectErrorStream(true).start();
+        String output = new String(jcmd.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         if (jcmd.waitFor() != 0) {
-            throw new IOException("jcmd " + what + ": " + answer);
+            throw new IOException("jcmd " + command + ": " + output);
         }
-        return answer;
+        return output;
     }
 
-    private static long sum(Pattern figure, String text) throws IOException {
-        List<MatchResult> found = figure.matcher(text).results().toList();
-        if (found.isEmpty()) {
+    private static long sum(Pattern pattern, String text) throws IOException {
+        List<MatchResult> matches = pattern.matcher(text).results().toList();
+        if (matches.isEmpty()) {
             throw new IOException("not what was expected: " + text);
         }
-        return found.stream().mapToLong(one -> Long.parseLong(one.group(1))).sum();
+        return matches.stream().mapToLong(match -> Long.parseLong(match.group(1))).sum();
     }
 
     /** Adds this measurement and a later one to the results, in megabytes. */

@@ -14,7 +14,7 @@ import java.util.TreeMap;
  */
 public record ScrapedMetrics(Map<String, Double> values) {
 
-    private static final Duration LIMIT = Duration.ofSeconds(5);
+    private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
     /** Scrapes {@code /metrics}. */
     public static ScrapedMetrics of(ManagerNode manager) throws IOException {
@@ -24,7 +24,7 @@ public record ScrapedMetrics(Map<String, Double> values) {
     /** Scrapes the given path. */
     public static ScrapedMetrics of(ManagerNode manager, String path) throws IOException {
         Map<String, Double> values = new TreeMap<>();
-        manager.api().exchange(Request.get(path), LIMIT).text().lines()
+        manager.api().exchange(Request.get(path), TIMEOUT).text().lines()
                 .filter(line -> !line.startsWith("#"))
                 .forEach(line -> {
                     int space = line.lastIndexOf(' ');

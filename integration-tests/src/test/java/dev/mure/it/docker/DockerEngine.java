@@ -26,13 +26,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class DockerEngine implements AutoCloseable {
 
-    private static final Duration START_LIMIT = Duration.ofSeconds(60);
-    private static final Duration STOP_LIMIT = Duration.ofSeconds(30);
+    private static final Duration START_TIMEOUT = Duration.ofSeconds(60);
+    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(30);
     /**
      * Implements {@link Trait#NO_CONTROLLERS}: mounts a cgroup tree whose root has no controllers, visible only to the
      * engine.
      */
-    private static final String WITHOUT_CONTROLLERS = """
+    private static final String HIDE_CONTROLLERS_SCRIPT = """
             mount -t cgroup2 none /sys/fs/cgroup &&
             mkdir -p "/sys/fs/cgroup/$1/root" &&
             mount --bind "/sys/fs/cgroup/$1/root" /sys/fs/cgroup &&
@@ -41,12 +41,12 @@ public final class DockerEngine implements AutoCloseable {
     /** Name of the only GPU that the engine advertises. */
     public static final String GPU = "gpu-a";
     private static final String LIVE_RESTORE = "--live-restore";
-    private static final String CONTROLLERS_AGAIN = """
+    private static final String REMOVE_CGROUPS_SCRIPT = """
             mount -t cgroup2 none /sys/fs/cgroup &&
             find "/sys/fs/cgroup/$1" -depth -type d -exec rmdir {} +
             """;
     /** Directories to search after the PATH. */
-    private static final String USUAL_PLACES = "/usr/bin:/usr/sbin:/usr/local/bin";
+    private static final String FALLBACK_PATH = "/usr/bin:/usr/sbin:/usr/local/bin";
 
     /** Optional engine settings. An engine with any of them is always a private daemon. */
     public enum Trait {
@@ -59,15 +59,15 @@ public final class DockerEngine implements AutoCloseable {
     }
 
     private final Path socket;
-    private final @Nullable OwnDaemon daemon;
+    private final @Nullable PrivateDaemon daemon;
 
-    private DockerEngine(Path socket, @Nullable OwnDaemon daemon) {
+    private DockerEngine(Path socket, @Nullable PrivateDaemon daemon) {
         this.socket = socket;
         this.daemon = daemon;
     }
 
     /** Returns a one-line reason why no engine is available to the tests, or empty if one is. */
-    public static Optional<String> missing() {
+    public static Optional<String> unavailableReason() {
         if (mode().equals("host")) {
             return hostSocket().isPresent()
                     ? Optional.empty()
@@ -76,7 +76,7 @@ public final class DockerEngine implements AutoCloseable {
         if (!"root".equals(System.getProperty("user.name"))) {
             return Optional.of("a private dockerd needs root");
         }
-        if (program().isEmpty()) {
+        if (findDockerd().isEmpty()) {
             return Optional.of("dockerd is not installed");
         }
         if (HostImages.redis().isEmpty()) {
@@ -95,32 +95,32 @@ public final class DockerEngine implements AutoCloseable {
 
     /** Starts an engine and creates the test images. */
     public static DockerEngine start(Trait... traits) {
-        requireAll();
+        requireAvailable();
         return withImages(mode().equals("host") && traits.length == 0
                 ? new DockerEngine(hostSocket().orElseThrow(), null)
-                : own(OwnDaemon.start(program().orElseThrow(), List.of(traits), List.of())));
+                : of(PrivateDaemon.start(findDockerd().orElseThrow(), List.of(traits), List.of())));
     }
 
     /** Starts an engine on a separate host, where its containers can use networks. */
     public static DockerEngine start(Network.Host host, Trait... traits) {
-        requireAll();
-        return withImages(own(OwnDaemon.start(program().orElseThrow(), List.of(traits), host.launcher())));
+        requireAvailable();
+        return withImages(of(PrivateDaemon.start(findDockerd().orElseThrow(), List.of(traits), host.launcher())));
     }
 
-    private static void requireAll() {
-        missing().ifPresent(why -> {
-            throw new IllegalStateException(why);
+    private static void requireAvailable() {
+        unavailableReason().ifPresent(reason -> {
+            throw new IllegalStateException(reason);
         });
     }
 
     private static DockerEngine withImages(DockerEngine engine) {
         try {
-            String wanted = System.getProperty("mure.docker.api", "1.0");
-            if (engine.api().minorVersion() < EngineApi.minor(wanted)) {
+            String requiredVersion = System.getProperty("mure.docker.api", "1.0");
+            if (engine.api().minorVersion() < EngineApi.parseMinorVersion(requiredVersion)) {
                 throw new IllegalStateException(
-                        "the first dockerd in the PATH is too old: API " + wanted + " is asked for");
+                        "the first dockerd in the PATH is too old: API " + requiredVersion + " is asked for");
             }
-            HostImages.makeRedis(engine.api());
+            HostImages.createRedis(engine.api());
             return engine;
         } catch (Throwable e) {
             engine.close();
@@ -128,7 +128,7 @@ public final class DockerEngine implements AutoCloseable {
         }
     }
 
-    private static DockerEngine own(OwnDaemon daemon) {
+    private static DockerEngine of(PrivateDaemon daemon) {
         return new DockerEngine(daemon.socket(), daemon);
     }
 
@@ -159,13 +159,13 @@ public final class DockerEngine implements AutoCloseable {
     }
 
     /** Kills the daemon and its containers as a power failure would: only the data on disk survives. */
-    public void loseMachine() {
-        Objects.requireNonNull(daemon).loseMachine();
+    public void simulatePowerFailure() {
+        Objects.requireNonNull(daemon).simulatePowerFailure();
     }
 
     /** Restarts the daemon with its existing data. */
-    public void startAgain() {
-        Objects.requireNonNull(daemon).startAgain();
+    public void restart() {
+        Objects.requireNonNull(daemon).restart();
     }
 
     @Override
@@ -192,7 +192,7 @@ public final class DockerEngine implements AutoCloseable {
                 .map(host -> Path.of(host.substring("unix://".length())));
     }
 
-    private static Optional<Path> program() {
+    private static Optional<Path> findDockerd() {
         return find("dockerd");
     }
 
@@ -207,38 +207,38 @@ public final class DockerEngine implements AutoCloseable {
     }
 
     private static Optional<Path> find(String program) {
-        return Stream.of((System.getenv("PATH") + File.pathSeparator + USUAL_PLACES).split(File.pathSeparator, -1))
+        return Stream.of((System.getenv("PATH") + File.pathSeparator + FALLBACK_PATH).split(File.pathSeparator, -1))
                 .map(directory -> Path.of(directory, program))
                 .filter(Files::isExecutable)
                 .findFirst();
     }
 
     /** A daemon that the tests started, with all its files in one directory. */
-    private static final class OwnDaemon implements AutoCloseable {
+    private static final class PrivateDaemon implements AutoCloseable {
 
         private final TestFolder directory;
         private final Path log;
         private final List<String> command;
         private Process process;
         private boolean killed;
-        private final Thread atExit = new Thread(this::stop, "stop-dockerd");
+        private final Thread shutdownHook = new Thread(this::stop, "stop-dockerd");
 
-        private OwnDaemon(TestFolder directory, Path log, List<String> command) {
+        private PrivateDaemon(TestFolder directory, Path log, List<String> command) {
             this.directory = directory;
             this.log = log;
             this.command = command;
             this.process = launch();
-            Runtime.getRuntime().addShutdownHook(atExit);
+            Runtime.getRuntime().addShutdownHook(shutdownHook);
         }
 
         /**
          * @param launcher the command prefix that runs a program on the daemon's separate host; empty for the real host
          */
-        static OwnDaemon start(Path program, List<Trait> traits, List<String> launcher) {
+        static PrivateDaemon start(Path program, List<Trait> traits, List<String> launcher) {
             TestFolder directory = TestFolder.create();
             List<String> command = new ArrayList<>(launcher);
             if (traits.contains(Trait.NO_CONTROLLERS)) {
-                command.addAll(withOwnMounts(WITHOUT_CONTROLLERS, directory));
+                command.addAll(inMountNamespace(HIDE_CONTROLLERS_SCRIPT, directory));
             }
             // The debug log records every API call.
             command.addAll(List.of(program.toString(),
@@ -246,7 +246,7 @@ public final class DockerEngine implements AutoCloseable {
                     "--data-root", directory.path().resolve("data").toString(),
                     "--exec-root", directory.path().resolve("exec").toString(),
                     "--pidfile", directory.path().resolve("pid").toString(),
-                    "--config-file", configuration(directory).toString(), "--log-level", "debug",
+                    "--config-file", writeConfiguration(directory).toString(), "--log-level", "debug",
                     "--node-generic-resource", "gpu=" + GPU));
             if (launcher.isEmpty() || !traits.contains(Trait.DEFAULT_BRIDGE)) {
                 command.addAll(List.of("--bridge", "none"));
@@ -258,12 +258,12 @@ public final class DockerEngine implements AutoCloseable {
             if (traits.contains(Trait.LIVE_RESTORE)) {
                 command.add(LIVE_RESTORE);
             }
-            OwnDaemon daemon = new OwnDaemon(directory, directory.path().resolve("dockerd.log"), command);
-            daemon.awaitAnswer();
+            PrivateDaemon daemon = new PrivateDaemon(directory, directory.path().resolve("dockerd.log"), command);
+            daemon.awaitReady();
             return daemon;
         }
 
-        private static List<String> withOwnMounts(String script, TestFolder directory) {
+        private static List<String> inMountNamespace(String script, TestFolder directory) {
             return List.of("unshare", "--mount", "sh", "-c", script, "sh", directory.path().getFileName().toString());
         }
 
@@ -281,25 +281,25 @@ public final class DockerEngine implements AutoCloseable {
             long containerd = Long.parseLong(read(directory.path().resolve("exec/containerd/containerd.pid")).strip());
             killed = true;
             process.destroyForcibly();
-            await("dockerd is gone").atMost(STOP_LIMIT).pollInterval(Duration.ofMillis(50))
+            await("dockerd is gone").atMost(STOP_TIMEOUT).pollInterval(Duration.ofMillis(50))
                     .until(() -> !process.isAlive()
                             && ProcessHandle.of(containerd).filter(ProcessHandle::isAlive).isEmpty());
         }
 
-        void loseMachine() {
-            String ours = directory.path().resolve("exec").toString();
+        void simulatePowerFailure() {
+            String execRoot = directory.path().resolve("exec").toString();
             List<ProcessHandle> containers = ProcessHandle.allProcesses()
                     .filter(shim -> shim.info().command().orElse("").contains("containerd-shim")
-                            && shim.info().commandLine().orElse("").contains(ours))
+                            && shim.info().commandLine().orElse("").contains(execRoot))
                     .flatMap(shim -> Stream.concat(Stream.of(shim), shim.descendants()))
                     .toList();
             kill();
             containers.forEach(ProcessHandle::destroyForcibly);
-            await("its containers are gone").atMost(STOP_LIMIT).pollInterval(Duration.ofMillis(50))
+            await("its containers are gone").atMost(STOP_TIMEOUT).pollInterval(Duration.ofMillis(50))
                     .until(() -> containers.stream().noneMatch(ProcessHandle::isAlive));
             try {
                 unmount();
-                new ProcessBuilder("rm", "-rf", ours, directory.path().resolve("pid").toString()).inheritIO().start()
+                new ProcessBuilder("rm", "-rf", execRoot, directory.path().resolve("pid").toString()).inheritIO().start()
                         .waitFor();
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
@@ -315,14 +315,14 @@ public final class DockerEngine implements AutoCloseable {
             }
         }
 
-        void startAgain() {
+        void restart() {
             killed = false;
             process = launch();
-            awaitAnswer();
+            awaitReady();
         }
 
         /** Writes a separate configuration, because the host's daemon.json is meant for the host's daemon. */
-        private static Path configuration(TestFolder directory) {
+        private static Path writeConfiguration(TestFolder directory) {
             try {
                 return Files.writeString(directory.path().resolve("daemon.json"), usesContainerdStore()
                         ? "{\"features\": {\"containerd-snapshotter\": true}}\n"
@@ -332,18 +332,18 @@ public final class DockerEngine implements AutoCloseable {
             }
         }
 
-        private void awaitAnswer() {
+        private void awaitReady() {
             EngineApi api = new EngineApi(socket());
             try {
-                await("dockerd answers").atMost(START_LIMIT).pollInterval(Duration.ofMillis(100))
-                        .until(() -> !process.isAlive() || api.answers());
+                await("dockerd answers").atMost(START_TIMEOUT).pollInterval(Duration.ofMillis(100))
+                        .until(() -> !process.isAlive() || api.isReachable());
                 if (!process.isAlive()) {
                     throw new IllegalStateException("dockerd did not start");
                 }
             } catch (RuntimeException e) {
-                String text = read(log);
+                String output = read(log);
                 close();
-                throw new IllegalStateException(e.getMessage() + "; it wrote:\n" + text, e);
+                throw new IllegalStateException(e.getMessage() + "; it wrote:\n" + output, e);
             }
         }
 
@@ -357,18 +357,18 @@ public final class DockerEngine implements AutoCloseable {
 
         @Override
         public void close() {
-            Runtime.getRuntime().removeShutdownHook(atExit);
+            Runtime.getRuntime().removeShutdownHook(shutdownHook);
             stop();
             directory.close();
         }
 
         /** With live restore, the containers would otherwise outlive the daemon, whatever the outcome of the test. */
-        private void endContainers() {
+        private void removeContainers() {
             if (killed) {
-                startAgain();
+                restart();
             }
             EngineApi api = new EngineApi(socket());
-            if (api.answers()) {
+            if (api.isReachable()) {
                 api.containers(EngineContainer.TASK_LABEL).forEach(container -> api.remove(container.id()));
             }
         }
@@ -376,16 +376,16 @@ public final class DockerEngine implements AutoCloseable {
         /** Stops the daemon, which stops its containers and containerd itself but may leave mounts behind. */
         private void stop() {
             if (command.contains(LIVE_RESTORE)) {
-                endContainers();
+                removeContainers();
             }
             process.destroy();
             try {
-                if (!process.waitFor(STOP_LIMIT.toMillis(), TimeUnit.MILLISECONDS)) {
+                if (!process.waitFor(STOP_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
                     process.destroyForcibly().waitFor();
                 }
                 unmount();
-                if (command.contains(WITHOUT_CONTROLLERS)) {
-                    new ProcessBuilder(withOwnMounts(CONTROLLERS_AGAIN, directory)).inheritIO().start().waitFor();
+                if (command.contains(HIDE_CONTROLLERS_SCRIPT)) {
+                    new ProcessBuilder(inMountNamespace(REMOVE_CGROUPS_SCRIPT, directory)).inheritIO().start().waitFor();
                 }
             } catch (IOException e) {
                 throw new UncheckedIOException(e);

@@ -27,7 +27,7 @@ import java.util.stream.Stream;
 /** A minimal Docker Engine API client, for the calls that tests and benchmarks make directly, bypassing Mure. */
 public final class EngineApi {
 
-    private static final Duration LIMIT = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     private final HttpTarget engine;
 
@@ -36,9 +36,9 @@ public final class EngineApi {
     }
 
     /** Returns true if the engine responds to a ping. */
-    public boolean answers() {
+    public boolean isReachable() {
         try {
-            return HttpConnection.exchange(engine, Request.get("/_ping"), LIMIT).status() == 200;
+            return HttpConnection.exchange(engine, Request.get("/_ping"), TIMEOUT).status() == 200;
         } catch (IOException e) {
             return false;
         }
@@ -51,21 +51,21 @@ public final class EngineApi {
 
     /** Returns the highest minor API version that the engine supports, for example 48 for 1.48. */
     int minorVersion() {
-        return minor(version("ApiVersion"));
+        return parseMinorVersion(version("ApiVersion"));
     }
 
-    static int minor(String version) {
+    static int parseMinorVersion(String version) {
         return Integer.parseInt(version.substring(version.indexOf('.') + 1));
     }
 
-    private String version(String which) {
+    private String version(String field) {
         return JsonParser.parseString(call(Request.get("/version"), 200)).getAsJsonObject()
-                .get(which).getAsString();
+                .get(field).getAsString();
     }
 
     public boolean hasImage(String reference) {
         try {
-            return HttpConnection.exchange(engine, Request.get("/images/" + reference + "/json"), LIMIT).status() == 200;
+            return HttpConnection.exchange(engine, Request.get("/images/" + reference + "/json"), TIMEOUT).status() == 200;
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -108,9 +108,9 @@ public final class EngineApi {
         String filters = URLEncoder.encode(new Gson().toJson(Map.of("type", List.of("container"))),
                 StandardCharsets.UTF_8);
         Instant now = Instant.now();
-        String answer = call(Request
+        String response = call(Request
                 .get("/events?since=" + unixTime(since) + "&until=" + unixTime(now) + "&filters=" + filters), 200);
-        return answer.lines().map(line -> JsonParser.parseString(line).getAsJsonObject())
+        return response.lines().map(line -> JsonParser.parseString(line).getAsJsonObject())
                 .map(event -> new ContainerEvent(event.get("id").getAsString(), event.get("Action").getAsString(),
                         event.get("timeNano").getAsLong()))
                 .toList();
@@ -122,9 +122,9 @@ public final class EngineApi {
 
     /** Creates a container and returns its id. */
     public String create(String image) {
-        String answer =
+        String response =
                 call(Request.post("/containers/create").withJson(new Gson().toJson(Map.of("Image", image))), 201);
-        return JsonParser.parseString(answer).getAsJsonObject().get("Id").getAsString();
+        return JsonParser.parseString(response).getAsJsonObject().get("Id").getAsString();
     }
 
     public void start(String id) {
@@ -142,24 +142,24 @@ public final class EngineApi {
     }
 
     /** Returns the contents of a file as seen from inside a container. */
-    public String file(String id, String path) {
-        String answer = "/containers/" + id + "/archive?path=" + path;
+    public String readFile(String id, String path) {
+        String archivePath = "/containers/" + id + "/archive?path=" + path;
         try {
-            ByteString tar = HttpConnection.exchange(engine, Request.get(answer), LIMIT).body();
+            ByteString tar = HttpConnection.exchange(engine, Request.get(archivePath), TIMEOUT).body();
             int size = Integer.parseInt(tar.substring(124, 135).toStringUtf8().strip(), 8);
             return tar.substring(512, 512 + size).toStringUtf8();
         } catch (IOException e) {
-            throw new UncheckedIOException(answer, e);
+            throw new UncheckedIOException(response, e);
         }
     }
 
-    private String call(Request request, int expected) {
+    private String call(Request request, int expectedStatus) {
         try {
-            Response answer = HttpConnection.exchange(engine, request, LIMIT);
-            if (answer.status() != expected) {
-                throw new IllegalStateException(request.method() + " " + request.path() + ": " + answer.status() + " " + answer.text());
+            Response response = HttpConnection.exchange(engine, request, TIMEOUT);
+            if (response.status() != expectedStatus) {
+                throw new IllegalStateException(request.method() + " " + request.path() + ": " + response.status() + " " + response.text());
             }
-            return answer.text();
+            return response.text();
         } catch (IOException e) {
             throw new UncheckedIOException(request.method() + " " + request.path(), e);
         }

@@ -20,29 +20,29 @@ import java.util.stream.Stream;
 public final class HostImages {
 
     private static final Pattern LIBRARY = Pattern.compile("(/[^ ]+) \\(0x");
-    private static final String PROGRAM = "/usr/bin/redis-server";
+    private static final String REDIS_SERVER = "/usr/bin/redis-server";
     /** Installed together with the server. */
-    private static final String CLIENT = "/usr/bin/redis-cli";
+    private static final String REDIS_CLI = "/usr/bin/redis-cli";
 
     private HostImages() {}
 
     /** Returns the path of {@code redis-server}, from which most images are built; empty if it is not installed. */
     static Optional<Path> redis() {
-        return Optional.of(Path.of(PROGRAM)).filter(Files::isExecutable);
+        return Optional.of(Path.of(REDIS_SERVER)).filter(Files::isExecutable);
     }
 
     /** Creates {@code redis:3.0.6}, {@code redis:3.0.7} and {@code redis:bad}, unless the engine already has them. */
-    static void makeRedis(EngineApi engine) {
+    static void createRedis(EngineApi engine) {
         // Protected mode is off so that other containers can connect.
-        List<String> serve = List.of(PROGRAM, "--save", "", "--loglevel", "warning", "--protected-mode", "no");
-        image(engine, "3.0.6", serve);
-        image(engine, "3.0.7", serve);
+        List<String> serverCommand = List.of(REDIS_SERVER, "--save", "", "--loglevel", "warning", "--protected-mode", "no");
+        createRedisImage(engine, "3.0.6", serverCommand);
+        createRedisImage(engine, "3.0.7", serverCommand);
         // An unknown argument makes Redis exit with code 1.
-        image(engine, "bad", List.of(PROGRAM, "--no-such-setting", "1"));
+        createRedisImage(engine, "bad", List.of(REDIS_SERVER, "--no-such-setting", "1"));
     }
 
     /** Creates {@code bb:1}, which sleeps and contains {@code /bin/echo}. */
-    public static void makeBusybox(EngineApi engine) {
+    public static void createBusybox(EngineApi engine) {
         engine.importImage("bb", "1", archive("1", "/bin/busybox", "/bin/echo"),
                 List.of("/bin/busybox", "sh", "-c", "trap exit TERM; /bin/busybox sleep 3600 & wait"), 80);
     }
@@ -51,15 +51,15 @@ public final class HostImages {
      * Creates the images that readers of the manual pull from a registry: {@code busybox}, with a link for each applet
      * in use, and {@code redis:7}.
      */
-    public static void makeThoseOfTheManual(EngineApi engine) {
+    public static void createImagesForManual(EngineApi engine) {
         engine.importImage("busybox", "latest",
                 archive("latest", List.of("sh", "cat", "httpd", "wget"), "/bin/busybox"), List.of("sh"), 80);
-        image(engine, "7", List.of(PROGRAM));
+        createRedisImage(engine, "7", List.of(REDIS_SERVER));
     }
 
-    private static void image(EngineApi engine, String tag, List<String> command) {
+    private static void createRedisImage(EngineApi engine, String tag, List<String> command) {
         if (!engine.hasImage("redis:" + tag)) {
-            engine.importImage("redis", tag, archive(tag, PROGRAM, CLIENT), command, 6379);
+            engine.importImage("redis", tag, archive(tag, REDIS_SERVER, REDIS_CLI), command, 6379);
         }
     }
 
@@ -94,7 +94,7 @@ public final class HostImages {
     /** Returns the program's shared libraries, including the dynamic loader. */
     private static List<Path> libraries(String program) throws IOException {
         try (Stream<String> lines = run(List.of("ldd", program)).toStringUtf8().lines()) {
-            return lines.map(LIBRARY::matcher).filter(Matcher::find).map(found -> Path.of(found.group(1))).toList();
+            return lines.map(LIBRARY::matcher).filter(Matcher::find).map(match -> Path.of(match.group(1))).toList();
         }
     }
 

@@ -23,7 +23,7 @@ public final class PrivateRegistry implements AutoCloseable {
     public static final String USER = "me";
     public static final String PASSWORD = "a>>>b???c>>>d???~~~";
     /** The bcrypt hash of the password, for the registry's htpasswd file. */
-    private static final String HASH = "$2y$05$abcdefghijklmnopqrstuuNVXGaLYLQAVAYUR4orGBE6nEpOm8RSm";
+    private static final String PASSWORD_HASH = "$2y$05$abcdefghijklmnopqrstuuNVXGaLYLQAVAYUR4orGBE6nEpOm8RSm";
 
     private final TestFolder directory;
     private final int port = FreePorts.next();
@@ -31,7 +31,7 @@ public final class PrivateRegistry implements AutoCloseable {
 
     private PrivateRegistry(TestFolder directory) throws IOException {
         this.directory = directory;
-        admit(USER);
+        writeHtpasswd(USER);
         Files.writeString(directory.path().resolve("config.yml"), """
                 version: 0.1
                 log: {level: error, accesslog: {disabled: true}}
@@ -51,26 +51,26 @@ public final class PrivateRegistry implements AutoCloseable {
     }
 
     /** Stops the registry, making it unreachable. */
-    public void halt() {
+    public void stop() {
         process.destroyForcibly().onExit().join();
     }
 
     /** Restarts the registry with its existing images. */
-    public void resume() throws IOException {
+    public void restart() throws IOException {
         process = launch();
-        await("the registry answers").until(this::answers);
+        await("the registry answers").until(this::isListening);
     }
 
     /** Replaces the registry's only user, keeping the password, and logs in as the new user. */
-    public void admitOnly(String user) throws IOException {
-        admit(user);
-        Files.writeString(Path.of(userDirectory(), "config.json"), config(user, PASSWORD));
-        halt();
-        resume();
+    public void replaceUser(String user) throws IOException {
+        writeHtpasswd(user);
+        Files.writeString(Path.of(dockerConfigDirectory(), "config.json"), config(user, PASSWORD));
+        stop();
+        restart();
     }
 
-    private void admit(String user) throws IOException {
-        Files.writeString(directory.path().resolve("users"), user + ":" + HASH + "\n");
+    private void writeHtpasswd(String user) throws IOException {
+        Files.writeString(directory.path().resolve("users"), user + ":" + PASSWORD_HASH + "\n");
     }
 
     public static boolean isInstalled() {
@@ -81,14 +81,14 @@ public final class PrivateRegistry implements AutoCloseable {
     public static PrivateRegistry start() {
         try {
             PrivateRegistry registry = new PrivateRegistry(TestFolder.create());
-            await("the registry answers").until(registry::answers);
+            await("the registry answers").until(registry::isListening);
             return registry;
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
-    private boolean answers() {
+    private boolean isListening() {
         try (Socket _ = new Socket(InetAddress.getLoopbackAddress(), port)) {
             return true;
         } catch (IOException e) {
@@ -102,7 +102,7 @@ public final class PrivateRegistry implements AutoCloseable {
     }
 
     /** Returns the {@code DOCKER_CONFIG} directory of the logged-in user. */
-    public String userDirectory() {
+    public String dockerConfigDirectory() {
         return directory.path().resolve("user").toString();
     }
 
@@ -124,15 +124,15 @@ public final class PrivateRegistry implements AutoCloseable {
         docker(engine, "rmi", name);
     }
 
-    private void docker(DockerEngine engine, String... words) {
+    private void docker(DockerEngine engine, String... arguments) {
         List<String> command =
-                new ArrayList<>(List.of("docker", "--config", userDirectory(), "-H", "unix://" + engine.socket()));
-        command.addAll(List.of(words));
+                new ArrayList<>(List.of("docker", "--config", dockerConfigDirectory(), "-H", "unix://" + engine.socket()));
+        command.addAll(List.of(arguments));
         try {
             Process client = new ProcessBuilder(command).redirectErrorStream(true).start();
-            String said = new String(client.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+            String output = new String(client.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
             if (client.waitFor() != 0) {
-                throw new IllegalStateException(String.join(" ", words) + ": " + said);
+                throw new IllegalStateException(String.join(" ", arguments) + ": " + output);
             }
         } catch (IOException e) {
             throw new UncheckedIOException(e);
@@ -144,7 +144,7 @@ public final class PrivateRegistry implements AutoCloseable {
 
     @Override
     public void close() {
-        halt();
+        stop();
         directory.close();
     }
 }

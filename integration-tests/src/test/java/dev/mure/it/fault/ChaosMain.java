@@ -23,7 +23,7 @@ import java.util.stream.Stream;
  */
 public final class ChaosMain {
 
-    private static final int WRONG_USAGE = 125;
+    private static final int EXIT_USAGE = 125;
     private static final String ANY = "any";
     /** Low enough to cause a snapshot every few seconds. */
     private static final int SNAPSHOT_ENTRIES = 200;
@@ -31,12 +31,12 @@ public final class ChaosMain {
     private ChaosMain() {}
 
     /** Accumulated results of the rounds with one kind of fault. */
-    private record Tally(int rounds, int calls, Duration longest) {
+    private record FaultStats(int rounds, int calls, Duration longest) {
 
-        static final Tally NONE = new Tally(0, 0, Duration.ZERO);
+        static final FaultStats EMPTY = new FaultStats(0, 0, Duration.ZERO);
 
-        Tally and(int checked, Duration took) {
-            return new Tally(rounds + 1, calls + checked, took.compareTo(longest) > 0 ? took : longest);
+        FaultStats plus(int checkedCalls, Duration elapsed) {
+            return new FaultStats(rounds + 1, calls + checkedCalls, elapsed.compareTo(longest) > 0 ? elapsed : longest);
         }
     }
 
@@ -44,66 +44,66 @@ public final class ChaosMain {
         try {
             CommandLineOptions options =
                     new CommandLineOptions(List.of(arguments), List.of("--minutes", "--seed", "--fault"), List.of());
-            String only = options.choice("--fault", Stream
+            String selectedFault = options.choice("--fault", Stream
                     .concat(Stream.of(ANY), Stream.of(ManagerFault.values()).map(ManagerFault::name))
                     .toArray(String[]::new));
-            if (!holds(Duration.ofMinutes(options.number("--minutes", 10)), options.number("--seed", 1), only)) {
+            if (!runRounds(Duration.ofMinutes(options.number("--minutes", 10)), options.number("--seed", 1), selectedFault)) {
                 System.exit(1);
             }
         } catch (IllegalArgumentException e) {
             System.err.println("chaos: " + e.getMessage());
-            System.exit(WRONG_USAGE);
+            System.exit(EXIT_USAGE);
         }
     }
 
-    private static boolean holds(Duration time, int seed, String only) {
-        Set<FaultRequirement> there = FaultRequirement.there();
+    private static boolean runRounds(Duration duration, int seed, String selectedFault) {
+        Set<FaultRequirement> available = FaultRequirement.available();
         System.out.println("seed " + seed);
-        Stream.of(FaultRequirement.values()).filter(need -> !there.contains(need))
-                .forEach(need -> System.out.println("left out: what needs " + need));
-        Network network = there.contains(FaultRequirement.HOSTS) ? NamespaceNetwork.create() : new Network.Loopback();
+        Stream.of(FaultRequirement.values()).filter(requirement -> !available.contains(requirement))
+                .forEach(requirement -> System.out.println("left out: what needs " + requirement));
+        Network network = available.contains(FaultRequirement.HOSTS) ? NamespaceNetwork.create() : new Network.Loopback();
         List<ManagerFault> faults = Stream.of(ManagerFault.values())
-                .filter(fault -> there.containsAll(fault.needs()) && (only.equals(ANY) || only.equals(fault.name())))
+                .filter(fault -> available.containsAll(fault.requirements()) && (selectedFault.equals(ANY) || selectedFault.equals(fault.name())))
                 .toList();
         Random random = new Random(seed);
-        Map<ManagerFault, Tally> tallies = new EnumMap<>(ManagerFault.class);
-        try (LocalCluster cluster = LocalCluster.start(shape(there), new AgentRuntime.Processes(), network)) {
+        Map<ManagerFault, FaultStats> statsByFault = new EnumMap<>(ManagerFault.class);
+        try (LocalCluster cluster = LocalCluster.start(shape(available), new AgentRuntime.Processes(), network)) {
             TestImages.addTo(cluster);
             FaultRounds rounds = new FaultRounds(cluster, network);
-            for (long end = System.nanoTime() + time.toNanos(); System.nanoTime() < end;) {
+            for (long deadline = System.nanoTime() + duration.toNanos(); System.nanoTime() < deadline;) {
                 ManagerFault fault = faults.get(random.nextInt(faults.size()));
-                long begun = System.nanoTime();
+                long startNanos = System.nanoTime();
                 try {
-                    int checked = rounds.live(fault);
-                    Duration took = Duration.ofNanos(System.nanoTime() - begun);
-                    tallies.put(fault, tallies.getOrDefault(fault, Tally.NONE).and(checked, took));
-                    System.out.printf("%-42s %4d calls, %5.1f s%n", fault, checked, took.toMillis() / 1000.0);
+                    int checkedCalls = rounds.run(fault);
+                    Duration elapsed = Duration.ofNanos(System.nanoTime() - startNanos);
+                    statsByFault.put(fault, statsByFault.getOrDefault(fault, FaultStats.EMPTY).plus(checkedCalls, elapsed));
+                    System.out.printf("%-42s %4d calls, %5.1f s%n", fault, checkedCalls, elapsed.toMillis() / 1000.0);
                 } catch (AssertionError | RuntimeException e) {
-                    Path kept = Path.of("target", "chaos-logs").toAbsolutePath();
-                    cluster.logs().copyTo(kept);
-                    System.out.println(fault + " FAILED: " + e + "\nLogs: " + kept);
+                    Path logDirectory = Path.of("target", "chaos-logs").toAbsolutePath();
+                    cluster.logs().copyTo(logDirectory);
+                    System.out.println(fault + " FAILED: " + e + "\nLogs: " + logDirectory);
                     return false;
                 }
             }
         }
-        print(tallies);
+        print(statsByFault);
         return true;
     }
 
-    private static ClusterShape shape(Set<FaultRequirement> there) {
+    private static ClusterShape shape(Set<FaultRequirement> available) {
         Set<ClusterShape.Equipment> equipment = EnumSet.noneOf(ClusterShape.Equipment.class);
-        if (there.contains(FaultRequirement.DISKS)) {
+        if (available.contains(FaultRequirement.DISKS)) {
             equipment.add(ClusterShape.Equipment.SMALL_DISK);
         }
-        if (there.contains(FaultRequirement.CLOCKS)) {
+        if (available.contains(FaultRequirement.CLOCKS)) {
             equipment.add(ClusterShape.Equipment.CLOCK);
         }
         return ClusterShape.of(3, 3).withSnapshotEntries(SNAPSHOT_ENTRIES).with(equipment);
     }
 
-    private static void print(Map<ManagerFault, Tally> tallies) {
+    private static void print(Map<ManagerFault, FaultStats> statsByFault) {
         System.out.println("\n| Fault | Rounds | Calls checked | Longest round |\n|---|---|---|---|");
-        tallies.forEach((fault, tally) -> System.out.printf("| %s | %d | %d | %.1f s |%n", fault, tally.rounds,
-                tally.calls, tally.longest.toMillis() / 1000.0));
+        statsByFault.forEach((fault, stats) -> System.out.printf("| %s | %d | %d | %.1f s |%n", fault, stats.rounds,
+                stats.calls, stats.longest.toMillis() / 1000.0));
     }
 }

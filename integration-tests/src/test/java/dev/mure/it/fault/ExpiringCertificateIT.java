@@ -25,19 +25,19 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class ExpiringCertificateIT {
 
     /** A 90-day certificate is renewed between day 45 and day 72. */
-    private static final Duration LATE = Duration.ofDays(80);
-    private static final Duration LIMIT = Duration.ofSeconds(100);
+    private static final Duration PAST_RENEWAL_TIME = Duration.ofDays(80);
+    private static final Duration TIMEOUT = Duration.ofSeconds(100);
 
     @RegisterExtension
     static final SharedCluster SHARED = SharedCluster.ofProcesses(
             ClusterShape.of(3, 0).with(Set.of(Equipment.CLOCK)), ExpiringCertificateIT::loopback);
 
     @Test
-    void aManagerGetsTheNextOneWhileItRuns() {
+    void runningManagerRenewsItsCertificate() {
         LocalCluster cluster = SHARED.get();
         ManagerNode manager = cluster.follower();
-        cluster.clock(manager).step(LATE);
-        await("a new certificate").atMost(LIMIT)
+        cluster.clock(manager).step(PAST_RENEWAL_TIME);
+        await("a new certificate").atMost(TIMEOUT)
                 .until(() -> manager.process().log().contains("A new certificate is in use, valid until"));
         cluster.clock(manager).step(Duration.ZERO);
 
@@ -51,7 +51,7 @@ class ExpiringCertificateIT {
     }
 
     private static Network loopback() {
-        assumeTrue(FaultRequirement.CLOCKS.isThere(), FaultRequirement.CLOCKS::toString);
+        assumeTrue(FaultRequirement.CLOCKS.isAvailable(), FaultRequirement.CLOCKS::toString);
         return new Network.Loopback();
     }
 }

@@ -16,17 +16,17 @@ public enum FaultRequirement {
     DISKS("small disks, which need root and tmpfs"),
     CLOCKS("clocks that can be set, which need amd64 or aarch64 and a /tmp without noexec");
 
-    private final String text;
+    private final String description;
 
-    FaultRequirement(String text) {
-        this.text = text;
+    FaultRequirement(String description) {
+        this.description = description;
     }
 
     /** Returns true if this host meets the requirement. */
-    public boolean isThere() {
+    public boolean isAvailable() {
         return switch (this) {
-            case HOSTS -> NamespaceNetwork.isPossible();
-            case LOSS -> NamespaceNetwork.canLose();
+            case HOSTS -> NamespaceNetwork.isSupported();
+            case LOSS -> NamespaceNetwork.canDropPackets();
             case THROTTLE -> NamespaceNetwork.canThrottle();
             case DELAY -> NamespaceNetwork.canDelay();
             case DISKS -> SmallDisk.isPossible();
@@ -35,19 +35,19 @@ public enum FaultRequirement {
     }
 
     /** Returns all requirements that this host meets. */
-    public static Set<FaultRequirement> there() {
-        Set<FaultRequirement> there = EnumSet.noneOf(FaultRequirement.class);
-        for (FaultRequirement need : values()) {
-            if (need.isThere()) {
-                there.add(need);
+    public static Set<FaultRequirement> available() {
+        Set<FaultRequirement> available = EnumSet.noneOf(FaultRequirement.class);
+        for (FaultRequirement requirement : values()) {
+            if (requirement.isAvailable()) {
+                available.add(requirement);
             }
         }
-        return there;
+        return available;
     }
 
     /** Returns a human-readable description. */
     @Override
     public String toString() {
-        return text;
+        return description;
     }
 }

@@ -39,10 +39,10 @@ final class FaultRounds {
 
     private static final int REPLICAS = 3;
     private static final AtomicInteger ROUNDS = new AtomicInteger();
-    private static final String OLD = "steered:1";
-    private static final String NEW = "steered:2";
-    private static final Duration LOOK = Duration.ofMillis(50);
-    private static final Duration LIMIT = Duration.ofSeconds(5);
+    private static final String OLD_IMAGE = "steered:1";
+    private static final String NEW_IMAGE = "steered:2";
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
+    private static final Duration TIMEOUT = Duration.ofSeconds(5);
     private static final Consistency STALE = Consistency.CONSISTENCY_STALE;
 
     private final LocalCluster cluster;
@@ -55,51 +55,51 @@ final class FaultRounds {
     }
 
     /** Runs one round, which injects the fault during a rollout. Returns the number of client calls checked. */
-    int live(ManagerFault fault) {
-        return live(fault.name().toLowerCase(Locale.ROOT).replace('_', '-'), () -> fault.strike(cluster, network));
+    int run(ManagerFault fault) {
+        return run(fault.name().toLowerCase(Locale.ROOT).replace('_', '-'), () -> fault.inject(cluster, network));
     }
 
     /** Runs one round with an arbitrary disruption, such as an operator's action. */
-    int live(String name, Runnable event) {
+    int run(String name, Runnable disruption) {
         String id = name + "-" + ROUNDS.incrementAndGet();
-        ObservedService bystander = running("bystander-of-" + id);
-        ObservedService service = running(id);
-        Optional<PublishedService> answering = network instanceof Network.Loopback
+        ObservedService bystander = startService("bystander-of-" + id);
+        ObservedService service = startService(id);
+        Optional<PublishedService> published = network instanceof Network.Loopback
                 ? Optional.empty()
                 : Optional.of(PublishedService.start(cluster, network, "answering-in-" + id));
         List<Task> before = service.tasks();
-        Map<String, SortedSet<Long>> untouched = bystander.processes();
-        int checked;
+        Map<String, SortedSet<Long>> bystanderProcesses = bystander.processes();
+        int checkedCalls;
         try (RegisterClients clients = RegisterClients.start(cluster, id)) {
-            cluster.control().update(service.name(), current -> Specs.withImage(current, NEW));
-            strike(event);
+            cluster.control().update(service.name(), current -> Specs.withImage(current, NEW_IMAGE));
+            inject(disruption);
             service.awaitRollout(RolloutState.ROLLOUT_STATE_COMPLETED);
             cluster.awaitComplete();
-            checked = clients.assertLinearizable();
+            checkedCalls = clients.assertLinearizable();
         }
         service.assertEachSlotReplacedOnce(before, 2);
-        assertThat(bystander.processes()).as("processes of a service that nobody touched").isEqualTo(untouched);
-        ObservedService.assertMachineMatchesState(cluster);
-        answering.ifPresent(PublishedService::assertAnswersAsTheStateSays);
+        assertThat(bystander.processes()).as("processes of a service that nobody touched").isEqualTo(bystanderProcesses);
+        ObservedService.assertProcessesMatchState(cluster);
+        published.ifPresent(PublishedService::assertResponsesMatchState);
         assertManagersAgree();
         cluster.control().remove(service.name());
         cluster.control().remove(bystander.name());
-        answering.ifPresent(PublishedService::remove);
-        return checked;
+        published.ifPresent(PublishedService::remove);
+        return checkedCalls;
     }
 
     /** Always heals the network, so that a fault that fails halfway does not affect the next round. */
-    private void strike(Runnable event) {
+    private void inject(Runnable disruption) {
         try {
-            event.run();
+            disruption.run();
         } finally {
             network.heal();
         }
     }
 
-    private ObservedService running(String name) {
+    private ObservedService startService(String name) {
         ObservedService service = new ObservedService(cluster, name);
-        cluster.control().create(Specs.withDelay(Specs.service(name, OLD, REPLICAS), 1000));
+        cluster.control().create(Specs.withDelay(Specs.service(name, OLD_IMAGE, REPLICAS), 1000));
         service.awaitRunning(1, REPLICAS);
         return service;
     }
@@ -108,12 +108,12 @@ final class FaultRounds {
      * The state that a manager has applied: a digest of all of it, and listings that help to locate a difference. The
      * responses are read sequentially, and are consistent only if they have the same index.
      */
-    private record Applied(GetClusterResponse cluster, ListServicesResponse services, ListTasksResponse tasks,
+    private record AppliedState(GetClusterResponse cluster, ListServicesResponse services, ListTasksResponse tasks,
             ListNodesResponse nodes) {
 
-        static Applied by(ManagerNode manager) {
-            ControlGrpc.ControlBlockingStub control = manager.control().withoutRetries().withTimeout(LIMIT).control();
-            return new Applied(
+        static AppliedState readFrom(ManagerNode manager) {
+            ControlGrpc.ControlBlockingStub control = manager.control().withoutRetries().withTimeout(TIMEOUT).control();
+            return new AppliedState(
                     control.getCluster(
                             GetClusterRequest.newBuilder().setConsistency(STALE).setStateDigest(true).build()),
                     control.listServices(ListServicesRequest.newBuilder().setConsistency(STALE).build()),
@@ -138,25 +138,25 @@ final class FaultRounds {
 
     /** Waits only for equal indexes, not for equal contents: a difference at the same index would be permanent. */
     private void assertManagersAgree() {
-        Map<String, Applied> all = await("all managers are at the same index").atMost(LocalCluster.SETTLE_LIMIT)
-                .pollDelay(Duration.ZERO).pollInterval(LOOK)
+        Map<String, AppliedState> states = await("all managers are at the same index").atMost(LocalCluster.SETTLE_LIMIT)
+                .pollDelay(Duration.ZERO).pollInterval(POLL_INTERVAL)
                 .ignoreExceptionsMatching(failure -> failure.getCause() instanceof IOException)
-                .until(this::applied, FaultRounds::isOfOneIndex);
-        Applied first = all.values().iterator().next();
-        assertThat(all).allSatisfy(
-                (manager, applied) -> assertThat(applied.contents()).as("state of %s", manager)
+                .until(this::readStates, FaultRounds::haveSameIndex);
+        AppliedState first = states.values().iterator().next();
+        assertThat(states).allSatisfy(
+                (manager, state) -> assertThat(state.contents()).as("state of %s", manager)
                         .isEqualTo(first.contents()));
     }
 
-    private Map<String, Applied> applied() {
-        Map<String, Applied> all = new LinkedHashMap<>();
+    private Map<String, AppliedState> readStates() {
+        Map<String, AppliedState> states = new LinkedHashMap<>();
         for (ManagerNode manager : cluster.managers()) {
-            all.put(manager.name(), Applied.by(manager));
+            states.put(manager.name(), AppliedState.readFrom(manager));
         }
-        return all;
+        return states;
     }
 
-    private static boolean isOfOneIndex(Map<String, Applied> all) {
-        return all.values().stream().flatMap(applied -> applied.indexes().stream()).distinct().count() == 1;
+    private static boolean haveSameIndex(Map<String, AppliedState> states) {
+        return states.values().stream().flatMap(state -> state.indexes().stream()).distinct().count() == 1;
     }
 }

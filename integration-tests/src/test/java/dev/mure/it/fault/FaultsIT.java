@@ -15,11 +15,11 @@ import org.junit.jupiter.params.provider.EnumSource;
 class FaultsIT {
 
     @RegisterExtension
-    static final SharedCluster SHARED = SharedCluster.handedOn();
+    static final SharedCluster SHARED = SharedCluster.pooled();
 
     @ParameterizedTest
     @EnumSource(names = {"LEADER_KILLED_FIVE_TIMES", "ALL_KILLED", "LEADER_STANDS_STILL_FOR_FIVE_SECONDS"})
-    void whatWasAcknowledgedIsThereAndWhatRanRunsOn(ManagerFault fault) {
-        new FaultRounds(SHARED.get(), new Network.Loopback()).live(fault);
+    void acknowledgedWritesAndRunningTasksSurvive(ManagerFault fault) {
+        new FaultRounds(SHARED.get(), new Network.Loopback()).run(fault);
     }
 }

@@ -11,13 +11,13 @@ enum FileCorruption {
 
     MISSING {
         @Override
-        void change(Path file) throws IOException {
+        void corrupt(Path file) throws IOException {
             Files.delete(file);
         }
     },
     HALF {
         @Override
-        void change(Path file) throws IOException {
+        void corrupt(Path file) throws IOException {
             byte[] bytes = Files.readAllBytes(file);
             Files.write(file, Arrays.copyOf(bytes, bytes.length / 2));
         }
@@ -25,22 +25,22 @@ enum FileCorruption {
     /** Flips bits in the nearest non-zero byte at or before the middle of the file. */
     FLIPPED {
         @Override
-        void change(Path file) throws IOException {
+        void corrupt(Path file) throws IOException {
             byte[] bytes = Files.readAllBytes(file);
-            int at = bytes.length / 2;
-            while (at > 0 && bytes[at] == 0) {
-                at--;
+            int offset = bytes.length / 2;
+            while (offset > 0 && bytes[offset] == 0) {
+                offset--;
             }
-            bytes[at] ^= 0x11;
+            bytes[offset] ^= 0x11;
             Files.write(file, bytes);
         }
     };
 
-    abstract void change(Path file) throws IOException;
+    abstract void corrupt(Path file) throws IOException;
 
-    void to(Path file) {
+    void applyTo(Path file) {
         try {
-            change(file);
+            corrupt(file);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -22,12 +22,12 @@ class FullDisksIT {
 
     @ParameterizedTest
     @EnumSource(names = {"LEADER_DISK_FULL", "FOLLOWER_DISK_FULL"})
-    void whatWasAcknowledgedIsThereAndWhatRanRunsOn(ManagerFault fault) {
-        new FaultRounds(SHARED.get(), new Network.Loopback()).live(fault);
+    void acknowledgedWritesAndRunningTasksSurvive(ManagerFault fault) {
+        new FaultRounds(SHARED.get(), new Network.Loopback()).run(fault);
     }
 
     private static Network loopback() {
-        assumeTrue(FaultRequirement.DISKS.isThere(), FaultRequirement.DISKS::toString);
+        assumeTrue(FaultRequirement.DISKS.isAvailable(), FaultRequirement.DISKS::toString);
         return new Network.Loopback();
     }
 }

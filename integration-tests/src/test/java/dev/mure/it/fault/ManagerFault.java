@@ -18,78 +18,78 @@ public enum ManagerFault {
 
     LEADER_KILLED {
         @Override
-        void strike(LocalCluster cluster, Network network) {
-            killAndStart(cluster, cluster.awaitLeader());
+        void inject(LocalCluster cluster, Network network) {
+            killAndRestart(cluster, cluster.awaitLeader());
         }
     },
     FOLLOWER_KILLED {
         @Override
-        void strike(LocalCluster cluster, Network network) {
-            killAndStart(cluster, cluster.follower());
+        void inject(LocalCluster cluster, Network network) {
+            killAndRestart(cluster, cluster.follower());
         }
     },
     LEADER_KILLED_FIVE_TIMES {
         @Override
-        void strike(LocalCluster cluster, Network network) {
+        void inject(LocalCluster cluster, Network network) {
             for (int i = 0; i < 5; i++) {
-                killAndStart(cluster, cluster.awaitLeader());
+                killAndRestart(cluster, cluster.awaitLeader());
             }
         }
     },
     ALL_KILLED {
         @Override
-        void strike(LocalCluster cluster, Network network) {
+        void inject(LocalCluster cluster, Network network) {
             cluster.managers().forEach(manager -> manager.process().kill());
             cluster.managers().forEach(manager -> manager.process().start());
         }
     },
     LEADER_STANDS_STILL_FOR_A_SECOND {
         @Override
-        void strike(LocalCluster cluster, Network network) {
+        void inject(LocalCluster cluster, Network network) {
             pause(cluster.awaitLeader().process(), Duration.ofSeconds(1));
         }
     },
     LEADER_STANDS_STILL_FOR_FIVE_SECONDS {
         @Override
-        void strike(LocalCluster cluster, Network network) {
+        void inject(LocalCluster cluster, Network network) {
             pause(cluster.awaitLeader().process(), Duration.ofSeconds(5));
         }
     },
     LEADER_STANDS_STILL_FOR_FIFTEEN_SECONDS {
         @Override
-        void strike(LocalCluster cluster, Network network) {
+        void inject(LocalCluster cluster, Network network) {
             pause(cluster.awaitLeader().process(), Duration.ofSeconds(15));
         }
     },
     FOLLOWER_STANDS_STILL_FOR_FIVE_SECONDS {
         @Override
-        void strike(LocalCluster cluster, Network network) {
+        void inject(LocalCluster cluster, Network network) {
             pause(cluster.follower().process(), Duration.ofSeconds(5));
         }
     },
     /** The leader still receives writes on its local socket, and must not acknowledge any. */
     LEADER_CUT_OFF(FaultRequirement.HOSTS) {
         @Override
-        void strike(LocalCluster cluster, Network network) {
+        void inject(LocalCluster cluster, Network network) {
             ManagerNode leader = cluster.awaitLeader();
             others(cluster, leader).forEach(other -> network.separate(leader.name(), other.name()));
-            hold(CUT);
+            hold(FAULT_DURATION);
             network.heal();
         }
     },
     FOLLOWER_CUT_OFF(FaultRequirement.HOSTS) {
         @Override
-        void strike(LocalCluster cluster, Network network) {
+        void inject(LocalCluster cluster, Network network) {
             ManagerNode follower = cluster.follower();
             others(cluster, follower).forEach(other -> network.separate(follower.name(), other.name()));
-            hold(CUT);
+            hold(FAULT_DURATION);
             network.heal();
         }
     },
     /** Long enough that the kernel, left to itself, would retransmit only a minute later. */
     FOLLOWER_CUT_OFF_FOR_A_MINUTE(FaultRequirement.HOSTS) {
         @Override
-        void strike(LocalCluster cluster, Network network) {
+        void inject(LocalCluster cluster, Network network) {
             ManagerNode follower = cluster.follower();
             others(cluster, follower).forEach(other -> network.separate(follower.name(), other.name()));
             hold(Duration.ofMinutes(1));
@@ -99,166 +99,166 @@ public enum ManagerFault {
     /** The third manager reaches both, and must not let leadership flap between them. */
     LEADER_CUT_OFF_FROM_ONE(FaultRequirement.HOSTS) {
         @Override
-        void strike(LocalCluster cluster, Network network) {
+        void inject(LocalCluster cluster, Network network) {
             network.separate(cluster.awaitLeader().name(), cluster.follower().name());
-            hold(CUT);
+            hold(FAULT_DURATION);
             network.heal();
         }
     },
     /** One-way partition: the leader receives packets from the other managers, but its own are dropped. */
     LEADER_UNHEARD(FaultRequirement.HOSTS) {
         @Override
-        void strike(LocalCluster cluster, Network network) {
+        void inject(LocalCluster cluster, Network network) {
             ManagerNode leader = cluster.awaitLeader();
             others(cluster, leader).forEach(other -> network.cut(leader.name(), other.name()));
-            hold(CUT);
+            hold(FAULT_DURATION);
             network.heal();
         }
     },
     /** One-way partition: the leader's packets reach the other managers, but theirs are dropped. */
     LEADER_DEAF(FaultRequirement.HOSTS) {
         @Override
-        void strike(LocalCluster cluster, Network network) {
+        void inject(LocalCluster cluster, Network network) {
             ManagerNode leader = cluster.awaitLeader();
             others(cluster, leader).forEach(other -> network.cut(other.name(), leader.name()));
-            hold(CUT);
+            hold(FAULT_DURATION);
             network.heal();
         }
     },
     /** No manager has a quorum. */
     ALL_SEPARATED(FaultRequirement.HOSTS) {
         @Override
-        void strike(LocalCluster cluster, Network network) {
+        void inject(LocalCluster cluster, Network network) {
             List<ManagerNode> managers = cluster.managers();
             for (int i = 0; i < managers.size(); i++) {
                 for (int j = 0; j < i; j++) {
                     network.separate(managers.get(i).name(), managers.get(j).name());
                 }
             }
-            hold(CUT);
+            hold(FAULT_DURATION);
             network.heal();
         }
     },
     /** Agents and managers reach each other, but no agent reaches another agent. */
     NODES_SEPARATED(FaultRequirement.HOSTS) {
         @Override
-        void strike(LocalCluster cluster, Network network) {
+        void inject(LocalCluster cluster, Network network) {
             List<String> nodes = cluster.agents().stream().map(MureProcess::name).toList();
             for (int i = 0; i < nodes.size(); i++) {
                 for (int j = 0; j < i; j++) {
                     network.separate(nodes.get(i), nodes.get(j));
                 }
             }
-            hold(CUT);
+            hold(FAULT_DURATION);
             network.heal();
         }
     },
     /** Each manager loses 10% of its incoming packets. */
     PACKETS_LOST(FaultRequirement.HOSTS, FaultRequirement.LOSS) {
         @Override
-        void strike(LocalCluster cluster, Network network) {
+        void inject(LocalCluster cluster, Network network) {
             cluster.managers().forEach(manager -> network.lose(manager.name(), 10));
-            hold(CUT);
+            hold(FAULT_DURATION);
             network.heal();
         }
     },
     /** The leader loses half of its incoming packets. */
     LEADER_HARD_OF_HEARING(FaultRequirement.HOSTS, FaultRequirement.LOSS) {
         @Override
-        void strike(LocalCluster cluster, Network network) {
+        void inject(LocalCluster cluster, Network network) {
             network.lose(cluster.awaitLeader().name(), 50);
-            hold(CUT);
+            hold(FAULT_DURATION);
             network.heal();
         }
     },
     /** The leader's outgoing packets queue up behind earlier ones. */
     LEADER_ON_A_SLOW_LINK(FaultRequirement.HOSTS, FaultRequirement.THROTTLE) {
         @Override
-        void strike(LocalCluster cluster, Network network) {
+        void inject(LocalCluster cluster, Network network) {
             network.throttle(cluster.awaitLeader().name(), 500);
-            hold(CUT);
+            hold(FAULT_DURATION);
             network.heal();
         }
     },
     PACKETS_DELAYED(FaultRequirement.HOSTS, FaultRequirement.DELAY) {
         @Override
-        void strike(LocalCluster cluster, Network network) {
+        void inject(LocalCluster cluster, Network network) {
             cluster.managers().forEach(manager -> network.delay(manager.name(), Duration.ofMillis(50)));
-            hold(CUT);
+            hold(FAULT_DURATION);
             network.heal();
         }
     },
     LEADER_DISK_FULL(FaultRequirement.DISKS) {
         @Override
-        void strike(LocalCluster cluster, Network network) {
-            FullDisk.of(cluster, cluster.awaitLeader()).strike();
+        void inject(LocalCluster cluster, Network network) {
+            FullDiskFault.of(cluster, cluster.awaitLeader()).inject();
         }
     },
     FOLLOWER_DISK_FULL(FaultRequirement.DISKS) {
         @Override
-        void strike(LocalCluster cluster, Network network) {
-            FullDisk.of(cluster, cluster.follower()).strike();
+        void inject(LocalCluster cluster, Network network) {
+            FullDiskFault.of(cluster, cluster.follower()).inject();
         }
     },
     LEADER_CLOCK_AN_HOUR_AHEAD(FaultRequirement.CLOCKS) {
         @Override
-        void strike(LocalCluster cluster, Network network) {
-            stepAndBack(cluster, cluster.awaitLeader(), Duration.ofHours(1));
+        void inject(LocalCluster cluster, Network network) {
+            stepClockTemporarily(cluster, cluster.awaitLeader(), Duration.ofHours(1));
         }
     },
     LEADER_CLOCK_A_DAY_BEHIND(FaultRequirement.CLOCKS) {
         @Override
-        void strike(LocalCluster cluster, Network network) {
-            stepAndBack(cluster, cluster.awaitLeader(), Duration.ofDays(-1));
+        void inject(LocalCluster cluster, Network network) {
+            stepClockTemporarily(cluster, cluster.awaitLeader(), Duration.ofDays(-1));
         }
     },
     /** By the follower's clock, all certificates have expired, including its own. */
     FOLLOWER_CLOCK_A_YEAR_AHEAD(FaultRequirement.CLOCKS) {
         @Override
-        void strike(LocalCluster cluster, Network network) {
-            stepAndBack(cluster, cluster.follower(), Duration.ofDays(365));
+        void inject(LocalCluster cluster, Network network) {
+            stepClockTemporarily(cluster, cluster.follower(), Duration.ofDays(365));
         }
     },
     /** The follower restarts with the same command line and joins as a new manager; the old node is removed. */
     FOLLOWER_WIPED {
         @Override
-        void strike(LocalCluster cluster, Network network) {
-            LostManager.replace(cluster, cluster.follower());
+        void inject(LocalCluster cluster, Network network) {
+            LostManagerFault.wipeAndReplace(cluster, cluster.follower());
         }
     },
     /** The follower reports the corruption and exits, and is then replaced. */
     FOLLOWER_LOG_DAMAGED {
         @Override
-        void strike(LocalCluster cluster, Network network) {
-            LostManager.damageAndReplace(cluster, cluster.follower());
+        void inject(LocalCluster cluster, Network network) {
+            LostManagerFault.corruptLogAndReplace(cluster, cluster.follower());
         }
     },
     FOLLOWER_KILLED_WHILE_IT_GETS_A_SNAPSHOT {
         @Override
-        void strike(LocalCluster cluster, Network network) {
-            new SnapshotInstall(cluster).interrupt(follower -> follower);
+        void inject(LocalCluster cluster, Network network) {
+            new SnapshotInstallFault(cluster).inject(follower -> follower);
         }
     },
     LEADER_KILLED_WHILE_IT_SENDS_A_SNAPSHOT {
         @Override
-        void strike(LocalCluster cluster, Network network) {
-            new SnapshotInstall(cluster).interrupt(_ -> cluster.awaitLeader());
+        void inject(LocalCluster cluster, Network network) {
+            new SnapshotInstallFault(cluster).inject(_ -> cluster.awaitLeader());
         }
     };
 
     /** Long enough for several elections. */
-    private static final Duration CUT = Duration.ofSeconds(4);
+    private static final Duration FAULT_DURATION = Duration.ofSeconds(4);
 
     @SuppressWarnings("ImmutableEnumChecker") // Set.of is immutable.
-    private final Set<FaultRequirement> needs;
+    private final Set<FaultRequirement> requirements;
 
-    ManagerFault(FaultRequirement... needs) {
-        this.needs = Set.of(needs);
+    ManagerFault(FaultRequirement... requirements) {
+        this.requirements = Set.of(requirements);
     }
 
     /** Returns the host capabilities that this fault requires. */
-    public Set<FaultRequirement> needs() {
-        return needs;
+    public Set<FaultRequirement> requirements() {
+        return requirements;
     }
 
     /**
@@ -266,23 +266,23 @@ public enum ManagerFault {
      *
      * @param network the managers' network; unused unless this is a network fault
      */
-    abstract void strike(LocalCluster cluster, Network network);
+    abstract void inject(LocalCluster cluster, Network network);
 
-    private static void killAndStart(LocalCluster cluster, ManagerNode manager) {
+    private static void killAndRestart(LocalCluster cluster, ManagerNode manager) {
         manager.process().kill();
         cluster.awaitLeader();
         manager.process().start();
     }
 
-    private static void pause(MureProcess process, Duration time) {
+    private static void pause(MureProcess process, Duration duration) {
         process.pause();
-        hold(time);
+        hold(duration);
         process.resume();
     }
 
-    private static void stepAndBack(LocalCluster cluster, ManagerNode manager, Duration offset) {
+    private static void stepClockTemporarily(LocalCluster cluster, ManagerNode manager, Duration offset) {
         cluster.clock(manager).step(offset);
-        hold(CUT);
+        hold(FAULT_DURATION);
         cluster.clock(manager).step(Duration.ZERO);
     }
 
@@ -293,10 +293,10 @@ public enum ManagerFault {
     }
 
     /** Sleeps for the full duration, despite spurious wakeups and interrupts. */
-    private static void hold(Duration time) {
-        long end = System.nanoTime() + time.toNanos();
-        for (long left = time.toNanos(); left > 0; left = end - System.nanoTime()) {
-            LockSupport.parkNanos(left);
+    private static void hold(Duration duration) {
+        long deadline = System.nanoTime() + duration.toNanos();
+        for (long remaining = duration.toNanos(); remaining > 0; remaining = deadline - System.nanoTime()) {
+            LockSupport.parkNanos(remaining);
         }
     }
 }

@@ -22,19 +22,19 @@ class PartitionsIT {
     private static @Nullable Network network;
 
     @RegisterExtension
-    static final SharedCluster SHARED = SharedCluster.ofProcesses(ClusterShape.of(3, 3), PartitionsIT::hosts);
+    static final SharedCluster SHARED = SharedCluster.ofProcesses(ClusterShape.of(3, 3), PartitionsIT::createNetwork);
 
     @ParameterizedTest
     @EnumSource(
             names = {"LEADER_CUT_OFF", "LEADER_CUT_OFF_FROM_ONE", "LEADER_UNHEARD", "NODES_SEPARATED", "PACKETS_LOST",
                 "PACKETS_DELAYED"})
-    void whatWasAcknowledgedIsThereAndWhatRanRunsOn(ManagerFault fault) {
-        fault.needs().forEach(need -> assumeTrue(need.isThere(), need::toString));
-        new FaultRounds(SHARED.get(), Objects.requireNonNull(network)).live(fault);
+    void acknowledgedWritesAndRunningTasksSurvive(ManagerFault fault) {
+        fault.requirements().forEach(requirement -> assumeTrue(requirement.isAvailable(), requirement::toString));
+        new FaultRounds(SHARED.get(), Objects.requireNonNull(network)).run(fault);
     }
 
-    private static Network hosts() {
-        assumeTrue(NamespaceNetwork.isPossible(), "hosts of their own need root and iproute2");
+    private static Network createNetwork() {
+        assumeTrue(NamespaceNetwork.isSupported(), "hosts of their own need root and iproute2");
         network = NamespaceNetwork.create();
         return network;
     }

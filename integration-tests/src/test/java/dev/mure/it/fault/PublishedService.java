@@ -29,9 +29,9 @@ record PublishedService(LocalCluster cluster, Network network, ObservedService s
 
     private static final int PORT = 8123;
     private static final int REPLICAS = 3;
-    private static final Duration LOOK = Duration.ofMillis(200);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
     /** Sends enough requests to each address to reach every task, and prints the address with each response. */
-    private static final String ASK = """
+    private static final String PROBE_SCRIPT = """
             for $a (@ARGV) {
                 for (1..30) {
                     $s = IO::Socket::INET->new(PeerAddr => $a, Timeout => 5) or next;
@@ -51,29 +51,29 @@ record PublishedService(LocalCluster cluster, Network network, ObservedService s
         return new PublishedService(cluster, network, service);
     }
 
-    void assertAnswersAsTheStateSays() {
+    void assertResponsesMatchState() {
         await("each node answers for the tasks that run").atMost(LocalCluster.SETTLE_LIMIT).pollDelay(Duration.ZERO)
-                .pollInterval(LOOK).untilAsserted(() -> {
-                    SortedSet<String> running = service.tasks().stream().filter(ObservedService::runs)
+                .pollInterval(POLL_INTERVAL).untilAsserted(() -> {
+                    SortedSet<String> runningSlots = service.tasks().stream().filter(ObservedService::isRunning)
                             .map(task -> Integer.toString(task.getSlot()))
                             .collect(Collectors.toCollection(TreeSet::new));
                     List<String> nodes = cluster.agents().stream()
                             .map(agent -> network.host(agent.name()).address() + ":" + PORT).toList();
-                    Map<String, SortedSet<String>> answering = ask(nodes);
-                    assertThat(answering).containsOnlyKeys(nodes);
-                    assertThat(answering.values()).containsOnly(running);
+                    Map<String, SortedSet<String>> respondingSlots = probe(nodes);
+                    assertThat(respondingSlots).containsOnlyKeys(nodes);
+                    assertThat(respondingSlots.values()).containsOnly(runningSlots);
                 });
     }
 
-    private Map<String, SortedSet<String>> ask(List<String> addresses) {
+    private Map<String, SortedSet<String>> probe(List<String> addresses) {
         List<String> command = new ArrayList<>(network.host("visitors").launcher());
-        command.addAll(List.of("perl", "-MIO::Socket::INET", "-e", ASK));
+        command.addAll(List.of("perl", "-MIO::Socket::INET", "-e", PROBE_SCRIPT));
         command.addAll(addresses);
         try {
-            Process asking = new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start();
-            String said = new String(asking.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-            return said.lines().map(line -> line.split(" ")).collect(Collectors.groupingBy(words -> words[0],
-                    TreeMap::new, Collectors.mapping(words -> words[1], Collectors.toCollection(TreeSet::new))));
+            Process process = new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start();
+            String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+            return output.lines().map(line -> line.split(" ")).collect(Collectors.groupingBy(fields -> fields[0],
+                    TreeMap::new, Collectors.mapping(fields -> fields[1], Collectors.toCollection(TreeSet::new))));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

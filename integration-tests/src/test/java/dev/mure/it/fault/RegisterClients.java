@@ -34,12 +34,12 @@ final class RegisterClients implements AutoCloseable {
 
     private static final int REGISTERS = 3;
     private static final int CLIENTS = 4;
-    private static final long PACE_NANOS = 10_000_000;
+    private static final long OPERATION_INTERVAL_NANOS = 10_000_000;
     private static final String LABEL = "value";
-    private static final long INITIAL = 0;
+    private static final long INITIAL_VALUE = 0;
 
     private final Map<String, Queue<RegisterOperation>> histories = new ConcurrentHashMap<>();
-    private final AtomicLong values = new AtomicLong(INITIAL);
+    private final AtomicLong lastValue = new AtomicLong(INITIAL_VALUE);
     private final List<Thread> clients = new ArrayList<>();
     private final Queue<Throwable> failures = new ConcurrentLinkedQueue<>();
     private final List<String> registers = new ArrayList<>();
@@ -52,17 +52,17 @@ final class RegisterClients implements AutoCloseable {
     }
 
     static RegisterClients start(LocalCluster cluster, String id) {
-        RegisterClients all = new RegisterClients(cluster);
+        RegisterClients group = new RegisterClients(cluster);
         for (int i = 0; i < REGISTERS; i++) {
             String register = "register-" + i + "-" + id;
-            cluster.control().create(holding(Specs.service(register, "steered:1", 0), INITIAL));
-            all.registers.add(register);
-            all.histories.put(register, new ConcurrentLinkedQueue<>());
+            cluster.control().create(withValue(Specs.service(register, "steered:1", 0), INITIAL_VALUE));
+            group.registers.add(register);
+            group.histories.put(register, new ConcurrentLinkedQueue<>());
         }
         for (int client = 0; client < CLIENTS; client++) {
-            all.clients.add(all.start(cluster.managers(), client, new Random(id.hashCode() + client)));
+            group.clients.add(group.start(cluster.managers(), client, new Random(id.hashCode() + client)));
         }
-        return all;
+        return group;
     }
 
     private Thread start(List<ManagerNode> managers, int client, Random random) {
@@ -73,9 +73,9 @@ final class RegisterClients implements AutoCloseable {
             try {
                 while (!stopped) {
                     // Use a new client each time: a reused one would avoid a manager that had failed.
-                    act(MureClient.local(sockets), client, registers.get(random.nextInt(REGISTERS)),
+                    runOperation(MureClient.local(sockets), client, registers.get(random.nextInt(REGISTERS)),
                             random.nextInt(3) == 0);
-                    LockSupport.parkNanos(PACE_NANOS);
+                    LockSupport.parkNanos(OPERATION_INTERVAL_NANOS);
                 }
             } catch (Throwable e) {
                 failures.add(e);
@@ -83,56 +83,56 @@ final class RegisterClients implements AutoCloseable {
         });
     }
 
-    private void act(MureClient control, int client, String register, boolean write) {
+    private void runOperation(MureClient control, int client, String register, boolean write) {
         long invoked = System.nanoTime();
         if (write) {
-            new Swap(client, register, invoked).run(control);
+            new CompareAndSwap(client, register, invoked).run(control);
         } else {
-            long seen = value(control.service(register).getSpec());
-            record(register, client, new RegisterOperation.Read(seen), invoked, System.nanoTime());
+            long observed = value(control.service(register).getSpec());
+            record(register, client, new RegisterOperation.Read(observed), invoked, System.nanoTime());
         }
     }
 
     /** One compare-and-swap: reads the register, then conditionally writes the next value. */
-    private final class Swap implements UnaryOperator<ServiceSpec> {
+    private final class CompareAndSwap implements UnaryOperator<ServiceSpec> {
         private final int client;
         private final String register;
-        private final long next = values.incrementAndGet();
-        private final long begun;
-        private long seen;
-        private Optional<Long> decided = Optional.empty();
+        private final long next = lastValue.incrementAndGet();
+        private final long readInvoked;
+        private long observed;
+        private Optional<Long> writeInvoked = Optional.empty();
 
-        private Swap(int client, String register, long begun) {
+        private CompareAndSwap(int client, String register, long readInvoked) {
             this.client = client;
             this.register = register;
-            this.begun = begun;
+            this.readInvoked = readInvoked;
         }
 
         @Override
         public ServiceSpec apply(ServiceSpec current) {
-            seen = value(current);
+            observed = value(current);
             long now = System.nanoTime();
-            record(register, client, new RegisterOperation.Read(seen), begun, now);
-            decided = Optional.of(now);
-            return holding(current, next);
+            record(register, client, new RegisterOperation.Read(observed), readInvoked, now);
+            writeInvoked = Optional.of(now);
+            return withValue(current, next);
         }
 
         void run(MureClient control) {
             try {
                 control.update(register, this);
-                ended(new RegisterOperation.Swap(seen, next, true), System.nanoTime());
+                recordWrite(new RegisterOperation.Swap(observed, next, true), System.nanoTime());
             } catch (StatusRuntimeException e) {
                 switch (e.getStatus().getCode()) {
-                    case ABORTED -> ended(new RegisterOperation.Refused(seen), System.nanoTime());
+                    case ABORTED -> recordWrite(new RegisterOperation.Rejected(observed), System.nanoTime());
                     // No manager responded in time, so the outcome is unknown.
-                    case UNAVAILABLE, UNKNOWN -> ended(new RegisterOperation.Swap(seen, next, false), Long.MAX_VALUE);
+                    case UNAVAILABLE, UNKNOWN -> recordWrite(new RegisterOperation.Swap(observed, next, false), Long.MAX_VALUE);
                     default -> throw e;
                 }
             }
         }
 
-        private void ended(RegisterOperation.Call call, long returned) {
-            decided.ifPresent(invoked -> record(register, client, call, invoked, returned));
+        private void recordWrite(RegisterOperation.Call call, long returned) {
+            writeInvoked.ifPresent(invoked -> record(register, client, call, invoked, returned));
         }
     }
 
@@ -151,13 +151,13 @@ final class RegisterClients implements AutoCloseable {
         assertThat(failures).as("failures of clients").isEmpty();
         histories.forEach((register, history) -> {
             assertThat(history).as("history of %s", register).isNotEmpty();
-            assertThat(Linearizability.violation(List.copyOf(history), INITIAL)).as("what is wrong with %s", register)
+            assertThat(Linearizability.violation(List.copyOf(history), INITIAL_VALUE)).as("what is wrong with %s", register)
                     .isEmpty();
         });
         return histories.values().stream().mapToInt(Queue::size).sum();
     }
 
-    private static ServiceSpec holding(ServiceSpec spec, long value) {
+    private static ServiceSpec withValue(ServiceSpec spec, long value) {
         return spec.toBuilder().clearLabels()
                 .addLabels(Label.newBuilder().setKey(LABEL).setValue(Long.toString(value))).build();
     }

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.mure.it.Specs;
-import dev.mure.it.cluster.PreviousBuild;
+import dev.mure.it.cluster.PreviousVersion;
 import dev.mure.it.cluster.TestImages;
 import dev.mure.lab.AgentRuntime;
 import dev.mure.lab.CliResult;
@@ -36,25 +36,25 @@ import org.junit.jupiter.params.provider.MethodSource;
 class RollingUpgradeIT {
 
     /** Exit code of a manager that finds data written by a newer version. */
-    private static final int UNSUPPORTED = 72;
+    private static final int EXIT_UNSUPPORTED = 72;
 
     /**
      * Feature level of the field that represents all new features here: no previous version supports it, and both
      * managers and agents must.
      */
-    private static final int NEW_LEVEL = 10;
-    private static final String REFUSAL = "target=bridge: needs a newer version on m";
+    private static final int NEW_FEATURE_LEVEL = 10;
+    private static final String REJECTION = "target=bridge: needs a newer version on m";
 
     @Test
     @Tag("ci")
     void upgradesFromTheLatestRelease() throws IOException {
-        upgradeAndDowngrade(PreviousBuild.commits().getLast());
+        upgradeAndDowngrade(PreviousVersion.commits().getLast());
     }
 
     @Test
     @Tag("long-2")
     void upgradesFromTheFirstRelease() throws IOException {
-        upgradeAndDowngrade(PreviousBuild.commits().getFirst());
+        upgradeAndDowngrade(PreviousVersion.commits().getFirst());
     }
 
     @ParameterizedTest
@@ -71,97 +71,97 @@ class RollingUpgradeIT {
     }
 
     static List<String> intermediateReleases() throws IOException {
-        List<String> commits = PreviousBuild.commits();
+        List<String> commits = PreviousVersion.commits();
         return commits.subList(1, commits.size() - 1);
     }
 
     private static void upgradeAndDowngrade(String commit) {
-        Distribution before = PreviousBuild.distribution(commit);
-        Distribution now = Distribution.ofThisBuild();
+        Distribution previous = PreviousVersion.distribution(commit);
+        Distribution current = Distribution.ofThisBuild();
         Network network = new Network.Loopback();
         try (LocalCluster cluster =
-                LocalCluster.start(ClusterShape.of(3, 3), new AgentRuntime.Processes(), network, before)) {
+                LocalCluster.start(ClusterShape.of(3, 3), new AgentRuntime.Processes(), network, previous)) {
             TestImages.addTo(cluster);
             try {
                 FaultRounds rounds = new FaultRounds(cluster, network);
-                assertThat(createSomethingNew(cluster.cli(now)).err()).contains(REFUSAL);
-                rounds.live("managers-upgraded", () -> managers(cluster, now));
-                rounds.live("agents-upgraded", () -> agents(cluster, now));
-                rounds.live("leader-killed-after-the-upgrade", () -> kill(cluster));
-                rounds.live("agents-downgraded", () -> agents(cluster, before));
-                rounds.live("managers-downgraded", () -> managers(cluster, before));
-                ManagerNode first = cluster.follower();
-                cluster.replaceBuild(first, now);
+                assertThat(createWithNewFeature(cluster.cli(current)).err()).contains(REJECTION);
+                rounds.run("managers-upgraded", () -> switchManagersTo(cluster, current));
+                rounds.run("agents-upgraded", () -> switchAgentsTo(cluster, current));
+                rounds.run("leader-killed-after-the-upgrade", () -> killAndRestartLeader(cluster));
+                rounds.run("agents-downgraded", () -> switchAgentsTo(cluster, previous));
+                rounds.run("managers-downgraded", () -> switchManagersTo(cluster, previous));
+                ManagerNode upgraded = cluster.follower();
+                cluster.replaceBuild(upgraded, current);
                 cluster.awaitComplete();
                 // The CLI checks the leader's level itself. A downgraded manager may still be listed with the level of
                 // this version.
-                assertThat(createSomethingNew(cluster.cli(now).with("MURE_HOST", first.host())).err())
-                        .contains(REFUSAL);
-                assertThatThrownBy(() -> cluster.manager(first.name()).control().create(somethingNew()))
-                        .hasMessageContaining(REFUSAL);
-                rounds.live("managers-upgraded-again", () -> managers(cluster, now));
-                useSomethingNew(cluster, now);
-                rounds.live("agents-upgraded-again", () -> agents(cluster, now));
-                assertThat(cluster.cli(now).run("service", "scale", "new=2").exitCode()).isZero();
-                rounds.live("older-manager-shut-out", () -> shutOut(cluster, before, now));
+                assertThat(createWithNewFeature(cluster.cli(current).with("MURE_HOST", upgraded.host())).err())
+                        .contains(REJECTION);
+                assertThatThrownBy(() -> cluster.manager(upgraded.name()).control().create(specWithNewFeature()))
+                        .hasMessageContaining(REJECTION);
+                rounds.run("managers-upgraded-again", () -> switchManagersTo(cluster, current));
+                useNewFeature(cluster, current);
+                rounds.run("agents-upgraded-again", () -> switchAgentsTo(cluster, current));
+                assertThat(cluster.cli(current).run("service", "scale", "new=2").exitCode()).isZero();
+                rounds.run("older-manager-shut-out", () -> assertOlderManagerExits(cluster, previous, current));
             } catch (AssertionError | RuntimeException e) {
-                Path kept = Path.of("target", "mure-logs", "RollingUpgradeIT", commit).toAbsolutePath();
-                cluster.logs().copyTo(kept);
-                throw new AssertionError(e.getMessage() + "\nLogs: " + kept + cluster.logs().tails(), e);
+                Path logDirectory = Path.of("target", "mure-logs", "RollingUpgradeIT", commit).toAbsolutePath();
+                cluster.logs().copyTo(logDirectory);
+                throw new AssertionError(e.getMessage() + "\nLogs: " + logDirectory + cluster.logs().tails(), e);
             }
         }
     }
 
-    private static CliResult createSomethingNew(MureCli mure) {
+    private static CliResult createWithNewFeature(MureCli mure) {
         return mure.run("service", "create", "--detach", "--network", "bridge", "--name", "new",
                 "redis:3.0.6");
     }
 
     /** Returns the same spec for an API client, which does not check the manager's version. */
-    private static ServiceSpec somethingNew() {
+    private static ServiceSpec specWithNewFeature() {
         ServiceSpec.Builder spec = Specs.service("new", "redis:3.0.6", 1).toBuilder();
         spec.getTaskBuilder().addNetworksBuilder().setTarget("bridge");
         return spec.build();
     }
 
     /** Creates the service while all agents still run the previous version. */
-    private static void useSomethingNew(LocalCluster cluster, Distribution now) {
-        CliResult created = createSomethingNew(cluster.cli(now));
+    private static void useNewFeature(LocalCluster cluster, Distribution current) {
+        CliResult created = createWithNewFeature(cluster.cli(current));
         assertThat(created.exitCode()).as(created.err()).isZero();
         await("the reason why the task waits").atMost(LocalCluster.SETTLE_LIMIT).untilAsserted(() -> assertThat(
-                cluster.cli(now).run("service", "ps", "--no-trunc", "new").out())
+                cluster.cli(current).run("service", "ps", "--no-trunc", "new").out())
                 .contains("3 nodes run an older agent"));
-        assertThat(cluster.reader().cluster().getCluster().getFeatureLevel()).isEqualTo(NEW_LEVEL);
+        assertThat(cluster.reader().cluster().getCluster().getFeatureLevel()).isEqualTo(NEW_FEATURE_LEVEL);
     }
 
     /** Downgrades a manager whose log and snapshots now require the newer version, and asserts that it exits. */
-    private static void shutOut(LocalCluster cluster, Distribution before, Distribution now) {
-        ManagerNode old = cluster.replaceBuild(cluster.follower(), before);
+    private static void assertOlderManagerExits(LocalCluster cluster, Distribution previous, Distribution current) {
+        ManagerNode old = cluster.replaceBuild(cluster.follower(), previous);
         // The manager replays six rounds of log entries before it reaches an unsupported one.
         await("the older manager ends").atMost(Duration.ofMinutes(3)).until(() -> !old.process().isAlive());
-        assertThat(old.process().awaitExit()).isEqualTo(UNSUPPORTED);
+        assertThat(old.process().awaitExit()).isEqualTo(EXIT_UNSUPPORTED);
         assertThat(old.process().log()).contains("install the version that the other managers run");
         cluster.awaitLeader();
-        cluster.replaceBuild(old, now);
+        cluster.replaceBuild(old, current);
         cluster.awaitComplete();
     }
 
-    private static void managers(LocalCluster cluster, Distribution build) {
+    private static void switchManagersTo(LocalCluster cluster, Distribution version) {
         for (ManagerNode manager : cluster.managers()) {
-            ManagerNode other = cluster.replaceBuild(manager, build);
+            ManagerNode replacement = cluster.replaceBuild(manager, version);
             cluster.awaitComplete();
-            assertThat(other.process().isAlive()).as("%s runs", other.name()).isTrue();
+            assertThat(replacement.process().isAlive()).as("%s runs", replacement.name()).isTrue();
         }
     }
 
-    private static void agents(LocalCluster cluster, Distribution build) {
+    private static void switchAgentsTo(LocalCluster cluster, Distribution version) {
         for (MureProcess agent : List.copyOf(cluster.agents())) {
-            cluster.replaceBuild(agent, build);
+            cluster.replaceBuild(agent, version);
             cluster.awaitComplete();
         }
     }
 
-    private static void kill(LocalCluster cluster) {
+    private static void killAndRestartLeader(LocalCluster cluster) {
         ManagerNode leader = cluster.awaitLeader();
         leader.process().kill();
         cluster.awaitLeader();

@@ -17,7 +17,7 @@ class SnapshotInstallIT {
 
     @ParameterizedTest
     @EnumSource(names = {"FOLLOWER_KILLED_WHILE_IT_GETS_A_SNAPSHOT", "LEADER_KILLED_WHILE_IT_SENDS_A_SNAPSHOT"})
-    void whatWasAcknowledgedIsThereAndWhatRanRunsOn(ManagerFault fault) {
-        new FaultRounds(SHARED.get(), new Network.Loopback()).live(fault);
+    void acknowledgedWritesAndRunningTasksSurvive(ManagerFault fault) {
+        new FaultRounds(SHARED.get(), new Network.Loopback()).run(fault);
     }
 }

@@ -22,12 +22,12 @@ class SteppedClocksIT {
 
     @ParameterizedTest
     @EnumSource(names = {"LEADER_CLOCK_AN_HOUR_AHEAD", "LEADER_CLOCK_A_DAY_BEHIND"})
-    void whatWasAcknowledgedIsThereAndWhatRanRunsOn(ManagerFault fault) {
-        new FaultRounds(SHARED.get(), new Network.Loopback()).live(fault);
+    void acknowledgedWritesAndRunningTasksSurvive(ManagerFault fault) {
+        new FaultRounds(SHARED.get(), new Network.Loopback()).run(fault);
     }
 
     private static Network loopback() {
-        assumeTrue(FaultRequirement.CLOCKS.isThere(), FaultRequirement.CLOCKS::toString);
+        assumeTrue(FaultRequirement.CLOCKS.isAvailable(), FaultRequirement.CLOCKS::toString);
         return new Network.Loopback();
     }
 }

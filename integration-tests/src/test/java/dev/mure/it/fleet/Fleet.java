@@ -19,8 +19,8 @@ public final class Fleet implements AutoCloseable {
     /**
      * Number of nodes that join concurrently, because managers rate-limit requests without a certificate per address.
      */
-    private static final int WAVE = 50;
-    private static final Duration WAVE_LIMIT = Duration.ofMinutes(2);
+    private static final int JOIN_BATCH_SIZE = 50;
+    private static final Duration JOIN_TIMEOUT = Duration.ofMinutes(2);
 
     private final LocalCluster cluster;
     private final List<SimulatedNode> nodes = new ArrayList<>();
@@ -38,47 +38,47 @@ public final class Fleet implements AutoCloseable {
             String name = "w" + (nodes.size() + 1);
             Collections.rotate(managers, 1);
             nodes.add(new SimulatedNode(name, cluster.folder().resolve(name), token, List.copyOf(managers)));
-            if (nodes.size() % WAVE == 0 || nodes.size() == size) {
-                Awaitility.await("nodes that join").atMost(WAVE_LIMIT).until(this::isAttached);
+            if (nodes.size() % JOIN_BATCH_SIZE == 0 || nodes.size() == size) {
+                Awaitility.await("nodes that join").atMost(JOIN_TIMEOUT).until(this::isConnected);
             }
         }
     }
 
     /** Returns true if every live node has a session with a live manager, and no dead node has one. */
-    public boolean isAttached() {
+    public boolean isConnected() {
         List<NodeView> listed = cluster.reader().nodes();
-        List<String> serving = listed.stream().map(NodeView::getNode)
+        List<String> liveManagerIds = listed.stream().map(NodeView::getNode)
                 .filter(node -> node.hasManager() && cluster.manager(node.getName()).process().isAlive())
                 .map(node -> node.getId())
                 .toList();
-        return living().count() == listed.stream().map(NodeView::getNode)
+        return liveNodes().count() == listed.stream().map(NodeView::getNode)
                 .filter(node -> node.getState() == NodeState.NODE_STATE_READY
                         && node.getSession().getLostClockMillis() == 0
-                        && serving.contains(node.getSession().getManagerId()))
+                        && liveManagerIds.contains(node.getSession().getManagerId()))
                 .count();
     }
 
     /** Simulates a power failure on {@code count} live nodes. */
     public void kill(int count) {
-        living().limit(count).toList().forEach(SimulatedNode::die);
+        liveNodes().limit(count).toList().forEach(SimulatedNode::kill);
     }
 
     /** Returns the number of tasks started so far. */
-    public long started() {
-        return nodes.stream().mapToLong(SimulatedNode::started).sum();
+    public long startedTasks() {
+        return nodes.stream().mapToLong(SimulatedNode::startedTasks).sum();
     }
 
     /** Returns the number of tasks running on live nodes. */
-    public long running() {
-        return nodes.stream().flatMap(SimulatedNode::running).count();
+    public long runningTasks() {
+        return nodes.stream().flatMap(SimulatedNode::runningImages).count();
     }
 
     /** Returns the number of tasks with the given image running on live nodes. */
-    public long running(String image) {
-        return nodes.stream().flatMap(SimulatedNode::running).filter(image::equals).count();
+    public long runningTasks(String image) {
+        return nodes.stream().flatMap(SimulatedNode::runningImages).filter(image::equals).count();
     }
 
-    private Stream<SimulatedNode> living() {
+    private Stream<SimulatedNode> liveNodes() {
         return nodes.stream().filter(SimulatedNode::isAlive);
     }
 

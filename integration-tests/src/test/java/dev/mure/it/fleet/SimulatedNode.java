@@ -46,10 +46,10 @@ import java.util.stream.Stream;
 /** A worker with its own certificate, connection and session, which managers cannot distinguish from a real host. */
 final class SimulatedNode implements AutoCloseable {
 
-    private static final Duration JOIN_LIMIT = Duration.ofMinutes(5);
+    private static final Duration JOIN_TIMEOUT = Duration.ofMinutes(5);
 
     private final String name;
-    private final IdleRuntime runtime = new IdleRuntime();
+    private final NoOpRuntime runtime = new NoOpRuntime();
     private final Thread thread;
     private volatile boolean dead;
 
@@ -72,22 +72,22 @@ final class SimulatedNode implements AutoCloseable {
         Random random = new Random();
         String id = directory.nodeId(random);
         JoinResult joined = new JoinRequest(directory, id, name, Optional.of(NodeRole.WORKER), token, managers)
-                .join(JOIN_LIMIT);
+                .join(JOIN_TIMEOUT);
         String clusterId = joined.credentials().identity().clusterId();
         SslContext tls = GrpcTls.client(new NodeTls(joined.credentials()));
-        Function<String, ManagedChannel> dial = address -> dial(address, tls);
+        Function<String, ManagedChannel> dialer = address -> dial(address, tls);
         SessionSettings settings = SessionSettings.defaults();
         StatusOutbox outbox = new StatusOutbox(settings.linger());
         NodeDescription description = description();
         try (ClusterFile cluster = ClusterFile.open(directory.resolve("agent"));
                 TaskRegistry tasks =
                         new TaskRegistry(id, runtime, NetworkAccess.NONE, outbox, SupervisionSettings.defaults());
-                TaskStreams streams = new TaskStreams(runtime, () -> new NodeScope(clusterId, id), dial);
+                TaskStreams streams = new TaskStreams(runtime, () -> new NodeScope(clusterId, id), dialer);
                 ImageCleanup images = new ImageCleanup(0, runtime.images(), () -> 0)) {
             cluster.update(
                     record -> record.withClusterId(clusterId).withAppliedIndex(joined.clusterEpoch(), joined.index()));
             new SessionClient(id, name, () -> description, managers, cluster, tasks, outbox,
-                    new QueryHandler(runtime, streams, tasks), images, new RouteAssembler(), dial, settings, random,
+                    new QueryHandler(runtime, streams, tasks), images, new RouteAssembler(), dialer, settings, random,
                     _ -> {},
                     () -> "", Optional::empty).run();
         }
@@ -111,17 +111,17 @@ final class SimulatedNode implements AutoCloseable {
         while (dead && !Thread.currentThread().isInterrupted()) {
             LockSupport.park();
         }
-        return ManagerConnection.channelBuilder(address, tls).intercept(new SilentWhenDead()).build();
+        return ManagerConnection.channelBuilder(address, tls).intercept(new DropMessagesWhenDead()).build();
     }
 
-    private final class SilentWhenDead implements ClientInterceptor {
+    private final class DropMessagesWhenDead implements ClientInterceptor {
         @Override
         public <Q, R> ClientCall<Q, R> interceptCall(MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
-            boolean session = method.getFullMethodName().equals(DispatchGrpc.getConnectMethod().getFullMethodName());
+            boolean isSession = method.getFullMethodName().equals(DispatchGrpc.getConnectMethod().getFullMethodName());
             return new SimpleForwardingClientCall<>(next.newCall(method, options)) {
                 @Override
                 public void sendMessage(Q message) {
-                    if (!(dead && session)) {
+                    if (!(dead && isSession)) {
                         super.sendMessage(message);
                     }
                 }
@@ -130,7 +130,7 @@ final class SimulatedNode implements AutoCloseable {
     }
 
     /** Simulates a power failure: the node stops sending, without closing its connection. */
-    void die() {
+    void kill() {
         dead = true;
     }
 
@@ -138,13 +138,13 @@ final class SimulatedNode implements AutoCloseable {
         return !dead;
     }
 
-    long started() {
-        return runtime.started();
+    long startedTasks() {
+        return runtime.startedCount();
     }
 
     /** Returns the image of each task running on this node. */
-    Stream<String> running() {
-        return dead ? Stream.empty() : runtime.running();
+    Stream<String> runningImages() {
+        return dead ? Stream.empty() : runtime.runningImages();
     }
 
     @Override

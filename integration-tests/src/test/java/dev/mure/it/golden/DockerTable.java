@@ -14,27 +14,27 @@ import java.util.List;
  */
 public record DockerTable(List<String> header, List<List<String>> rows) {
 
-    private static final int LEAST_WIDTH = 10;
+    private static final int MIN_WIDTH = 10;
     private static final int GAP = 3;
 
     /** Parses a table, and fails if its layout is wrong. */
     public static DockerTable parse(String text) {
         List<String> lines = text.lines().toList();
         assertThat(lines).as("lines of a table").isNotEmpty();
-        List<Integer> starts = starts(lines.getFirst());
-        List<List<String>> cells = lines.stream().map(line -> cells(line, starts)).toList();
-        for (int column = 0; column + 1 < starts.size(); column++) {
-            int number = column;
-            int longest = cells.stream().mapToInt(row -> row.get(number).length()).max().orElse(0);
-            assertThat(starts.get(column + 1) - starts.get(column))
+        List<Integer> offsets = columnOffsets(lines.getFirst());
+        List<List<String>> cells = lines.stream().map(line -> cells(line, offsets)).toList();
+        for (int column = 0; column + 1 < offsets.size(); column++) {
+            int columnIndex = column;
+            int longest = cells.stream().mapToInt(row -> row.get(columnIndex).length()).max().orElse(0);
+            assertThat(offsets.get(column + 1) - offsets.get(column))
                     .as("width of column %s in\n%s", cells.getFirst().get(column), text)
-                    .isEqualTo(Math.max(LEAST_WIDTH, longest + GAP));
+                    .isEqualTo(Math.max(MIN_WIDTH, longest + GAP));
         }
         return new DockerTable(cells.getFirst(), cells.subList(1, cells.size()));
     }
 
     /** Returns all lines with the cells separated by {@code |}, the format of the golden files. */
-    public String barred() {
+    public String toPipeSeparated() {
         StringBuilder text = new StringBuilder(String.join(" | ", header)).append('\n');
         rows.forEach(row -> text.append(String.join(" | ", row).stripTrailing()).append('\n'));
         return text.toString();
@@ -51,21 +51,21 @@ public record DockerTable(List<String> header, List<List<String>> rows) {
      * Returns the offset of each column. Column names are separated by at least two spaces, and may contain single
      * spaces.
      */
-    private static List<Integer> starts(String header) {
-        List<Integer> starts = new ArrayList<>(List.of(0));
+    private static List<Integer> columnOffsets(String header) {
+        List<Integer> offsets = new ArrayList<>(List.of(0));
         for (int i = 2; i < header.length(); i++) {
             if (header.charAt(i) != ' ' && header.charAt(i - 1) == ' ' && header.charAt(i - 2) == ' ') {
-                starts.add(i);
+                offsets.add(i);
             }
         }
-        return starts;
+        return offsets;
     }
 
-    private static List<String> cells(String line, List<Integer> starts) {
+    private static List<String> cells(String line, List<Integer> offsets) {
         List<String> cells = new ArrayList<>();
-        for (int i = 0; i < starts.size(); i++) {
-            int from = Math.min(starts.get(i), line.length());
-            int to = i + 1 < starts.size() ? Math.min(starts.get(i + 1), line.length()) : line.length();
+        for (int i = 0; i < offsets.size(); i++) {
+            int from = Math.min(offsets.get(i), line.length());
+            int to = i + 1 < offsets.size() ? Math.min(offsets.get(i + 1), line.length()) : line.length();
             assertThat(from == 0 || from == line.length() || line.charAt(from - 1) == ' ')
                     .as("a blank before column %s of: %s", i + 1, line).isTrue();
             cells.add(line.substring(from, to).stripTrailing());

@@ -66,7 +66,7 @@ public final class GoldenText {
 
     /** Asserts that the output is a table that matches this text. */
     public void assertMatchesTable(String output) {
-        assertMatches(DockerTable.parse(output).barred());
+        assertMatches(DockerTable.parse(output).toPipeSeparated());
     }
 
     private static Pattern pattern(String line) {
@@ -74,9 +74,9 @@ public final class GoldenText {
         Matcher placeholders = PLACEHOLDER.matcher(line);
         int from = 0;
         while (placeholders.find()) {
-            String what = PATTERNS.get(placeholders.group(1));
-            assertThat(what).as("meaning of %s", placeholders.group()).isNotNull();
-            pattern.append(Pattern.quote(line.substring(from, placeholders.start()))).append(what);
+            String regex = PATTERNS.get(placeholders.group(1));
+            assertThat(regex).as("meaning of %s", placeholders.group()).isNotNull();
+            pattern.append(Pattern.quote(line.substring(from, placeholders.start()))).append(regex);
             from = placeholders.end();
         }
         return Pattern.compile(pattern.append(Pattern.quote(line.substring(from))).toString());

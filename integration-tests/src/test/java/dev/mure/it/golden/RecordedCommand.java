@@ -12,14 +12,14 @@ import java.util.stream.Stream;
  */
 public record RecordedCommand(String command, String output, int exitCode) {
 
-    private record Mask(Pattern what, String word) {
-        Mask(String what, String word) {
-            this(Pattern.compile(what, Pattern.MULTILINE), word);
+    private record Mask(Pattern pattern, String replacement) {
+        Mask(String pattern, String replacement) {
+            this(Pattern.compile(pattern, Pattern.MULTILINE), replacement);
         }
     }
 
     /** Masks for values that differ even between two Docker swarms. */
-    private static final List<Mask> MASKS = List.of(
+    private static final List<Mask> COMMON_MASKS = List.of(
             new Mask("(?s)-----BEGIN CERTIFICATE-----.+?-----END CERTIFICATE-----", "<certificate>"),
             new Mask("(Issuer ?(?:Subject|Public ?Key)\"?: \"?)[\\w+/=]+", "$1<base64>"),
             new Mask("TKN-1-(<.*>|\\S+)", "TKN-1-<token>"),
@@ -38,37 +38,37 @@ public record RecordedCommand(String command, String output, int exitCode) {
                     "<progress>\n"));
 
     /** Masks for host properties and for the identity of the leader. */
-    private static final List<Mask> OF_NODES = List.of(
+    private static final List<Mask> NODE_MASKS = List.of(
             new Mask("((?:CPUs|Memory|MemoryBytes|Architecture)\"?: \"?)[1-9a-z][\\w.]*", "$1<machine>"),
             new Mask("\\b\\d\\d\\.\\d+\\.\\d+[\\w+]*", "<version>"),
             new Mask("Active (Leader|Reachable)", "Active <manager>"),
             new Mask("Leader: (Yes|No)", "Leader: <yes-or-no>"));
 
-    private static final Mask PLACE = new Mask("\\b[mw]\\d\\b", "<node>");
+    private static final Mask NODE_NAME_MASK = new Mask("\\b[mw]\\d\\b", "<node>");
 
     /**
      * The slots and nodes that get the bad image are random. The number of failures and the state of the next attempt
      * depend on timing.
      */
-    private static final List<Mask> OF_A_CRASH_LOOP = List.of(
+    private static final List<Mask> CRASH_LOOP_MASKS = List.of(
             new Mask("(\\\\_ )?redis\\.\\d", "redis.<slot>"),
             new Mask("^.*(redis:bad <node> (?!Shutdown Failed)|Shutdown Running).*\n", ""),
             new Mask("^<short-id> \\S+ \\w+:\\S+ m1 \\w+ \\w+ <age> ago.*", "<a task of m1>"),
             new Mask(" \\|.*", " | <what it wrote>"));
 
     /** Returns true if the command changes nothing, so that it can be retried. */
-    public boolean onlyLooks() {
-        return is("(version|info|\\w+ (ls|ps|inspect|logs|services))\\b.*");
+    public boolean isReadOnly() {
+        return matches("(version|info|\\w+ (ls|ps|inspect|logs|services))\\b.*");
     }
 
     /** Returns true if the arguments after {@code docker} match the regular expression. */
-    public boolean is(String pattern) {
+    public boolean matches(String pattern) {
         return command.matches("docker (?:" + pattern + ")");
     }
 
     /** Returns a copy with different output. */
-    public RecordedCommand with(String other) {
-        return new RecordedCommand(command, other, exitCode);
+    public RecordedCommand withOutput(String newOutput) {
+        return new RecordedCommand(command, newOutput, exitCode);
     }
 
     /**
@@ -76,20 +76,20 @@ public record RecordedCommand(String command, String output, int exitCode) {
      * the padding that depends on them.
      */
     public String masked() {
-        String text = masked(text(output.lines().map(line -> line.strip().replaceAll("\\s+", " "))
-                .filter(line -> !line.isEmpty())), MASKS);
-        if (is("node (ls|inspect).*")) {
-            text = masked(text, OF_NODES);
+        String text = masked(joinLines(output.lines().map(line -> line.strip().replaceAll("\\s+", " "))
+                .filter(line -> !line.isEmpty())), COMMON_MASKS);
+        if (matches("node (ls|inspect).*")) {
+            text = masked(text, NODE_MASKS);
         }
-        if (is("(service|stack) (ps|logs) .*") && !is("service ps g")) {
-            text = masked(text, List.of(PLACE));
+        if (matches("(service|stack) (ps|logs) .*") && !matches("service ps g")) {
+            text = masked(text, List.of(NODE_NAME_MASK));
         }
-        if (is("service logs .*|node ps .*") || (is("service ps .*") && text.contains("redis:bad"))) {
-            text = text(masked(text, OF_A_CRASH_LOOP).lines().distinct().sorted());
+        if (matches("service logs .*|node ps .*") || (matches("service ps .*") && text.contains("redis:bad"))) {
+            text = joinLines(masked(text, CRASH_LOOP_MASKS).lines().distinct().sorted());
         }
-        if (is("stack deploy .*|service ps job1")) {
+        if (matches("stack deploy .*|service ps job1")) {
             // The client prints these in hash table order or in id order.
-            text = text(text.lines().sorted());
+            text = joinLines(text.lines().sorted());
         }
         return text + "[exit " + exitCode + "]\n";
     }
@@ -97,12 +97,12 @@ public record RecordedCommand(String command, String output, int exitCode) {
     private static String masked(String text, List<Mask> masks) {
         String masked = text;
         for (Mask mask : masks) {
-            masked = mask.what.matcher(masked).replaceAll(mask.word);
+            masked = mask.pattern.matcher(masked).replaceAll(mask.replacement);
         }
         return masked;
     }
 
-    static String text(Stream<String> lines) {
+    static String joinLines(Stream<String> lines) {
         return lines.map(line -> line + "\n").collect(Collectors.joining());
     }
 }

@@ -15,18 +15,18 @@ public record SwarmTranscript(List<RecordedCommand> exchanges, List<Difference> 
     private static final Pattern EXCHANGE = Pattern.compile("(?ms)^\\$ (.*?)\n(.*?)^\\[exit (\\d+)]");
 
     /** One paragraph of {@code differences.txt}; that file documents the format. */
-    public record Difference(List<String> inManual, List<String> commands, Pattern recorded, String instead) {
+    public record Difference(List<String> manualExcerpts, List<String> commands, Pattern recorded, String replacement) {
 
         private static Difference parse(String paragraph) {
-            String recorded = marked(paragraph, "- ")
+            String recorded = linesWithPrefix(paragraph, "- ")
                     .map(line -> line.equals("...") ? "(?:.*\n)*?" : Pattern.quote(line + "\n"))
                     .collect(Collectors.joining("", "(?m)^", ""));
-            return new Difference(marked(paragraph, "> ").toList(), marked(paragraph, "$ ").toList(),
-                    Pattern.compile(recorded), RecordedCommand.text(marked(paragraph, "+ ")));
+            return new Difference(linesWithPrefix(paragraph, "> ").toList(), linesWithPrefix(paragraph, "$ ").toList(),
+                    Pattern.compile(recorded), RecordedCommand.joinLines(linesWithPrefix(paragraph, "+ ")));
         }
 
-        private static Stream<String> marked(String paragraph, String mark) {
-            return paragraph.lines().filter(line -> line.startsWith(mark)).map(line -> line.substring(mark.length()));
+        private static Stream<String> linesWithPrefix(String paragraph, String prefix) {
+            return paragraph.lines().filter(line -> line.startsWith(prefix)).map(line -> line.substring(prefix.length()));
         }
     }
 
@@ -36,8 +36,8 @@ public record SwarmTranscript(List<RecordedCommand> exchanges, List<Difference> 
                 .replaceAll("\\bh([45])\\b", "w$1");
         return new SwarmTranscript(
                 EXCHANGE.matcher(recorded).results()
-                        .map(found -> new RecordedCommand(found.group(1), found.group(2),
-                                Integer.parseInt(found.group(3))))
+                        .map(match -> new RecordedCommand(match.group(1), match.group(2),
+                                Integer.parseInt(match.group(3))))
                         .toList(),
                 Stream.of(GoldenText.read("swarm/differences.txt").split("\n\n")).map(Difference::parse).toList());
     }
@@ -47,7 +47,7 @@ public record SwarmTranscript(List<RecordedCommand> exchanges, List<Difference> 
         String text = recorded.masked();
         for (Difference difference : differences) {
             if (difference.commands.contains(recorded.command())) {
-                text = difference.recorded.matcher(text).replaceFirst(Matcher.quoteReplacement(difference.instead));
+                text = difference.recorded.matcher(text).replaceFirst(Matcher.quoteReplacement(difference.replacement));
             }
         }
         return text;

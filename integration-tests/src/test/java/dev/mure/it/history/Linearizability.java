@@ -20,15 +20,15 @@ import java.util.stream.Collectors;
 public final class Linearizability {
 
     /** A search state: the operations linearized so far, and the resulting register value. */
-    private record Point(BitSet done, long value) {}
+    private record SearchState(BitSet linearized, long value) {}
 
     private final List<RegisterOperation> operations;
-    private final Set<Point> seen = new HashSet<>();
-    private Point furthest;
+    private final Set<SearchState> visited = new HashSet<>();
+    private SearchState furthest;
 
     private Linearizability(List<RegisterOperation> operations, long initial) {
         this.operations = operations.stream().sorted(Comparator.comparingLong(RegisterOperation::invoked)).toList();
-        this.furthest = new Point(new BitSet(), initial);
+        this.furthest = new SearchState(new BitSet(), initial);
     }
 
     /**
@@ -42,26 +42,26 @@ public final class Linearizability {
     }
 
     private Optional<String> search() {
-        Deque<Point> open = new ArrayDeque<>();
-        open.push(furthest);
-        seen.add(furthest);
-        while (!open.isEmpty()) {
-            Point point = open.pop();
-            if (point.done.cardinality() > furthest.done.cardinality()) {
-                furthest = point;
+        Deque<SearchState> stack = new ArrayDeque<>();
+        stack.push(furthest);
+        visited.add(furthest);
+        while (!stack.isEmpty()) {
+            SearchState state = stack.pop();
+            if (state.linearized.cardinality() > furthest.linearized.cardinality()) {
+                furthest = state;
             }
-            List<Integer> next = candidates(point.done);
-            if (next.stream().noneMatch(index -> operations.get(index).call().certain())) {
+            List<Integer> next = candidates(state.linearized);
+            if (next.stream().noneMatch(index -> operations.get(index).call().confirmed())) {
                 return Optional.empty();
             }
             for (int index : next.reversed()) {
-                long value = operations.get(index).call().after(point.value);
+                long value = operations.get(index).call().applyTo(state.value);
                 if (value != RegisterOperation.IMPOSSIBLE) {
-                    BitSet done = (BitSet) point.done.clone();
-                    done.set(index);
-                    Point following = new Point(done, value);
-                    if (seen.add(following)) {
-                        open.push(following);
+                    BitSet linearized = (BitSet) state.linearized.clone();
+                    linearized.set(index);
+                    SearchState successor = new SearchState(linearized, value);
+                    if (visited.add(successor)) {
+                        stack.push(successor);
                     }
                 }
             }
@@ -73,25 +73,25 @@ public final class Linearizability {
      * Returns the operations that may be linearized next: the remaining ones that were invoked before any remaining one
      * returned.
      */
-    private List<Integer> candidates(BitSet done) {
+    private List<Integer> candidates(BitSet linearized) {
         List<Integer> candidates = new ArrayList<>();
-        long firstAnswer = Long.MAX_VALUE;
-        for (int index = done.nextClearBit(0); index < operations.size(); index = done.nextClearBit(index + 1)) {
+        long earliestReturn = Long.MAX_VALUE;
+        for (int index = linearized.nextClearBit(0); index < operations.size(); index = linearized.nextClearBit(index + 1)) {
             RegisterOperation operation = operations.get(index);
-            if (operation.invoked() > firstAnswer) {
+            if (operation.invoked() > earliestReturn) {
                 break;
             }
             candidates.add(index);
-            firstAnswer = Math.min(firstAnswer, operation.returned());
+            earliestReturn = Math.min(earliestReturn, operation.returned());
         }
         return candidates;
     }
 
     private String explanation() {
-        return furthest.done.cardinality() + " of " + operations.size()
+        return furthest.linearized.cardinality() + " of " + operations.size()
                 + " operations can be put in order; then the register holds "
                 + furthest.value + ", and the next can only be one of: "
-                + candidates(furthest.done).stream().map(index -> operations.get(index).toString())
+                + candidates(furthest.linearized).stream().map(index -> operations.get(index).toString())
                         .collect(Collectors.joining("; "));
     }
 }

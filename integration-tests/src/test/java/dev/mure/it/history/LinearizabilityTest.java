@@ -12,63 +12,63 @@ import org.junit.jupiter.api.Test;
 class LinearizabilityTest {
 
     @Test
-    void oneAfterTheOther() {
-        assertHolds(read(0, 0, 1), swap(0, 1, 2, 3), read(1, 4, 5), swap(1, 2, 6, 7), read(2, 8, 9));
+    void acceptsASequentialHistory() {
+        assertLinearizable(read(0, 0, 1), swap(0, 1, 2, 3), read(1, 4, 5), swap(1, 2, 6, 7), read(2, 8, 9));
     }
 
     @Test
-    void aReadDuringAWriteMaySeeEither() {
-        assertHolds(swap(0, 1, 0, 10), read(0, 1, 2), read(1, 3, 4));
-        assertHolds(swap(0, 1, 0, 10), read(1, 1, 2));
+    void readConcurrentWithAWriteMaySeeEitherValue() {
+        assertLinearizable(swap(0, 1, 0, 10), read(0, 1, 2), read(1, 3, 4));
+        assertLinearizable(swap(0, 1, 0, 10), read(1, 1, 2));
     }
 
     @Test
-    void noReadGoesBack() {
-        assertFails(swap(0, 1, 0, 10), read(1, 1, 2), read(0, 3, 4));
+    void detectsNonMonotonicReads() {
+        assertNotLinearizable(swap(0, 1, 0, 10), read(1, 1, 2), read(0, 3, 4));
     }
 
     @Test
-    void aStaleReadIsFound() {
-        assertFails(swap(0, 1, 0, 1), read(0, 2, 3));
+    void detectsAStaleRead() {
+        assertNotLinearizable(swap(0, 1, 0, 1), read(0, 2, 3));
     }
 
     @Test
-    void aLostWriteIsFound() {
-        assertFails(swap(0, 1, 0, 1), swap(0, 2, 2, 3), read(2, 4, 5));
+    void detectsALostWrite() {
+        assertNotLinearizable(swap(0, 1, 0, 1), swap(0, 2, 2, 3), read(2, 4, 5));
     }
 
     @Test
-    void onlyOneOfTwoThatExpectTheSameSucceeds() {
-        assertHolds(swap(0, 1, 0, 10), refused(0, 0, 10), read(1, 11, 12));
-        assertFails(swap(0, 1, 0, 10), swap(0, 2, 0, 10));
+    void onlyOneOfTwoSwapsWithTheSameExpectedValueSucceeds() {
+        assertLinearizable(swap(0, 1, 0, 10), rejected(0, 0, 10), read(1, 11, 12));
+        assertNotLinearizable(swap(0, 1, 0, 10), swap(0, 2, 0, 10));
     }
 
     @Test
-    void aRefusalNeedsAReason() {
-        assertFails(read(0, 0, 1), refused(0, 2, 3), read(0, 4, 5));
+    void detectsASpuriousRejection() {
+        assertNotLinearizable(read(0, 0, 1), rejected(0, 2, 3), read(0, 4, 5));
     }
 
     @Test
-    void aWriteWithoutAnswerMayTakeEffectLateOrNever() {
-        assertHolds(unanswered(0, 1, 0), read(0, 1, 2), read(0, 3, 4));
-        assertHolds(unanswered(0, 1, 0), read(0, 1, 2), read(1, 3, 4));
-        assertFails(unanswered(0, 1, 0), read(1, 1, 2), read(0, 3, 4));
-        assertFails(read(1, 0, 1), unanswered(0, 1, 2));
+    void unacknowledgedWriteMayTakeEffectLateOrNever() {
+        assertLinearizable(unacknowledged(0, 1, 0), read(0, 1, 2), read(0, 3, 4));
+        assertLinearizable(unacknowledged(0, 1, 0), read(0, 1, 2), read(1, 3, 4));
+        assertNotLinearizable(unacknowledged(0, 1, 0), read(1, 1, 2), read(0, 3, 4));
+        assertNotLinearizable(read(1, 0, 1), unacknowledged(0, 1, 2));
     }
 
     /** Generates histories of a correct register, with as many clients as any test uses. */
     @Test
-    void historiesOfAWorkingRegisterHold() {
+    void acceptsHistoriesOfACorrectRegister() {
         for (int seed = 0; seed < 200; seed++) {
-            assertThat(Linearizability.violation(working(new Random(seed), 400), 0)).as("seed %s", seed).isEmpty();
+            assertThat(Linearizability.violation(validHistory(new Random(seed), 400), 0)).as("seed %s", seed).isEmpty();
         }
     }
 
     @Test
-    void oneForgedReadIsFoundInALongHistory() {
+    void detectsOneForgedReadInALongHistory() {
         for (int seed = 0; seed < 100; seed++) {
             Random random = new Random(seed);
-            List<RegisterOperation> history = working(random, 400);
+            List<RegisterOperation> history = validHistory(random, 400);
             int forged = 200 + random.nextInt(100);
             while (!(history.get(forged).call() instanceof RegisterOperation.Read)) {
                 forged++;
@@ -81,67 +81,67 @@ class LinearizabilityTest {
         }
     }
 
-    private static List<RegisterOperation> working(Random random, int count) {
+    private static List<RegisterOperation> validHistory(Random random, int count) {
         List<RegisterOperation> history = new ArrayList<>();
-        long[] freeFrom = new long[6];
+        long[] idleFrom = new long[6];
         long value = 0;
         for (int i = 1; i <= count; i++) {
-            long moment = i * 100L;
-            int client = free(freeFrom, moment, random);
+            long time = i * 100L;
+            int client = pickIdleClient(idleFrom, time, random);
             if (client < 0) {
                 continue;
             }
-            long invoked = Math.max(freeFrom[client], moment - random.nextInt(300));
-            long returned = moment + random.nextInt(300);
-            freeFrom[client] = returned + 1;
+            long invoked = Math.max(idleFrom[client], time - random.nextInt(300));
+            long returned = time + random.nextInt(300);
+            idleFrom[client] = returned + 1;
             RegisterOperation.Call call = switch (random.nextInt(5)) {
                 case 0 -> new RegisterOperation.Swap(value, i, true);
-                case 1 -> new RegisterOperation.Refused(-i);
+                case 1 -> new RegisterOperation.Rejected(-i);
                 case 2 -> new RegisterOperation.Swap(value, i, false);
                 default -> new RegisterOperation.Read(value);
             };
-            if (!call.certain()) {
+            if (!call.confirmed()) {
                 returned = Long.MAX_VALUE;
             }
-            boolean takesEffect = call instanceof RegisterOperation.Swap && (call.certain() || random.nextBoolean());
+            boolean takesEffect = call instanceof RegisterOperation.Swap && (call.confirmed() || random.nextBoolean());
             value = takesEffect ? i : value;
             history.add(new RegisterOperation(client, call, invoked, returned));
         }
         return history;
     }
 
-    private static int free(long[] freeFrom, long moment, Random random) {
-        List<Integer> free = new ArrayList<>();
-        for (int client = 0; client < freeFrom.length; client++) {
-            if (freeFrom[client] <= moment) {
-                free.add(client);
+    private static int pickIdleClient(long[] idleFrom, long time, Random random) {
+        List<Integer> idle = new ArrayList<>();
+        for (int client = 0; client < idleFrom.length; client++) {
+            if (idleFrom[client] <= time) {
+                idle.add(client);
             }
         }
-        Collections.shuffle(free, random);
-        return free.isEmpty() ? -1 : free.getFirst();
+        Collections.shuffle(idle, random);
+        return idle.isEmpty() ? -1 : idle.getFirst();
     }
 
-    private static RegisterOperation read(long seen, long invoked, long returned) {
-        return new RegisterOperation(0, new RegisterOperation.Read(seen), invoked, returned);
+    private static RegisterOperation read(long observed, long invoked, long returned) {
+        return new RegisterOperation(0, new RegisterOperation.Read(observed), invoked, returned);
     }
 
     private static RegisterOperation swap(long expected, long next, long invoked, long returned) {
         return new RegisterOperation(0, new RegisterOperation.Swap(expected, next, true), invoked, returned);
     }
 
-    private static RegisterOperation refused(long expected, long invoked, long returned) {
-        return new RegisterOperation(0, new RegisterOperation.Refused(expected), invoked, returned);
+    private static RegisterOperation rejected(long expected, long invoked, long returned) {
+        return new RegisterOperation(0, new RegisterOperation.Rejected(expected), invoked, returned);
     }
 
-    private static RegisterOperation unanswered(long expected, long next, long invoked) {
+    private static RegisterOperation unacknowledged(long expected, long next, long invoked) {
         return new RegisterOperation(0, new RegisterOperation.Swap(expected, next, false), invoked, Long.MAX_VALUE);
     }
 
-    private static void assertHolds(RegisterOperation... operations) {
+    private static void assertLinearizable(RegisterOperation... operations) {
         assertThat(Linearizability.violation(Arrays.asList(operations), 0)).isEmpty();
     }
 
-    private static void assertFails(RegisterOperation... operations) {
+    private static void assertNotLinearizable(RegisterOperation... operations) {
         assertThat(Linearizability.violation(Arrays.asList(operations), 0)).isPresent();
     }
 }

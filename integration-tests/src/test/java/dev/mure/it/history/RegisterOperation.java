@@ -17,24 +17,24 @@ public record RegisterOperation(int client, Call call, long invoked, long return
          * Returns the register's value after this call, given its value before; {@link #IMPOSSIBLE} if the call's
          * result contradicts that value.
          */
-        long after(long before);
+        long applyTo(long before);
 
         /** Returns true if the call definitely took place, because the client received a response. */
-        boolean certain();
+        boolean confirmed();
     }
 
     /** A sentinel that no register ever holds. */
     public static final long IMPOSSIBLE = Long.MIN_VALUE;
 
     /** A read that returned a value. */
-    public record Read(long seen) implements Call {
+    public record Read(long observed) implements Call {
         @Override
-        public long after(long before) {
-            return before == seen ? before : IMPOSSIBLE;
+        public long applyTo(long before) {
+            return before == observed ? before : IMPOSSIBLE;
         }
 
         @Override
-        public boolean certain() {
+        public boolean confirmed() {
             return true;
         }
     }
@@ -45,22 +45,22 @@ public record RegisterOperation(int client, Call call, long invoked, long return
      * @param confirmed true if it was acknowledged; without a response, it may have taken effect, may do so later, or
      *     may never
      */
-    public record Swap(long expected, long next, boolean certain) implements Call {
+    public record Swap(long expected, long next, boolean confirmed) implements Call {
         @Override
-        public long after(long before) {
+        public long applyTo(long before) {
             return before == expected ? next : IMPOSSIBLE;
         }
     }
 
     /** A compare-and-swap that was rejected because the register held a different value. */
-    public record Refused(long expected) implements Call {
+    public record Rejected(long expected) implements Call {
         @Override
-        public long after(long before) {
+        public long applyTo(long before) {
             return before == expected ? IMPOSSIBLE : before;
         }
 
         @Override
-        public boolean certain() {
+        public boolean confirmed() {
             return true;
         }
     }

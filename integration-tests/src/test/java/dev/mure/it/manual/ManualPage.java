@@ -27,21 +27,21 @@ record ManualPage(String text) {
     }
 
     /** Returns the page without the sections whose headings end with the suffix. */
-    ManualPage without(String words) {
-        return sections(heading -> !heading.endsWith(words));
+    ManualPage without(String suffix) {
+        return filterSections(heading -> !heading.endsWith(suffix));
     }
 
     /** Returns only the sections with the given heading. */
     ManualPage only(String heading) {
-        return sections(line -> line.endsWith("# " + heading));
+        return filterSections(line -> line.endsWith("# " + heading));
     }
 
-    private ManualPage sections(Predicate<String> heading) {
-        List<String> all = List.of(text.split("(?m)^(?=##+ )"));
-        List<String> kept =
-                all.stream().filter(section -> heading.test(section.lines().findFirst().orElse(""))).toList();
-        assertThat(kept).as("the page has such a section, and others").isNotEmpty().hasSizeLessThan(all.size());
-        return new ManualPage(String.join("", kept));
+    private ManualPage filterSections(Predicate<String> heading) {
+        List<String> sections = List.of(text.split("(?m)^(?=##+ )"));
+        List<String> selected =
+                sections.stream().filter(section -> heading.test(section.lines().findFirst().orElse(""))).toList();
+        assertThat(selected).as("the page has such a section, and others").isNotEmpty().hasSizeLessThan(sections.size());
+        return new ManualPage(String.join("", selected));
     }
 
     List<ManualStep> steps() {

@@ -13,35 +13,35 @@ import java.util.List;
 /** Runs the commands of a manual page from top to bottom, in one shell that starts in an empty directory. */
 final class ManualShell {
 
-    private static final Duration LIMIT = Duration.ofMinutes(10);
+    private static final Duration TIMEOUT = Duration.ofMinutes(10);
 
     private ManualShell() {}
 
     /**
      * Runs the steps and checks their output. Stops at the first step whose exit code differs from the documented one.
      */
-    static void type(MureCli reader, List<ManualStep> steps) throws IOException {
+    static void run(MureCli cli, List<ManualStep> steps) throws IOException {
         try (TestFolder directory = TestFolder.create()) {
-            Path seen = directory.folder("seen");
+            Path results = directory.folder("seen");
             StringBuilder script =
                     new StringBuilder("export no_proxy=localhost; cd " + directory.folder("empty") + "\n");
             for (int i = 0; i < steps.size(); i++) {
                 ManualStep step = steps.get(i);
-                script.append("{ %s\n} >%s 2>&1\n".formatted(step.command(), seen.resolve(i + ".out")))
-                        .append("code=$?; echo $code >%s\n".formatted(seen.resolve(i + ".code")))
+                script.append("{ %s\n} >%s 2>&1\n".formatted(step.command(), results.resolve(i + ".out")))
+                        .append("code=$?; echo $code >%s\n".formatted(results.resolve(i + ".code")))
                         .append("[ $code = %d ] || exit 1\n".formatted(step.exitCode()));
             }
-            Path file = Files.writeString(seen.resolve("typed.sh"), script);
+            Path file = Files.writeString(results.resolve("typed.sh"), script);
 
-            String trouble = reader.startTyping(". " + file).await(LIMIT).err();
+            String errors = cli.startTyping(". " + file).await(TIMEOUT).err();
 
-            assertThat(trouble).as("what the shell says").isEmpty();
+            assertThat(errors).as("what the shell says").isEmpty();
             for (int i = 0; i < steps.size(); i++) {
                 ManualStep step = steps.get(i);
-                String output = Files.readString(seen.resolve(i + ".out"));
-                assertThat(Files.readString(seen.resolve(i + ".code")).strip())
+                String output = Files.readString(results.resolve(i + ".out"));
+                assertThat(Files.readString(results.resolve(i + ".code")).strip())
                         .as("exit code of%n$ %s%n%s", step.command(), output).isEqualTo("" + step.exitCode());
-                step.assertShownIn(output);
+                step.assertOutput(output);
             }
         }
     }

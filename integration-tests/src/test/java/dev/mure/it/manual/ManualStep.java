@@ -12,12 +12,12 @@ import java.util.regex.Pattern;
  *
  * @param expectedLines the lines below the command: an excerpt of its output, in which {@code …} matches any text
  */
-record ManualStep(String command, List<String> shown) {
+record ManualStep(String command, List<String> expectedLines) {
 
     private static final Pattern EXIT_CODE = Pattern.compile("# exit code (\\d+)$");
 
     ManualStep {
-        shown = List.copyOf(shown);
+        expectedLines = List.copyOf(expectedLines);
     }
 
     int exitCode() {
@@ -26,13 +26,13 @@ record ManualStep(String command, List<String> shown) {
     }
 
     /** Asserts that the output contains all expected lines, in order. */
-    void assertShownIn(String output) {
+    void assertOutput(String output) {
         Iterator<String> printed = output.lines().map(ManualStep::masked).iterator();
-        for (String line : shown) {
-            Pattern wanted = Pattern.compile(Pattern.quote(masked(line)).replace("…", "\\E.*\\Q"));
+        for (String line : expectedLines) {
+            Pattern expected = Pattern.compile(Pattern.quote(masked(line)).replace("…", "\\E.*\\Q"));
             boolean found = false;
             while (!found && printed.hasNext()) {
-                found = wanted.matcher(printed.next()).matches();
+                found = expected.matcher(printed.next()).matches();
             }
             assertThat(found).as("the page shows \"%s\" of%n$ %s%n%s", line, command, output).isTrue();
         }

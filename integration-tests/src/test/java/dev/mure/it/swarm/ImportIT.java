@@ -34,10 +34,10 @@ import org.junit.jupiter.api.io.TempDir;
 class ImportIT {
 
     private static final RealSwarm SWARM = new RealSwarm();
-    private static final Duration LIMIT = Duration.ofMinutes(3);
+    private static final Duration TIMEOUT = Duration.ofMinutes(3);
     private static final List<String> NODES = List.of(MANAGER, WORKER);
-    private static final int DB = 7001;
-    private static final String SHOP = """
+    private static final int DB_PORT = 7001;
+    private static final String SHOP_COMPOSE_FILE = """
             version: "3.8"
             services:
               db:
@@ -63,7 +63,7 @@ class ImportIT {
             """;
 
     @RegisterExtension
-    static final SharedCluster SHARED = SharedCluster.of(ClusterShape.of(3, 2), SWARM::runtime, SWARM::network);
+    static final SharedCluster SHARED = SharedCluster.of(ClusterShape.of(3, 2), SWARM::start, SWARM::network);
 
     private final LocalCluster cluster = SHARED.get();
     private final MureCli mure = cluster.cli();
@@ -72,26 +72,26 @@ class ImportIT {
     Path directory;
 
     @Test
-    void aStackMovesWithItsDataAndPortsAndComesBack() throws IOException {
+    void stackMigratesWithItsDataAndPortsAndMigratesBack() throws IOException {
         deployShop();
         String specs = specs();
-        String runs = SWARM.docker("service ps -q migrate");
+        String jobTasks = SWARM.docker("service ps -q migrate");
         write("in-swarm");
 
-        CliResult refused = move("shop");
-        assertThat(refused.exitCode()).as("%s", refused).isEqualTo(1);
+        CliResult rejected = runImport("shop");
+        assertThat(rejected.exitCode()).as("%s", rejected).isEqualTo(1);
         assertThat(mure.run("service", "ls", "-q").succeeded()).isEmpty();
-        assertThat(refused.err().lines()).hasSize(2).endsWith("mure: nothing was changed");
-        mure.type(refused.err().replaceAll("(?s).*(mure secret create .*) FILE.*", "$1 ")
+        assertThat(rejected.err().lines()).hasSize(2).endsWith("mure: nothing was changed");
+        mure.type(rejected.err().replaceAll("(?s).*(mure secret create .*) FILE.*", "$1 ")
                 + directory.resolve("more.conf"))
                 .succeeded();
-        assertThat(move("--plan", "shop").succeeded()).containsPattern("shop_db +2 +a1, a2 +7001 +data-")
+        assertThat(runImport("--plan", "shop").succeeded()).containsPattern("shop_db +2 +a1, a2 +7001 +data-")
                 .endsWith("No blockers found.\n");
         assertThat(specs()).isEqualTo(specs);
 
-        moveThroughFaults();
+        importWithFaults();
 
-        assertKept("in-swarm");
+        assertPreserved("in-swarm");
         assertThat(SWARM.services()).contains("shop_db=0/0", "shop_web=0/0");
         assertThat(SWARM.docker("service ls --format {{.Ports}}")).doesNotContain("8080");
         NODES.forEach(node -> assertThat(SWARM.redis(node, 8080, "ping")).isEqualTo("PONG"));
@@ -99,17 +99,17 @@ class ImportIT {
                 .contains("PONG");
         assertThat(mure.run("stack", "ls").succeeded()).containsPattern("shop +2");
         assertThat(mure.run("service", "ps", "-q", "migrate").succeeded()).isEmpty();
-        assertThat(move("shop").succeeded()).isEqualTo("Nothing to move.\n");
+        assertThat(runImport("shop").succeeded()).isEqualTo("Nothing to move.\n");
         write("in-mure");
 
-        killWhen(() -> SWARM.docker("service ls --format {{.Ports}}").contains("8080"), "--back", "shop");
-        move("--back", "shop").succeeded();
+        killImportWhen(() -> SWARM.docker("service ls --format {{.Ports}}").contains("8080"), "--back", "shop");
+        runImport("--back", "shop").succeeded();
 
-        assertKept("in-swarm");
-        assertKept("in-mure");
+        assertPreserved("in-swarm");
+        assertPreserved("in-mure");
         assertThat(specs()).isEqualTo(specs);
         assertThat(SWARM.docker("service ps -q shop_db").lines()).as("started once").hasSize(2);
-        assertThat(SWARM.docker("service ps -q migrate")).isEqualTo(runs);
+        assertThat(SWARM.docker("service ps -q migrate")).isEqualTo(jobTasks);
         assertThat(mure.run("service", "ls", "-q").succeeded()).isEmpty();
         assertThat(mure.run("network", "ls").succeeded()).doesNotContain("shop_default");
     }
@@ -117,7 +117,7 @@ class ImportIT {
     private void deployShop() throws IOException {
         Files.writeString(directory.resolve("redis.conf"), "dir /data\nappendonly yes\ninclude /run/secrets/more\n");
         Files.writeString(directory.resolve("more.conf"), "protected-mode no\n");
-        Path file = Files.writeString(directory.resolve("shop.yml"), SHOP.replace("WORKER", SWARM.nodeId(WORKER)));
+        Path file = Files.writeString(directory.resolve("shop.yml"), SHOP_COMPOSE_FILE.replace("WORKER", SWARM.nodeId(WORKER)));
         SWARM.docker("node update --label-add zone=east " + SWARM.nodeId(WORKER));
         SWARM.docker("stack deploy --resolve-image never -c " + file + " shop");
         SWARM.docker("service create -d --no-resolve-image --name migrate --mode replicated-job --network shop_default"
@@ -129,18 +129,18 @@ class ImportIT {
      * Kills the command while Mure prepares the tasks and again while Swarm stops its tasks, then kills the leader
      * while Mure starts them.
      */
-    private void moveThroughFaults() {
-        killWhen(() -> SWARM.docker("ps -a --filter label=dev.mure.task").contains("shop_db"), "shop");
-        killWhen(() -> specs().contains("mure.parked"), "shop");
-        RunningCli last = SWARM.startImport(mure, "shop");
-        awaitIn(last, () -> last.written().contains("starting in Mure"));
+    private void importWithFaults() {
+        killImportWhen(() -> SWARM.docker("ps -a --filter label=dev.mure.task").contains("shop_db"), "shop");
+        killImportWhen(() -> specs().contains("mure.parked"), "shop");
+        RunningCli lastImport = SWARM.startImport(mure, "shop");
+        awaitConditionOrExit(lastImport, () -> lastImport.written().contains("starting in Mure"));
         ManagerNode leader = cluster.awaitLeader();
         leader.process().kill();
-        assertThat(last.await(LIMIT).succeeded()).endsWith("running in Mure\n");
+        assertThat(lastImport.await(TIMEOUT).succeeded()).endsWith("running in Mure\n");
     }
 
     @Test
-    void whatDoesNotComeUpGoesBackByItself() {
+    void rollsBackAServiceThatFailsToStart() {
         mure.piping("no-such-setting 1\n").run("secret", "create", "settings", "-").succeeded();
         mure.piping("port 7002\nprotected-mode no\ndir /data\nappendonly yes\n")
                 .type(DockerEngine.client() + " --host " + SWARM.address(MANAGER) + " secret create settings -")
@@ -149,32 +149,32 @@ class ImportIT {
                 + " --restart-delay 100ms --restart-max-attempts 1 --mount source=cache,target=/data --constraint node.id=="
                 + SWARM.nodeId(WORKER) + " redis:3.0.6 /usr/bin/redis-server /run/secrets/settings");
         SWARM.awaitServices("cache=1/1");
-        awaitAnswer(WORKER, 7002, "set before yes", "OK");
+        awaitReply(WORKER, 7002, "set before yes", "OK");
 
-        CliResult failed = move("cache");
+        CliResult failed = runImport("cache");
 
         assertThat(failed.exitCode()).as("%s", failed).isEqualTo(11);
         assertThat(failed.err()).contains("cache.1: ", "no-such-setting", "rolled back");
-        awaitAnswer(WORKER, 7002, "get before", "yes");
+        awaitReply(WORKER, 7002, "get before", "yes");
         assertThat(mure.run("service", "ls", "-q").succeeded()).isEmpty();
         assertThat(mure.run("import", "--from", SWARM.address(WORKER)).err()).contains("is a worker");
     }
 
-    private CliResult move(String... arguments) {
-        return SWARM.startImport(mure, arguments).await(LIMIT);
+    private CliResult runImport(String... arguments) {
+        return SWARM.startImport(mure, arguments).await(TIMEOUT);
     }
 
-    private void killWhen(BooleanSupplier reached, String... arguments) {
+    private void killImportWhen(BooleanSupplier condition, String... arguments) {
         RunningCli command = SWARM.startImport(mure, arguments);
-        awaitIn(command, reached);
+        awaitConditionOrExit(command, condition);
         command.kill();
-        CliResult end = command.await(LIMIT);
-        assertThat(end.err()).as("%s", end).isEmpty();
+        CliResult result = command.await(TIMEOUT);
+        assertThat(result.err()).as("%s", result).isEmpty();
     }
 
-    private static void awaitIn(RunningCli command, BooleanSupplier reached) {
-        CommandWaits.awaiting("the import gets that far").atMost(LIMIT).pollInterval(Duration.ofMillis(200))
-                .until(() -> !command.isAlive() || reached.getAsBoolean());
+    private static void awaitConditionOrExit(RunningCli command, BooleanSupplier condition) {
+        CommandWaits.awaiting("the import gets that far").atMost(TIMEOUT).pollInterval(Duration.ofMillis(200))
+                .until(() -> !command.isAlive() || condition.getAsBoolean());
     }
 
     private static String specs() {
@@ -186,15 +186,15 @@ class ImportIT {
      * key.
      */
     private static void write(String key) {
-        NODES.forEach(node -> awaitAnswer(node, DB, "set " + key + " " + node, "OK"));
+        NODES.forEach(node -> awaitReply(node, DB_PORT, "set " + key + " " + node, "OK"));
     }
 
-    private static void assertKept(String key) {
-        NODES.forEach(node -> awaitAnswer(node, DB, "get " + key, node));
+    private static void assertPreserved(String key) {
+        NODES.forEach(node -> awaitReply(node, DB_PORT, "get " + key, node));
     }
 
-    private static void awaitAnswer(String node, int port, String question, String answer) {
-        CommandWaits.awaiting(question)
-                .untilAsserted(() -> assertThat(SWARM.redis(node, port, question)).isEqualTo(answer));
+    private static void awaitReply(String node, int port, String command, String reply) {
+        CommandWaits.awaiting(command)
+                .untilAsserted(() -> assertThat(SWARM.redis(node, port, command)).isEqualTo(reply));
     }
 }

@@ -26,8 +26,8 @@ public final class RealSwarm {
     private final EngineHosts hosts = new EngineHosts(MANAGER, WORKER);
 
     /** Starts the engines, forms the swarm, and returns the runtime for the agents. */
-    public AgentRuntime runtime() {
-        AgentRuntime runtime = hosts.runtime();
+    public AgentRuntime start() {
+        AgentRuntime runtime = hosts.start();
         try {
             List.of(MANAGER, WORKER).forEach(hosts::shareMounts);
             String address = network().host(MANAGER).address();
@@ -51,12 +51,12 @@ public final class RealSwarm {
     }
 
     /** Runs the Docker CLI against the manager, with space-separated arguments. */
-    public String docker(String words) {
-        return docker(MANAGER, words);
+    public String docker(String commandLine) {
+        return docker(MANAGER, commandLine);
     }
 
-    String docker(String node, String words) {
-        return run(List.of(DockerEngine.client().toString(), "--host", address(node)), words);
+    String docker(String node, String commandLine) {
+        return run(List.of(DockerEngine.client().toString(), "--host", address(node)), commandLine);
     }
 
     public String nodeId(String node) {
@@ -64,9 +64,9 @@ public final class RealSwarm {
     }
 
     /** Sends a command from an external host to the Redis on a node's port, and returns the reply. */
-    public String redis(String node, int port, String words) {
+    public String redis(String node, int port, String commandLine) {
         return run(network().host("visitors").launcher(),
-                "timeout 10 redis-cli -h " + network().host(node).address() + " -p " + port + " " + words);
+                "timeout 10 redis-cli -h " + network().host(node).address() + " -p " + port + " " + commandLine);
     }
 
     /** Waits until the services have the given replica counts, such as {@code web=2/2}. */
@@ -85,7 +85,7 @@ public final class RealSwarm {
                 .toArray(String[]::new));
     }
 
-    private static String run(List<String> program, String words) {
-        return SystemCommand.run(Stream.concat(program.stream(), Stream.of(words.split(" "))).toList());
+    private static String run(List<String> program, String commandLine) {
+        return SystemCommand.run(Stream.concat(program.stream(), Stream.of(commandLine.split(" "))).toList());
     }
 }

@@ -23,35 +23,35 @@ import org.junit.jupiter.api.Test;
 class AgentRestartedIT {
 
     /** Echoes each line in upper case. */
-    private static final String SHOUT = """
+    private static final String ECHO_SCRIPT = """
             exec perl -MIO::Socket::INET -e '
                 $door = IO::Socket::INET->new(Listen => 9, LocalPort => $ENV{PORT}, ReuseAddr => 1) or die;
                 while ($client = $door->accept) { next if fork; print $client uc while <$client>; exit }'""";
 
     @Test
-    void connectionsToPublishedPortsGoOn() throws Exception {
+    void connectionsToPublishedPortsSurviveARestart() throws Exception {
         try (LocalCluster cluster = LocalCluster.start(ClusterShape.of(1, 1), new AgentRuntime.Processes())) {
             TestImages.addTo(cluster);
             cluster.agent("a1").terminate();
             MureProcess agent = cluster.asService(cluster.agent("a1"));
             agent.start();
             int port = FreePorts.next();
-            cluster.cli().run("service", "create", "--name", "shout", "--publish", port + ":80", "steered:1", SHOUT)
+            cluster.cli().run("service", "create", "--name", "shout", "--publish", port + ":80", "steered:1", ECHO_SCRIPT)
                     .succeeded();
-            await().atMost(LocalCluster.SETTLE_LIMIT).ignoreExceptions().until(() -> ask(port), "HELLO"::equals);
+            await().atMost(LocalCluster.SETTLE_LIMIT).ignoreExceptions().until(() -> sendHello(port), "HELLO"::equals);
 
-            ProcessHandle passingOn = ProcessHandle.of(agent.pid()).orElseThrow().children().findFirst().orElseThrow();
-            try (Socket open = connect(port)) {
-                assertThat(say(open, "before")).isEqualTo("BEFORE");
+            ProcessHandle oldProxyProcess = ProcessHandle.of(agent.pid()).orElseThrow().children().findFirst().orElseThrow();
+            try (Socket connection = connect(port)) {
+                assertThat(exchange(connection, "before")).isEqualTo("BEFORE");
                 agent.terminate();
                 assertThat(agent.awaitExit()).isZero();
-                assertThat(say(open, "while it is away")).isEqualTo("WHILE IT IS AWAY");
+                assertThat(exchange(connection, "while it is away")).isEqualTo("WHILE IT IS AWAY");
                 agent.start();
-                await().atMost(LocalCluster.SETTLE_LIMIT).ignoreExceptions().until(() -> ask(port), "HELLO"::equals);
-                assertThat(say(open, "after")).isEqualTo("AFTER");
-                assertThat(passingOn.isAlive()).isTrue();
+                await().atMost(LocalCluster.SETTLE_LIMIT).ignoreExceptions().until(() -> sendHello(port), "HELLO"::equals);
+                assertThat(exchange(connection, "after")).isEqualTo("AFTER");
+                assertThat(oldProxyProcess.isAlive()).isTrue();
             }
-            await("the end of the process before").atMost(LocalCluster.SETTLE_LIMIT).until(() -> !passingOn.isAlive());
+            await("the end of the process before").atMost(LocalCluster.SETTLE_LIMIT).until(() -> !oldProxyProcess.isAlive());
             agent.terminate();
         }
     }
@@ -60,13 +60,13 @@ class AgentRestartedIT {
         return new Socket(InetAddress.getLoopbackAddress(), port);
     }
 
-    private static String ask(int port) throws IOException {
+    private static String sendHello(int port) throws IOException {
         try (Socket socket = connect(port)) {
-            return say(socket, "hello");
+            return exchange(socket, "hello");
         }
     }
 
-    private static String say(Socket socket, String line) throws IOException {
+    private static String exchange(Socket socket, String line) throws IOException {
         socket.setSoTimeout((int) LocalCluster.SETTLE_LIMIT.toMillis());
         socket.getOutputStream().write((line + "\n").getBytes(StandardCharsets.US_ASCII));
         return new BufferedReader(new InputStreamReader(socket.getInputStream(), StandardCharsets.US_ASCII)).readLine();

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.mure.it.SharedCluster;
-import dev.mure.it.cluster.ThirdParty;
+import dev.mure.it.cluster.ThirdPartyTools;
 import dev.mure.lab.ClusterShape;
 import dev.mure.lab.LocalCluster;
 import dev.mure.lab.MureCli;
@@ -30,11 +30,11 @@ class ContainerNamesIT {
     private static final EngineHosts HOSTS = new EngineHosts("m1", "w2");
 
     @RegisterExtension
-    static final SharedCluster SHARED = SharedCluster.of(ClusterShape.of(1, 0), HOSTS::runtime, HOSTS::network);
+    static final SharedCluster SHARED = SharedCluster.of(ClusterShape.of(1, 0), HOSTS::start, HOSTS::network);
 
     private final LocalCluster cluster = SHARED.get();
-    private final MureCli manager = at("m1");
-    private final MureCli worker = at("w2");
+    private final MureCli manager = cliOn("m1");
+    private final MureCli worker = cliOn("w2");
 
     @BeforeAll
     static void startAgents() {
@@ -42,7 +42,7 @@ class ContainerNamesIT {
         SHARED.get().join("w2");
     }
 
-    private MureCli at(String node) {
+    private MureCli cliOn(String node) {
         return cluster.cli().with("DOCKER_HOST",
                 "unix://" + cluster.manager("m1").dataDir().resolveSibling(node).resolve("docker.sock"));
     }
@@ -51,7 +51,7 @@ class ContainerNamesIT {
     void containersResolveServicesAndAreResolvedFromOtherNodes(@TempDir Path directory) throws IOException {
         // Compose creates the container in the network whose key sorts first, but the default route is in the network
         // whose name sorts first.
-        String compose = ThirdParty.program("docker-compose") + " -p names -f "
+        String compose = ThirdPartyTools.program("docker-compose") + " -p names -f "
                 + Files.writeString(directory.resolve("names.yml"), """
                         services: {cache: {image: "redis:3.0.6", networks: [mixed, own]}}
                         networks: {mixed: {external: true}, own: {name: a}}
@@ -80,14 +80,14 @@ class ContainerNamesIT {
         manager.type("docker service rm api && docker network rm mixed").succeeded();
     }
 
-    private static void awaitPing(MureCli node, String from, String host, String answer) {
+    private static void awaitPing(MureCli node, String from, String host, String expected) {
         await(host + " by " + from).atMost(LocalCluster.SETTLE_LIMIT).untilAsserted(
                 () -> assertThat(node.type(from + " /usr/bin/redis-cli -h " + host + " PING 2>&1").out())
-                        .contains(answer));
+                        .contains(expected));
     }
 
     @Test
-    void aStackWhoseTaskStopsSlowlyIsRemovedAndDeployedAgain(@TempDir Path directory) throws IOException {
+    void redeploysARemovedStackWhoseTaskStopsSlowly(@TempDir Path directory) throws IOException {
         // Redis ignores this signal.
         String deploy = "docker stack deploy --detach=false slow -c "
                 + Files.writeString(directory.resolve("slow.yml"), """

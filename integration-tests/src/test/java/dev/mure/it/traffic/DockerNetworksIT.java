@@ -3,7 +3,7 @@ package dev.mure.it.traffic;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.it.SharedCluster;
-import dev.mure.it.cluster.ThirdParty;
+import dev.mure.it.cluster.ThirdPartyTools;
 import dev.mure.lab.ClusterShape;
 import dev.mure.lab.LocalCluster;
 import dev.mure.lab.MureCli;
@@ -26,11 +26,11 @@ class DockerNetworksIT {
     private static final EngineHosts HOSTS = new EngineHosts("m1", "w2");
 
     @RegisterExtension
-    static final SharedCluster SHARED = SharedCluster.of(ClusterShape.of(1, 0), HOSTS::runtime, HOSTS::network);
+    static final SharedCluster SHARED = SharedCluster.of(ClusterShape.of(1, 0), HOSTS::start, HOSTS::network);
 
     private final LocalCluster cluster = SHARED.get();
-    private final MureCli manager = at("m1");
-    private final MureCli worker = at("w2");
+    private final MureCli manager = cliOn("m1");
+    private final MureCli worker = cliOn("w2");
 
     @BeforeAll
     static void startAgents() {
@@ -38,13 +38,13 @@ class DockerNetworksIT {
         SHARED.get().join("w2");
     }
 
-    private MureCli at(String node) {
+    private MureCli cliOn(String node) {
         return cluster.cli().with("DOCKER_HOST",
                 "unix://" + cluster.manager("m1").dataDir().resolveSibling(node).resolve("docker.sock"));
     }
 
     @Test
-    void networkHasOneIdAndOneDescriptionAndWorksAtOnce() {
+    void networkIsIdenticalOnAllNodesAndUsableImmediately() {
         String id = manager.type("docker network create -d overlay --attachable --label team=a"
                 + " --subnet 10.123.0.0/16 --gateway 10.123.0.1 shop").succeeded().strip();
         for (MureCli docker : List.of(worker, manager)) {
@@ -70,7 +70,7 @@ class DockerNetworksIT {
     }
 
     @Test
-    void refusesWhatASwarmRefuses() {
+    void rejectsTheSameRequestsAsSwarm() {
         manager.type("docker network create -d overlay private").succeeded();
         for (MureCli docker : List.of(worker, manager)) {
             assertThat(docker.type("docker run --rm --network private redis:3.0.6").err())
@@ -85,7 +85,7 @@ class DockerNetworksIT {
 
     /** Ansible takes the id from the list of networks. */
     @Test
-    void servicesTakeThePredefinedNetworks() {
+    void servicesAcceptThePredefinedNetworks() {
         manager.type("docker service create -d --replicas 0 --name a --network bridge redis:3.0.6").succeeded();
         manager.type("docker service create -d --replicas 0 --name b"
                 + " --network $(docker network ls -q --no-trunc -f name=host) redis:3.0.6").succeeded();
@@ -97,7 +97,7 @@ class DockerNetworksIT {
     }
 
     @Test
-    void pruneSparesProtectedAndOverlayNetworks() {
+    void pruneSkipsFilteredAndOverlayNetworks() {
         manager.type("docker network create -d overlay --attachable idle").succeeded();
         manager.type("docker run --rm --network idle redis:3.0.6 /usr/bin/redis-cli --version").succeeded();
         manager.type("docker network create --label keep mine && docker network create other").succeeded();
@@ -110,7 +110,7 @@ class DockerNetworksIT {
 
     @Test
     void secondComposeUpRecreatesNothing(@TempDir Path directory) throws IOException {
-        String compose = ThirdParty.program("docker-compose") + " -p app -f ";
+        String compose = ThirdPartyTools.program("docker-compose") + " -p app -f ";
         Path external = Files.writeString(directory.resolve("external.yml"), """
                 services: {db: {image: "redis:3.0.6", networks: [shared]}}
                 networks: {shared: {external: true}}

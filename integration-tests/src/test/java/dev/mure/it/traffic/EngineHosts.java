@@ -30,15 +30,15 @@ public final class EngineHosts {
     }
 
     /** Creates the hosts, starts their engines, and returns the runtime for the agents. */
-    public AgentRuntime runtime(DockerEngine.Trait... traits) {
-        assumeTrue(DockerEngine.isRequired() || DockerEngine.missing().isEmpty(),
-                () -> DockerEngine.missing().orElse(""));
-        NamespaceNetwork made = NamespaceNetwork.create();
-        network = made;
-        made.endsWith(() -> engines.values().forEach(DockerEngine::close));
+    public AgentRuntime start(DockerEngine.Trait... traits) {
+        assumeTrue(DockerEngine.isRequired() || DockerEngine.unavailableReason().isEmpty(),
+                () -> DockerEngine.unavailableReason().orElse(""));
+        NamespaceNetwork created = NamespaceNetwork.create();
+        network = created;
+        created.onClose(() -> engines.values().forEach(DockerEngine::close));
         Map<String, Path> sockets = new LinkedHashMap<>();
         for (String agent : agents) {
-            DockerEngine engine = DockerEngine.start(made.host(agent), traits);
+            DockerEngine engine = DockerEngine.start(created.host(agent), traits);
             engines.put(agent, engine);
             sockets.put(agent, engine.socket());
         }
@@ -58,7 +58,7 @@ public final class EngineHosts {
     }
 
     /** Returns the body of an HTTP GET to a node from a host outside the cluster, or the error. */
-    String get(String node, int port, String path) {
+    String httpGet(String node, int port, String path) {
         List<String> command = new ArrayList<>(network().host("visitors").launcher());
         command.addAll(List.of("sh", "-c", "busybox wget -q -Y off -O - \"$0\" 2>&1 || true",
                 "http://" + network().host(node).address() + ":" + port + path));

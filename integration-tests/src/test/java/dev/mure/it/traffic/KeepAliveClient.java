@@ -14,11 +14,11 @@ import java.util.concurrent.TimeUnit;
 final class KeepAliveClient implements AutoCloseable {
 
     private final Process client;
-    private final BufferedReader answers;
+    private final BufferedReader replies;
 
     private KeepAliveClient(Process client) {
         this.client = client;
-        this.answers = client.inputReader();
+        this.replies = client.inputReader();
     }
 
     /**
@@ -35,21 +35,21 @@ final class KeepAliveClient implements AutoCloseable {
         }
     }
 
-    String ask(String question) {
+    String send(String request) {
         try {
-            client.outputWriter().write(question + "\n");
+            client.outputWriter().write(request + "\n");
             client.outputWriter().flush();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        return CompletableFuture.supplyAsync(this::answer, Thread::startVirtualThread)
+        return CompletableFuture.supplyAsync(this::readReply, Thread::startVirtualThread)
                 .orTimeout(LocalCluster.SETTLE_LIMIT.toMillis(), TimeUnit.MILLISECONDS)
                 .join();
     }
 
-    private String answer() {
+    private String readReply() {
         try {
-            return String.valueOf(answers.readLine());
+            return String.valueOf(replies.readLine());
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

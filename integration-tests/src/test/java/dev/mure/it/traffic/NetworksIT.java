@@ -28,17 +28,17 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class NetworksIT {
 
     private static final EngineHosts HOSTS = new EngineHosts("a1", "a2", "a3");
-    private static final Duration UPDATE_LIMIT = Duration.ofMinutes(2);
+    private static final Duration UPDATE_TIMEOUT = Duration.ofMinutes(2);
 
     @RegisterExtension
     static final SharedCluster SHARED =
-            SharedCluster.of(ClusterShape.of(3, 3), HOSTS::runtime, HOSTS::network);
+            SharedCluster.of(ClusterShape.of(3, 3), HOSTS::start, HOSTS::network);
 
     private final LocalCluster cluster = SHARED.get();
     private final MureCli mure = cluster.cli();
 
     @Test
-    void servicesFindEachOtherOnAnyNode() {
+    void servicesReachEachOtherByNameFromAnyNode() {
         mure.run("network", "create", "shop").succeeded();
         mure.run("network", "create", "office").succeeded();
         create("db", "1", "name=shop,alias=store");
@@ -46,11 +46,11 @@ class NetworksIT {
         create("stranger", "1", "office");
         for (int slot = 1; slot <= 3; slot++) {
             for (String name : List.of("db", "tasks.db", "store", "web", "tasks.web")) {
-                assertThat(ask("web." + slot, name)).as("%s from web.%s", name, slot).isEqualTo("PONG");
+                assertThat(ping("web." + slot, name)).as("%s from web.%s", name, slot).isEqualTo("PONG");
             }
         }
-        assertThat(ask("stranger.1", "db")).contains("Could not connect");
-        assertThat(ask("stranger.1", virtualIp("shop", "db"))).contains("Could not connect");
+        assertThat(ping("stranger.1", "db")).contains("Could not connect");
+        assertThat(ping("stranger.1", virtualIp("shop", "db"))).contains("Could not connect");
         assertNoRequestIsLost(virtualIp("shop", "db"));
 
         assertThat(mure.run("network", "rm", "shop").err()).contains("shop is used by services db, web");
@@ -61,54 +61,54 @@ class NetworksIT {
     /** Sends requests to the service's virtual IP from a node that may have no task of that service. */
     private void assertNoRequestIsLost(String virtualIp) {
         mure.run("service", "scale", "db=2").succeeded();
-        try (RequestLoad visits = RequestLoad.toRedis(HOSTS.network().host("a1"), List.of(virtualIp + ":6379"))) {
+        try (RequestLoad load = RequestLoad.toRedis(HOSTS.network().host("a1"), List.of(virtualIp + ":6379"))) {
             mure.run("service", "update", "--image", "redis:3.0.7", "db").succeeded();
             RunningCli update = mure.start("service", "update", "--update-order", "start-first", "--image",
                     "redis:3.0.6", "db");
             ManagerNode leader = cluster.awaitLeader();
             leader.process().kill();
-            assertThat(update.await(UPDATE_LIMIT).exitCode()).isZero();
+            assertThat(update.await(UPDATE_TIMEOUT).exitCode()).isZero();
             leader.process().start();
             cluster.agent("a1").kill();
             cluster.agent("a1").start();
             mure.run("service", "scale", "db=1").succeeded();
-            RequestLoad.Count count = visits.end();
-            assertThat(count.losses()).isEmpty();
-            assertThat(count.sent()).isGreaterThan(100);
+            RequestLoad.Result result = load.stop();
+            assertThat(result.losses()).isEmpty();
+            assertThat(result.sent()).isGreaterThan(100);
         }
     }
 
     @Test
-    void publishedPortsAnswerWhateverBecomesOfAgents() {
-        ServiceLifecycle service = new ServiceLifecycle(cluster, ServiceLifecycle.Program.CONTAINER);
-        service.begin();
-        try (RequestLoad visits = RequestLoad.toRedis(HOSTS.network(), 8080, List.of("a1", "a2", "a3"), 2)) {
-            service.startAgentsAnew();
-            RequestLoad.Count count = visits.end();
-            assertThat(count.losses()).isEmpty();
-            assertThat(count.sent()).isGreaterThan(10);
+    void publishedPortsSurviveAgentRestartsAndKills() {
+        ServiceLifecycle service = new ServiceLifecycle(cluster, ServiceLifecycle.Workload.CONTAINER);
+        service.create();
+        try (RequestLoad load = RequestLoad.toRedis(HOSTS.network(), 8080, List.of("a1", "a2", "a3"), 2)) {
+            service.restartAgents();
+            RequestLoad.Result result = load.stop();
+            assertThat(result.losses()).isEmpty();
+            assertThat(result.sent()).isGreaterThan(10);
         }
         cluster.agents().forEach(MureProcess::kill);
         cluster.agents().forEach(NetworksIT::awaitPong);
         cluster.agents().forEach(MureProcess::start);
-        assertConnectionOutlives(cluster.agent("a2"));
-        service.end();
+        assertConnectionSurvivesRestart(cluster.agent("a2"));
+        service.remove();
     }
 
     /** Restarts the agent's system service, as an upgrade does. */
-    private void assertConnectionOutlives(MureProcess agent) {
+    private void assertConnectionSurvivesRestart(MureProcess agent) {
         agent.terminate();
         MureProcess service = cluster.asService(agent);
         service.start();
         awaitPong(service);
         try (KeepAliveClient connection = KeepAliveClient.toRedis(HOSTS.network(), service.name(), 8080)) {
-            String id = connection.ask("CLIENT ID");
+            String id = connection.send("CLIENT ID");
             assertThat(id).containsOnlyDigits();
             service.terminate();
-            assertThat(connection.ask("CLIENT ID")).isEqualTo(id);
+            assertThat(connection.send("CLIENT ID")).isEqualTo(id);
             service.start();
             cluster.awaitComplete();
-            assertThat(connection.ask("CLIENT ID")).isEqualTo(id);
+            assertThat(connection.send("CLIENT ID")).isEqualTo(id);
         }
         service.terminate();
         cluster.withFreshToken(service).start();
@@ -121,15 +121,15 @@ class NetworksIT {
 
     private static void awaitPong(MureProcess agent, int port) {
         Network network = HOSTS.network();
-        List<String> ask = new ArrayList<>(network.host("visitors").launcher());
-        ask.addAll(
+        List<String> command = new ArrayList<>(network.host("visitors").launcher());
+        command.addAll(
                 List.of("redis-cli", "-h", network.host(agent.name()).address(), "-p", Integer.toString(port), "PING"));
         await("an answer from " + agent.name()).atMost(LocalCluster.SETTLE_LIMIT)
-                .untilAsserted(() -> assertThat(SystemCommand.run(ask)).isEqualTo("PONG"));
+                .untilAsserted(() -> assertThat(SystemCommand.run(command)).isEqualTo("PONG"));
     }
 
     @Test
-    void theOnlyTaskIsReachedPastAnAgentThatIsAway() {
+    void onlyTaskStaysReachableWhileItsAgentIsDown() {
         mure.run("network", "create", "far").succeeded();
         mure.run("service", "create", "--name", "bound", "--constraint", "node.hostname==a2", "--mount",
                 "type=volume,source=bound,target=/data", "--network", "far", "--publish", "8082:6379", "redis:3.0.6")
@@ -147,23 +147,23 @@ class NetworksIT {
     }
 
     @Test
-    void aProgramSeesWhoCalls() {
+    void preservesTheClientAddress() {
         mure.run("network", "create", "front").succeeded();
         mure.run("service", "create", "--name", "seen", "--mode", "global", "--network", "front", "--publish",
                 "published=8081,target=6379,client-address=kept", "redis:3.0.6").succeeded();
-        Network.Host visitor = HOSTS.network().host("visitors");
+        Network.Host client = HOSTS.network().host("visitors");
         for (MureProcess agent : cluster.agents()) {
-            List<String> look = new ArrayList<>(visitor.launcher());
-            look.addAll(List.of("redis-cli", "-h", HOSTS.network().host(agent.name()).address(), "-p", "8081", "CLIENT",
+            List<String> listClients = new ArrayList<>(client.launcher());
+            listClients.addAll(List.of("redis-cli", "-h", HOSTS.network().host(agent.name()).address(), "-p", "8081", "CLIENT",
                     "LIST"));
             await("the caller is seen on " + agent.name()).atMost(LocalCluster.SETTLE_LIMIT)
-                    .untilAsserted(() -> assertThat(SystemCommand.run(look))
-                            .contains("addr=" + visitor.address() + ":"));
+                    .untilAsserted(() -> assertThat(SystemCommand.run(listClients))
+                            .contains("addr=" + client.address() + ":"));
             // Delete the routing rule, as systemd-networkd does when it starts.
-            List<String> wipe = new ArrayList<>(HOSTS.network().host(agent.name()).launcher());
-            wipe.addAll(List.of("ip", "rule", "del", "priority", "7373"));
-            String _ = SystemCommand.run(wipe);
-            assertThat(SystemCommand.run(look)).contains("addr=" + visitor.address() + ":");
+            List<String> deleteRule = new ArrayList<>(HOSTS.network().host(agent.name()).launcher());
+            deleteRule.addAll(List.of("ip", "rule", "del", "priority", "7373"));
+            String _ = SystemCommand.run(deleteRule);
+            assertThat(SystemCommand.run(listClients)).contains("addr=" + client.address() + ":");
         }
         mure.run("service", "rm", "seen").succeeded();
         mure.run("network", "rm", "front").succeeded();
@@ -174,9 +174,9 @@ class NetworksIT {
                 "1s", "redis:3.0.6").succeeded();
     }
 
-    private String ask(String task, String host) {
-        var answer = mure.run("exec", task, "redis-cli", "-h", host, "PING");
-        return (answer.out() + answer.err()).strip();
+    private String ping(String task, String host) {
+        var result = mure.run("exec", task, "redis-cli", "-h", host, "PING");
+        return (result.out() + result.err()).strip();
     }
 
     private String virtualIp(String network, String service) {

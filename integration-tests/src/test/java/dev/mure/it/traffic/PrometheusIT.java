@@ -7,7 +7,7 @@ import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import dev.mure.it.SharedCluster;
-import dev.mure.it.cluster.ThirdParty;
+import dev.mure.it.cluster.ThirdPartyTools;
 import dev.mure.it.docker.DockerEngine;
 import dev.mure.it.docker.HostImages;
 import dev.mure.lab.AgentRuntime;
@@ -41,13 +41,13 @@ class PrometheusIT {
             SharedCluster.of(new ClusterShape(List.of("m1"), List.of("m1"), List.of("--http-port", "7372"), Set.of()),
                     PrometheusIT::engines, HOSTS::network);
 
-    private final Path program = ThirdParty.program("prometheus");
+    private final Path program = ThirdPartyTools.program("prometheus");
     private final LocalCluster cluster = SHARED.get();
     private final MureCli mure = cluster.cli();
 
     private static AgentRuntime engines() {
-        AgentRuntime engines = HOSTS.runtime(DockerEngine.Trait.DEFAULT_BRIDGE);
-        HostImages.makeBusybox(HOSTS.engine("m1").api());
+        AgentRuntime engines = HOSTS.start(DockerEngine.Trait.DEFAULT_BRIDGE);
+        HostImages.createBusybox(HOSTS.engine("m1").api());
         return engines;
     }
 
@@ -62,15 +62,15 @@ class PrometheusIT {
         Process prometheus = start(directory, address);
         try {
             await().atMost(LocalCluster.SETTLE_LIMIT).untilAsserted(() -> {
-                assertThat(list("targets", "activeTargets")).extracting(PrometheusIT::target)
+                assertThat(query("targets", "activeTargets")).extracting(PrometheusIT::formatTarget)
                         .as(Files.readString(directory.resolve("log")))
                         .containsExactlyInAnyOrder("mure https://" + address + ":7372/metrics up",
                                 "tasks http://" + address + ":8099/metrics up",
                                 "services http://" + address + ":8099/metrics up");
                 // Pending alerts count too: they fire once their `for` duration has elapsed.
-                assertThat(list("alerts", "alerts")).extracting(alert -> alert.getAsJsonObject("labels"))
+                assertThat(query("alerts", "alerts")).extracting(alert -> alert.getAsJsonObject("labels"))
                         .filteredOn(labels -> labels.has("service"))
-                        .extracting(labels -> text(labels, "alertname") + " " + text(labels, "service"))
+                        .extracting(labels -> getString(labels, "alertname") + " " + getString(labels, "service"))
                         .containsExactlyInAnyOrder("MureServiceDown failed", "MureServiceLacksTasks failed");
             });
         } finally {
@@ -109,19 +109,19 @@ class PrometheusIT {
                 .start();
     }
 
-    private static List<JsonObject> list(String endpoint, String field) {
-        String response = HOSTS.get("m1", PORT, "/api/v1/" + endpoint);
+    private static List<JsonObject> query(String endpoint, String field) {
+        String response = HOSTS.httpGet("m1", PORT, "/api/v1/" + endpoint);
         assertThat(response).startsWith("{\"status\":\"success\"");
         return JsonParser.parseString(response).getAsJsonObject().getAsJsonObject("data").getAsJsonArray(field).asList()
                 .stream().map(JsonElement::getAsJsonObject).toList();
     }
 
-    private static String target(JsonObject target) {
-        return text(target, "scrapePool") + " " + text(target, "scrapeUrl") + " " + text(target, "health")
-                + text(target, "lastError");
+    private static String formatTarget(JsonObject target) {
+        return getString(target, "scrapePool") + " " + getString(target, "scrapeUrl") + " " + getString(target, "health")
+                + getString(target, "lastError");
     }
 
-    private static String text(JsonObject object, String field) {
+    private static String getString(JsonObject object, String field) {
         return object.get(field).getAsString();
     }
 }

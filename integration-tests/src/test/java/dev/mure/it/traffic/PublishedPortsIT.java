@@ -27,42 +27,42 @@ class PublishedPortsIT {
     private static @Nullable Network network;
 
     @RegisterExtension
-    static final SharedCluster SHARED = SharedCluster.ofProcesses(ClusterShape.of(3, 3), PublishedPortsIT::hosts);
+    static final SharedCluster SHARED = SharedCluster.ofProcesses(ClusterShape.of(3, 3), PublishedPortsIT::createNetwork);
 
-    private static Network hosts() {
-        assumeTrue(NamespaceNetwork.isPossible(), "hosts of their own need root and iproute2");
+    private static Network createNetwork() {
+        assumeTrue(NamespaceNetwork.isSupported(), "hosts of their own need root and iproute2");
         network = NamespaceNetwork.create();
         return network;
     }
 
     @Test
-    void noRequestIsLostWhateverIsChanged() {
-        ServiceLifecycle service = new ServiceLifecycle(SHARED.get(), ServiceLifecycle.Program.PROCESS);
-        service.begin();
-        noneIsLost(8080, service::goOn);
+    void noRequestIsLostDuringServiceChanges() {
+        ServiceLifecycle service = new ServiceLifecycle(SHARED.get(), ServiceLifecycle.Workload.PROCESS);
+        service.create();
+        assertNoRequestIsLost(8080, service::applyChanges);
     }
 
     @Test
-    void aProgramThatEndsAbruptlyLosesNoRequestWithADrainPeriod() {
+    void drainPeriodProtectsRequestsOfATaskThatExitsAbruptly() {
         MureCli mure = SHARED.get().cli();
         mure.run("service", "create", "--name", "abrupt", "--replicas", "2", "--publish", "8081:80", "--drain-period",
                 "30s", "--update-monitor", "0s", "abrupt:1").succeeded();
-        noneIsLost(8081, () -> mure.run("service", "update", "--force", "abrupt").succeeded());
+        assertNoRequestIsLost(8081, () -> mure.run("service", "update", "--force", "abrupt").succeeded());
     }
 
-    private static void noneIsLost(int port, Runnable changes) {
-        try (RequestLoad visits =
-                RequestLoad.toPort(port, Objects.requireNonNull(network), List.of("a1", "a2", "a3"), 2)) {
+    private static void assertNoRequestIsLost(int port, Runnable changes) {
+        try (RequestLoad load =
+                RequestLoad.toHttp(port, Objects.requireNonNull(network), List.of("a1", "a2", "a3"), 2)) {
             changes.run();
-            RequestLoad.Count count = visits.end();
-            assertThat(count.losses()).isEmpty();
-            assertThat(count.sent()).isGreaterThan(100);
+            RequestLoad.Result result = load.stop();
+            assertThat(result.losses()).isEmpty();
+            assertThat(result.sent()).isGreaterThan(100);
         }
     }
 
     /** DNS servers need this: the same port for TCP and UDP, and replies from the address that was queried. */
     @Test
-    void datagramsGetThroughAnyNode() {
+    void datagramsReachTheServiceThroughAnyNode() {
         SHARED.get().cli()
                 .run("service", "create", "--name", "names", "--publish", "53:53/udp", "--publish", "53:53/tcp",
                         "echoing:1")
@@ -70,18 +70,18 @@ class PublishedPortsIT {
         Network hosts = Objects.requireNonNull(network);
         for (String node : List.of("a1", "a2", "a3")) {
             await().atMost(LocalCluster.SETTLE_LIMIT).until(
-                    () -> ask(hosts.host("visitors"), hosts.host(node).address()),
+                    () -> sendDatagram(hosts.host("visitors"), hosts.host(node).address()),
                     "HELLO"::equals);
         }
     }
 
     /** Uses a connected socket, which ignores replies from any other address. */
-    private static String ask(Network.Host from, String address) throws IOException {
+    private static String sendDatagram(Network.Host from, String address) throws IOException {
         List<String> command = new ArrayList<>(from.launcher());
         command.addAll(List.of("perl", "-MIO::Socket::INET", "-e", """
                 $s = IO::Socket::INET->new(PeerAddr => "$ARGV[0]:53", Proto => "udp") or die $!;
                 $s->send("hello"); alarm 1; $s->recv($answer, 99); print $answer""", address));
-        Process asking = new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.DISCARD).start();
-        return new String(asking.getInputStream().readAllBytes(), StandardCharsets.US_ASCII);
+        Process process = new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.DISCARD).start();
+        return new String(process.getInputStream().readAllBytes(), StandardCharsets.US_ASCII);
     }
 }

@@ -1,6 +1,6 @@
 package dev.mure.it.traffic;
 
-import dev.mure.it.traffic.LoadProgram.Question;
+import dev.mure.it.traffic.LoadProgram.RequestType;
 import dev.mure.lab.Network;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -25,16 +25,16 @@ public final class RequestLoad implements AutoCloseable {
      * @param maxGapMillis the longest time between two responses
      * @param losses the first failed requests, one line each
      */
-    public record Count(int sent, int lost, long slowestMillis, long gapMillis, List<String> losses) {}
+    public record Result(int sent, int lost, long maxLatencyMillis, long maxGapMillis, List<String> losses) {}
 
     /** Starts sending HTTP requests to a port of the given nodes, with {@code clients} clients per node. */
-    public static RequestLoad toPort(int port, Network network, List<String> nodes, int clients) {
-        return of(Question.WEB, clients, network.host("visitors"), addresses(port, network, nodes));
+    public static RequestLoad toHttp(int port, Network network, List<String> nodes, int clients) {
+        return start(RequestType.WEB, clients, network.host("visitors"), addresses(port, network, nodes));
     }
 
     /** Like {@link #toHttp}, but sends Redis commands. */
     public static RequestLoad toRedis(Network network, int port, List<String> nodes, int clients) {
-        return of(Question.REDIS, clients, network.host("visitors"), addresses(port, network, nodes));
+        return start(RequestType.REDIS, clients, network.host("visitors"), addresses(port, network, nodes));
     }
 
     private static List<String> addresses(int port, Network network, List<String> nodes) {
@@ -43,14 +43,14 @@ public final class RequestLoad implements AutoCloseable {
 
     /** Starts sending Redis commands from a host to the given HOST:PORT addresses. */
     static RequestLoad toRedis(Network.Host from, List<String> addresses) {
-        return of(Question.REDIS, 2, from, addresses);
+        return start(RequestType.REDIS, 2, from, addresses);
     }
 
-    private static RequestLoad of(Question question, int clients, Network.Host from, List<String> addresses) {
+    private static RequestLoad start(RequestType requestType, int clients, Network.Host from, List<String> addresses) {
         List<String> command = new ArrayList<>(from.launcher());
         command.addAll(List.of(Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp", System.getProperty("java.class.path"),
-                LoadProgram.class.getName(), question.name(), Integer.toString(clients)));
+                LoadProgram.class.getName(), requestType.name(), Integer.toString(clients)));
         command.addAll(addresses);
         try {
             return new RequestLoad(new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start());
@@ -60,13 +60,13 @@ public final class RequestLoad implements AutoCloseable {
     }
 
     /** Stops the load and returns its result. */
-    public Count end() {
+    public Result stop() {
         try {
             process.getOutputStream().close();
             List<String> lines =
                     new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8).lines().toList();
             String[] numbers = lines.getFirst().split(" ");
-            return new Count(Integer.parseInt(numbers[0]), Integer.parseInt(numbers[1]), Long.parseLong(numbers[2]),
+            return new Result(Integer.parseInt(numbers[0]), Integer.parseInt(numbers[1]), Long.parseLong(numbers[2]),
                     Long.parseLong(numbers[3]),
                     lines.subList(1, lines.size()));
         } catch (IOException e) {

@@ -13,13 +13,13 @@ import org.junit.jupiter.api.Test;
 class ChangesTest {
 
     @Test
-    void whatMayHaveWaitedForAForgottenTaskOfItsSlotIsLookedAt() {
+    void removingATaskMarksTheOtherTasksOfItsSlotAsChanged() {
         Scenario web = Scenario.nodes(2).create("v1", 2).settle().observe(1, TaskState.TASK_STATE_FAILED);
         ClusterState before = web.state();
-        ApplyResult forgotten = Applier.applyAhead(before, Transaction.newBuilder()
+        ApplyResult afterRemoval = Applier.applyAhead(before, Transaction.newBuilder()
                 .addMutations(Mutation.newBuilder().setRemoveTask(web.oldest(1).getId()))
                 .build());
-        assertThat(Changes.between(before, forgotten.delta(), forgotten.state()).tasks())
+        assertThat(Changes.between(before, afterRemoval.delta(), afterRemoval.state()).tasks())
                 .contains(web.newest(1).getId())
                 .doesNotContain(web.newest(2).getId());
     }

@@ -32,11 +32,11 @@ class CurrentSpecTest {
      * Returns true if a task of the first revision is up to date when the second is current. The cluster has one node,
      * n1.
      */
-    private static boolean clean(TaskSpec first, TaskSpec second, String nodeId) {
-        return clean(Revision.newBuilder().setTask(first), Revision.newBuilder().setTask(second), nodeId);
+    private static boolean isUpToDate(TaskSpec first, TaskSpec second, String nodeId) {
+        return isUpToDate(Revision.newBuilder().setTask(first), Revision.newBuilder().setTask(second), nodeId);
     }
 
-    private static boolean clean(Revision.Builder first, Revision.Builder second, String nodeId) {
+    private static boolean isUpToDate(Revision.Builder first, Revision.Builder second, String nodeId) {
         ClusterState state = Applier.applyAhead(ClusterState.empty(), Transaction.newBuilder()
                 .addMutations(Mutation.newBuilder()
                         .setPutNode(PutNode.newBuilder()
@@ -57,59 +57,59 @@ class CurrentSpecTest {
         return new CurrentSpec(state, state.service("web").orElseThrow()).isUpToDate(task);
     }
 
-    private static TaskSpec on(String constraint) {
+    private static TaskSpec withConstraint(String constraint) {
         return SPEC.toBuilder().setPlacement(Placement.newBuilder().addConstraints(constraint)).build();
     }
 
     @Test
-    void anEqualSpecIsClean() {
-        assertThat(clean(SPEC, SPEC, "n1")).isTrue();
-        assertThat(clean(SPEC, SPEC, "")).isTrue();
+    void anEqualSpecIsUpToDate() {
+        assertThat(isUpToDate(SPEC, SPEC, "n1")).isTrue();
+        assertThat(isUpToDate(SPEC, SPEC, "")).isTrue();
     }
 
     /** A digest that an engine resolved by itself replaces no task; a tag that was pushed again does. */
     @ParameterizedTest
     @CsvSource({"a, b, false, true", "'', b, false, true", "a, b, true, false", "'', b, true, false",
         "a, a, true, true"})
-    void anotherImageIsDirtyWhereTheTagMoved(String first, String second, boolean moved, boolean expected) {
+    void aDifferentDigestIsOutdatedOnlyIfTheTagMoved(String first, String second, boolean moved, boolean expected) {
         Revision.Builder older = Revision.newBuilder().setTask(SPEC).setImageDigest(first);
         Revision.Builder newer = Revision.newBuilder().setTask(SPEC).setImageDigest(second).setTagMoved(moved);
-        assertThat(clean(older, newer, "n1")).isEqualTo(expected);
-        newer.setTask(on("node.id==n1"));
-        assertThat(clean(older, newer, "n1")).isEqualTo(expected);
+        assertThat(isUpToDate(older, newer, "n1")).isEqualTo(expected);
+        newer.setTask(withConstraint("node.id==n1"));
+        assertThat(isUpToDate(older, newer, "n1")).isEqualTo(expected);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"a", "b", ""})
-    void aTagMovesOnlyToAnotherKnownImage(String digest) {
-        Revision older = Revision.newBuilder().setTask(on("node.id==n1")).setImageDigest("a").build();
+    void aTagHasMovedOnlyIfItResolvesToADifferentKnownDigest(String digest) {
+        Revision older = Revision.newBuilder().setTask(withConstraint("node.id==n1")).setImageDigest("a").build();
         assertThat(CurrentSpec.hasTagMoved(List.of(older), SPEC, digest)).isEqualTo(digest.equals("b"));
         assertThat(CurrentSpec.hasTagMoved(List.of(older), SPEC.toBuilder().setForceUpdate(1).build(), digest))
                 .isFalse();
     }
 
     @Test
-    void anotherSpecIsDirty() {
-        assertThat(clean(SPEC, SPEC.toBuilder().setForceUpdate(1).build(), "n1")).isFalse();
-        assertThat(clean(SPEC, SPEC.toBuilder().setResources(Resources.getDefaultInstance()).build(), "n1")).isFalse();
+    void aDifferentSpecIsOutdated() {
+        assertThat(isUpToDate(SPEC, SPEC.toBuilder().setForceUpdate(1).build(), "n1")).isFalse();
+        assertThat(isUpToDate(SPEC, SPEC.toBuilder().setResources(Resources.getDefaultInstance()).build(), "n1")).isFalse();
     }
 
     @Test
-    void anotherPlacementAloneIsCleanWhereTheNodeMeetsIt() {
-        assertThat(clean(SPEC, on("node.id==n1"), "n1")).isTrue();
-        assertThat(clean(on("node.id==n1"), SPEC, "n1")).isTrue();
-        assertThat(clean(SPEC, on("node.id==n2"), "n1")).isFalse();
+    void aPlacementOnlyChangeIsUpToDateIfTheNodeMeetsIt() {
+        assertThat(isUpToDate(SPEC, withConstraint("node.id==n1"), "n1")).isTrue();
+        assertThat(isUpToDate(withConstraint("node.id==n1"), SPEC, "n1")).isTrue();
+        assertThat(isUpToDate(SPEC, withConstraint("node.id==n2"), "n1")).isFalse();
     }
 
     @Test
-    void anotherPlacementIsDirtyWithoutANodeThatCouldMeetIt() {
-        assertThat(clean(SPEC, on("node.id==n1"), "")).isFalse();
-        assertThat(clean(on("node.id==n1"), SPEC, "")).isFalse();
-        assertThat(clean(SPEC, on("node.id!=n1"), "gone")).isFalse();
+    void aPlacementChangeIsOutdatedForATaskWithoutAKnownNode() {
+        assertThat(isUpToDate(SPEC, withConstraint("node.id==n1"), "")).isFalse();
+        assertThat(isUpToDate(withConstraint("node.id==n1"), SPEC, "")).isFalse();
+        assertThat(isUpToDate(SPEC, withConstraint("node.id!=n1"), "gone")).isFalse();
     }
 
     @Test
-    void anotherPlacementAndSomethingElseIsDirty() {
-        assertThat(clean(SPEC, on("node.id==n1").toBuilder().setForceUpdate(1).build(), "n1")).isFalse();
+    void aPlacementChangeWithOtherChangesIsOutdated() {
+        assertThat(isUpToDate(SPEC, withConstraint("node.id==n1").toBuilder().setForceUpdate(1).build(), "n1")).isFalse();
     }
 }

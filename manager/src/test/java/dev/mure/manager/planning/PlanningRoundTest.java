@@ -14,14 +14,14 @@ import org.junit.jupiter.api.Test;
 /** Tests running several planners to a fixed point. */
 class PlanningRoundTest {
 
-    private static final Changes LOOK = new Changes(new TreeSet<>(List.of("n1")), new TreeSet<>(), new TreeSet<>());
+    private static final Changes N1_CHANGED = new Changes(new TreeSet<>(List.of("n1")), new TreeSet<>(), new TreeSet<>());
 
     private static ClusterState twoNodes() {
         return Scenario.nodes(2).state();
     }
 
     @Test
-    void nothingToLookAtAsksNobody() {
+    void runsNoPlannerWithoutChanges() {
         Planner never = (state, changed, now) -> {
             throw new AssertionError("asked");
         };
@@ -29,63 +29,63 @@ class PlanningRoundTest {
     }
 
     @Test
-    void eachPlannerSeesWhatTheOthersDidUntilNoneAddsAnything() {
-        List<String> seen = new ArrayList<>();
+    void eachPlannerSeesTheOthersChangesUntilAFixedPoint() {
+        List<String> invocations = new ArrayList<>();
         Planner first = (state, changed, now) -> {
-            seen.add("first " + changed.nodes());
+            invocations.add("first " + changed.nodes());
             return Plan.EMPTY;
         };
         Planner second = (state, changed, now) -> {
-            seen.add("second " + changed.nodes());
+            invocations.add("second " + changed.nodes());
             Plan.Builder plan = new Plan.Builder();
             if (changed.nodes().contains("n1")) {
                 plan.setNodeState("n2", NodeState.NODE_STATE_DOWN, "");
             }
             return plan.build();
         };
-        Plan plan = new PlanningRound(List.of(first, second)).run(twoNodes(), LOOK, 2_000);
+        Plan plan = new PlanningRound(List.of(first, second)).run(twoNodes(), N1_CHANGED, 2_000);
         assertThat(plan.mutations()).hasSize(1);
-        assertThat(seen).containsExactly("first [n1]", "second [n1]", "first [n2]", "second [n2]");
+        assertThat(invocations).containsExactly("first [n1]", "second [n1]", "first [n2]", "second [n2]");
     }
 
     @Test
-    void aPlannerThatHasDoneItsShareIsAskedAgainInTheNextRound() {
-        List<String> asked = new ArrayList<>();
-        Planner resting = (state, changed, now) -> {
-            asked.addAll(changed.nodes());
+    void aPlannerThatYieldsRunsAgainInTheNextRound() {
+        List<String> reconciled = new ArrayList<>();
+        Planner yielding = (state, changed, now) -> {
+            reconciled.addAll(changed.nodes());
             Plan.Builder plan = new Plan.Builder();
             plan.setNodeState("n2", NodeState.NODE_STATE_DOWN, "");
             plan.yieldRound(TimerKey.node("n1"));
             return plan.build();
         };
-        Plan plan = new PlanningRound(List.of(resting)).run(twoNodes(), LOOK, 2_000);
-        assertThat(asked).containsExactly("n1");
+        Plan plan = new PlanningRound(List.of(yielding)).run(twoNodes(), N1_CHANGED, 2_000);
+        assertThat(reconciled).containsExactly("n1");
         assertThat(plan.wakeups().times()).containsOnly(Map.entry(TimerKey.node("n1"), 2_000L));
     }
 
     @Test
     void theEarliestWakeUpWins() {
-        Planner late = (state, changed, now) -> waking(9_000);
-        Planner early = (state, changed, now) -> waking(8_000);
-        Plan plan = new PlanningRound(List.of(late, early)).run(twoNodes(), LOOK, 2_000);
+        Planner late = (state, changed, now) -> wakeupPlan(9_000);
+        Planner early = (state, changed, now) -> wakeupPlan(8_000);
+        Plan plan = new PlanningRound(List.of(late, early)).run(twoNodes(), N1_CHANGED, 2_000);
         assertThat(plan.wakeups().times()).containsOnly(Map.entry(TimerKey.node("n1"), 8_000L));
     }
 
     @Test
-    void plannersThatUndoEachOtherAreABug() {
-        Planner up = (state, changed, now) -> setting(NodeState.NODE_STATE_READY);
-        assertThatThrownBy(() -> new PlanningRound(List.of(up)).run(twoNodes(), LOOK, 2_000))
+    void failsIfThePlannersReachNoFixedPoint() {
+        Planner neverConverging = (state, changed, now) -> nodeStatePlan(NodeState.NODE_STATE_READY);
+        assertThatThrownBy(() -> new PlanningRound(List.of(neverConverging)).run(twoNodes(), N1_CHANGED, 2_000))
                 .isInstanceOf(IllegalStateException.class)
                 .hasMessageContaining("no fixed point");
     }
 
-    private static Plan waking(long at) {
+    private static Plan wakeupPlan(long at) {
         Plan.Builder plan = new Plan.Builder();
         plan.wakeAt(TimerKey.node("n1"), at);
         return plan.build();
     }
 
-    private static Plan setting(NodeState state) {
+    private static Plan nodeStatePlan(NodeState state) {
         Plan.Builder plan = new Plan.Builder();
         plan.setNodeState("n1", state, "");
         return plan.build();

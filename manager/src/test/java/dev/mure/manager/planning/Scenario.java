@@ -65,7 +65,7 @@ public final class Scenario {
      * @param committedMutations the number of that plan's mutations that are committed; the rest are lost
      * @param outageMillis the time without a leader
      */
-    public record Failover(int planning, int survivors, long outageMillis) {}
+    public record Failover(int planIndex, int committedMutations, long outageMillis) {}
 
     private Scenario() {
         commit(Mutation.newBuilder()
@@ -79,7 +79,7 @@ public final class Scenario {
     public static Scenario nodes(int count) {
         Scenario scenario = new Scenario();
         for (int i = 1; i <= count; i++) {
-            scenario.availability("n" + i, Node.Availability.ACTIVE).nodeBack("n" + i);
+            scenario.availability("n" + i, Node.Availability.ACTIVE).nodeUp("n" + i);
         }
         return scenario;
     }
@@ -87,7 +87,7 @@ public final class Scenario {
     /** Like {@link #nodes}, but injects a leader failover. */
     public static Scenario nodes(int count, Failover failover) {
         Scenario scenario = nodes(count);
-        scenario.leader.failOver(failover);
+        scenario.leader.scheduleFailover(failover);
         return scenario;
     }
 
@@ -110,14 +110,14 @@ public final class Scenario {
         return commit(ScenarioService.global(image));
     }
 
-    public Scenario createJob(String image, int completions, int atOnce, RestartPolicy.Condition condition) {
-        return commit(ScenarioService.created(image, restart -> restart.setCondition(condition),
-                service -> service.setJob(Job.newBuilder().setMaxConcurrent(atOnce))
+    public Scenario createJob(String image, int completions, int maxConcurrent, RestartPolicy.Condition condition) {
+        return commit(ScenarioService.create(image, restart -> restart.setCondition(condition),
+                service -> service.setJob(Job.newBuilder().setMaxConcurrent(maxConcurrent))
                         .setReplicated(ReplicatedMode.newBuilder().setReplicas(completions))));
     }
 
     public Scenario createGlobalJob(String image) {
-        return commit(ScenarioService.created(image,
+        return commit(ScenarioService.create(image,
                 restart -> restart.setCondition(RestartPolicy.Condition.ON_FAILURE),
                 service -> service.setJob(Job.getDefaultInstance()).setGlobal(GlobalMode.getDefaultInstance())));
     }
@@ -136,7 +136,7 @@ public final class Scenario {
         return service(service -> service.setMaxUnavailable(Share.newBuilder().setCount(slots)));
     }
 
-    public Scenario policy(UnaryOperator<UpdateConfig.Builder> change) {
+    public Scenario updatePolicy(UnaryOperator<UpdateConfig.Builder> change) {
         return service(service -> service.setUpdate(change.apply(service.getUpdate().toBuilder())));
     }
 
@@ -174,11 +174,11 @@ public final class Scenario {
 
     /** Creates a revision by modifying the current task spec. */
     public Scenario update(UnaryOperator<TaskSpec.Builder> change) {
-        return commit(web.updated(change));
+        return commit(web.update(change));
     }
 
     /** Creates a new version of the secret {@code db} and updates the service to use it. */
-    public Scenario secret(String id) {
+    public Scenario rotateSecret(String id) {
         return commit(Mutation.newBuilder()
                 .setPutObject(NamedObject.newBuilder().setId(id).setName("db")
                         .setSecret(FileVersion.getDefaultInstance())))
@@ -191,29 +191,29 @@ public final class Scenario {
     }
 
     /** Creates a network with the id {@code id-of-NAME}. The first network also enables the mesh. */
-    public Scenario network(String name, String subnet) {
-        return cluster(cluster -> cluster.setMeshSubnet("10.127.240.0/20"))
+    public Scenario createNetwork(String name, String subnet) {
+        return updateCluster(cluster -> cluster.setMeshSubnet("10.127.240.0/20"))
                 .put(NamedObject.newBuilder().setId("id-of-" + name).setName(name)
                         .setNetwork(Network.newBuilder().setSubnet(subnet)).build());
     }
 
     /** Updates the service to be attached to exactly these networks. */
-    public Scenario attach(String... networks) {
+    public Scenario attachNetworks(String... networks) {
         return update(spec -> spec.clearNetworks().addAllNetworks(Stream.of(networks).sorted()
                 .map(network -> NetworkAttachment.newBuilder().setTarget("id-of-" + network).build()).toList()));
     }
 
     public Scenario resume() {
-        return steer(RolloutControl.resume(state(), service(), now()));
+        return control(RolloutControl.resume(state(), service(), now()));
     }
 
     /** Commits a user's operation on the rollout, and asserts that it was not rejected. */
-    public Scenario steer(RolloutControl.Outcome outcome) {
+    public Scenario control(RolloutControl.Outcome outcome) {
         assertThat(outcome).isInstanceOf(RolloutControl.Outcome.Changed.class);
         return commit(((RolloutControl.Outcome.Changed) outcome).mutations());
     }
 
-    public Scenario cluster(UnaryOperator<Cluster.Builder> change) {
+    public Scenario updateCluster(UnaryOperator<Cluster.Builder> change) {
         return commit(Mutation.newBuilder().setPutCluster(change.apply(state().cluster().orElseThrow().toBuilder())));
     }
 
@@ -230,45 +230,45 @@ public final class Scenario {
 
     /** Marks the session as lost; the node is declared down after the grace period of 5 s. */
     public Scenario sessionLost(String node) {
-        return commit(nodes.lost(node, false));
+        return commit(nodes.loseSession(node, false));
     }
 
     /** Ends the session as when the agent is killed or restarts while its host stays up. */
-    public Scenario agentGone(String node) {
-        return commit(nodes.lost(node, true));
+    public Scenario agentExited(String node) {
+        return commit(nodes.loseSession(node, true));
     }
 
     public Scenario nodeDown(String node) {
-        return sessionLost(node).pass(5_000);
+        return sessionLost(node).advance(5_000);
     }
 
-    public Scenario nodeBack(String node) {
-        return commit(nodes.back(node));
+    public Scenario nodeUp(String node) {
+        return commit(nodes.reconnect(node));
     }
 
     /** Makes the node's agent a member of the network mesh. */
-    public Scenario joinsNetworks(String node) {
-        return membership(node, NetworkMembership.newBuilder().setPublicKey(ByteString.copyFromUtf8(node)));
+    public Scenario joinMesh(String node) {
+        return reportMembership(node, NetworkMembership.newBuilder().setPublicKey(ByteString.copyFromUtf8(node)));
     }
 
     /** Reconnects the node with an agent that has the given feature level and proxies connections. */
-    public Scenario agentOfLevel(String node, int level) {
-        return commit(nodes.changed(node, description -> description.setFeatureLevel(level)));
+    public Scenario agentFeatureLevel(String node, int level) {
+        return commit(nodes.reconnectWith(node, description -> description.setFeatureLevel(level)));
     }
 
     /** Adds generic resources to the node, as its administrator would declare them. */
-    public Scenario declares(String node, GenericResource... resources) {
-        return commit(nodes.changed(node, description -> description.addAllGenericResources(List.of(resources))));
+    public Scenario declareResources(String node, GenericResource... resources) {
+        return commit(nodes.reconnectWith(node, description -> description.addAllGenericResources(List.of(resources))));
     }
 
     /** Sets the hostname that the node reports. */
-    public Scenario machineCalled(String node, String hostname) {
-        return commit(nodes.changed(node, description -> description.setHostname(hostname)));
+    public Scenario setHostname(String node, String hostname) {
+        return commit(nodes.reconnectWith(node, description -> description.setHostname(hostname)));
     }
 
     /** Opens a new session in which the agent reports the given network membership. */
-    public Scenario membership(String node, NetworkMembership.Builder membership) {
-        return commit(nodes.changed(node, description -> description.setNetworks(membership)));
+    public Scenario reportMembership(String node, NetworkMembership.Builder membership) {
+        return commit(nodes.reconnectWith(node, description -> description.setNetworks(membership)));
     }
 
     /** Removes a node that is down, as {@code node rm} does. */
@@ -294,13 +294,13 @@ public final class Scenario {
     }
 
     /** Reports a state for the slot's newest desired task. */
-    public Scenario observe(int slot, TaskState seen) {
-        return observe(newest(slot), seen);
+    public Scenario observe(int slot, TaskState observed) {
+        return observe(newest(slot), observed);
     }
 
     /** Reports that the slot's newest desired task failed, with the given kind of failure. */
-    public Scenario fail(int slot, TaskState seen, FailureKind kind) {
-        return commit(nodes.observation(newest(slot), seen,
+    public Scenario fail(int slot, TaskState observed, FailureKind kind) {
+        return commit(nodes.observation(newest(slot), observed,
                 status -> status.setFailure(kind).setError(kind.name())));
     }
 
@@ -308,9 +308,9 @@ public final class Scenario {
      * Reports a busy registry for the slot's newest desired task, which keeps waiting or, if the state is REJECTED,
      * yields to another node.
      */
-    public Scenario registryBusy(int slot, TaskState seen) {
-        return commit(nodes.observation(newest(slot), seen, status -> status.setRegistryTrouble(true)
-                .setFailure(seen == TaskState.TASK_STATE_REJECTED
+    public Scenario registryBusy(int slot, TaskState observed) {
+        return commit(nodes.observation(newest(slot), observed, status -> status.setRegistryTrouble(true)
+                .setFailure(observed == TaskState.TASK_STATE_REJECTED
                         ? FailureKind.FAILURE_KIND_INFRASTRUCTURE
                         : FailureKind.FAILURE_KIND_NONE)
                 .setError("registry r.example is busy (toomanyrequests: slow down)")));
@@ -325,34 +325,34 @@ public final class Scenario {
                 status -> status.setFailure(FailureKind.FAILURE_KIND_INFRASTRUCTURE).setContainer(container)));
     }
 
-    public Scenario observe(Task task, TaskState seen) {
-        return commit(nodes.observation(task, seen, status -> status));
+    public Scenario observe(Task task, TaskState observed) {
+        return commit(nodes.observation(task, observed, status -> status));
     }
 
     /**
      * Lets every connected agent move each of its tasks one step towards the desired state and report it. Returns false
      * if there was nothing to do.
      */
-    public boolean agentsStep() {
-        List<Mutation.Builder> news = nodes.step();
-        if (!news.isEmpty()) {
-            commit(news.toArray(Mutation.Builder[]::new));
+    public boolean stepAgents() {
+        List<Mutation.Builder> reports = nodes.step();
+        if (!reports.isEmpty()) {
+            commit(reports.toArray(Mutation.Builder[]::new));
         }
-        return !news.isEmpty();
+        return !reports.isEmpty();
     }
 
     /** Steps the agents until nothing changes any more, without advancing time. */
     public Scenario settle() {
-        for (int i = 0; agentsStep(); i++) {
+        for (int i = 0; stepAgents(); i++) {
             assertThat(i).as("steps without time passing").isLessThan(200);
         }
         return this;
     }
 
     /** Steps the agents the given number of times. */
-    public Scenario agents(int steps) {
+    public Scenario runAgentSteps(int steps) {
         for (int i = 0; i < steps; i++) {
-            agentsStep();
+            stepAgents();
         }
         return this;
     }
@@ -360,8 +360,8 @@ public final class Scenario {
     /** Advances time while the agents act immediately. */
     public Scenario settleFor(long millis) {
         settle();
-        for (long passed = 0; passed < millis; passed += 100) {
-            pass(100).settle();
+        for (long elapsed = 0; elapsed < millis; elapsed += 100) {
+            advance(100).settle();
         }
         return this;
     }
@@ -369,20 +369,20 @@ public final class Scenario {
     // ---- time
 
     /** Advances time, and runs the planners whenever a timer is due. */
-    public Scenario pass(long millis) {
-        leader.pass(millis);
+    public Scenario advance(long millis) {
+        leader.advance(millis);
         return this;
     }
 
     /** Advances time without running the planners. */
-    public Scenario passWithoutLeader(long millis) {
-        leader.passUnseen(millis);
+    public Scenario advanceWithoutLeader(long millis) {
+        leader.advanceWithoutPlanning(millis);
         return this;
     }
 
     /** Simulates a new leader, which has no timers and treats everything as changed. */
     public Scenario leaderChange() {
-        leader.beginAnew();
+        leader.startNewTerm();
         return this;
     }
 
@@ -406,7 +406,7 @@ public final class Scenario {
 
     /** Returns the state and message of the rollout, or "none" if there is no rollout. */
     public String update() {
-        return web.rollout();
+        return web.formatRollout();
     }
 
     public List<Task> tasks(int slot) {
@@ -423,22 +423,22 @@ public final class Scenario {
 
     /** Formats all tasks of a slot, oldest first. */
     public String slot(int slot) {
-        return web.slot(slot);
+        return web.formatSlot(slot);
     }
 
     /** Formats the desired tasks of every slot. */
-    public String wanted() {
-        return web.wanted();
+    public String desiredTasks() {
+        return web.formatDesiredTasks();
     }
 
     /** Formats the nodes of the desired tasks, as {@code slot@node}. */
     public String placement() {
-        return web.placement();
+        return web.formatPlacement();
     }
 
     /** Counts the tasks that are observed to run the image. */
-    public long running(String image) {
-        return web.running(image);
+    public long countRunning(String image) {
+        return web.countRunning(image);
     }
 
     /** Returns all transactions so far. */
@@ -454,7 +454,7 @@ public final class Scenario {
     // ---- committing changes
 
     private Scenario service(UnaryOperator<Service.Builder> change) {
-        return commit(web.changed(change));
+        return commit(web.modify(change));
     }
 
     public Scenario commit(Mutation.Builder... mutations) {

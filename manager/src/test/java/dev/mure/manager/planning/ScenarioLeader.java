@@ -28,7 +28,7 @@ final class ScenarioLeader {
     private ClusterState state = ClusterState.empty();
     private long now = 1_000;
     private int lastId;
-    private int plannings;
+    private int planCount;
     private Failover failover = new Failover(-1, 0, 0);
 
     ScenarioLeader() {
@@ -36,9 +36,9 @@ final class ScenarioLeader {
     }
 
     /** Schedules a failover; plans are counted from this call. */
-    void failOver(Failover when) {
-        plannings = 0;
-        failover = when;
+    void scheduleFailover(Failover scheduled) {
+        planCount = 0;
+        failover = scheduled;
     }
 
     void commit(List<Mutation> mutations) {
@@ -47,20 +47,20 @@ final class ScenarioLeader {
 
     private void plan(Changes changes) {
         Plan plan = round.run(state, changes, now);
-        plan.wakeups().times().forEach((subject, at) -> timers.merge(subject, at, Math::min));
+        plan.wakeups().times().forEach((key, at) -> timers.merge(key, at, Math::min));
         if (!plan.mutations().isEmpty()) {
-            if (plannings++ == failover.planning()) {
-                conclude(plan.mutations().subList(0, Math.min(failover.survivors(), plan.mutations().size())));
+            if (planCount++ == failover.planIndex()) {
+                commitPlan(plan.mutations().subList(0, Math.min(failover.committedMutations(), plan.mutations().size())));
                 now += failover.outageMillis();
-                beginAnew();
+                startNewTerm();
                 return;
             }
-            conclude(plan.mutations());
+            commitPlan(plan.mutations());
         }
         assertThat(round.run(state, Changes.everything(state), now).mutations()).as("planning again").isEmpty();
     }
 
-    private void conclude(List<Mutation> mutations) {
+    private void commitPlan(List<Mutation> mutations) {
         if (!mutations.isEmpty()) {
             apply(mutations);
             decisions.add(history.getLast());
@@ -80,7 +80,7 @@ final class ScenarioLeader {
         return changes;
     }
 
-    void pass(long millis) {
+    void advance(long millis) {
         long end = now + millis;
         while (!timers.isEmpty() && timers.values().stream().mapToLong(Long::longValue).min().orElseThrow() <= end) {
             now = Math.max(now, timers.values().stream().mapToLong(Long::longValue).min().orElseThrow());
@@ -92,12 +92,12 @@ final class ScenarioLeader {
         now = end;
     }
 
-    void passUnseen(long millis) {
+    void advanceWithoutPlanning(long millis) {
         now += millis;
     }
 
     /** Starts a new term: clears the timers and treats everything as changed. */
-    void beginAnew() {
+    void startNewTerm() {
         timers.clear();
         Changes _ = apply(
                 List.of(Mutation.newBuilder().setLeaderBegan(LeaderBegan.getDefaultInstance()).build()));

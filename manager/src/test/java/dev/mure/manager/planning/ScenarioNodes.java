@@ -26,7 +26,7 @@ import java.util.function.UnaryOperator;
 final class ScenarioNodes {
 
     private final ScenarioLeader leader;
-    private final RouteConvergence settlement = new RouteConvergence();
+    private final RouteConvergence routeConvergence = new RouteConvergence();
     private int lastSession;
 
     ScenarioNodes(ScenarioLeader leader) {
@@ -56,8 +56,8 @@ final class ScenarioNodes {
      * Opens a new session. The previous description is reused if it included network membership; otherwise the default
      * is used.
      */
-    Mutation.Builder back(String node) {
-        return session(node, leader.state().node(node)
+    Mutation.Builder reconnect(String node) {
+        return openSession(node, leader.state().node(node)
                 .map(Node::getDescription)
                 .filter(NodeDescription::hasNetworks)
                 .orElseGet(() -> NodeDescription.newBuilder().setHostname(node)
@@ -65,12 +65,12 @@ final class ScenarioNodes {
     }
 
     /** Opens a new session with a modified description, in which the agent proxies connections. */
-    Mutation.Builder changed(String node, UnaryOperator<NodeDescription.Builder> change) {
-        NodeDescription.Builder known = leader.state().node(node).orElseThrow().getDescription().toBuilder();
-        return session(node, change.apply(known.setTrafficAddress(node + ":7373")).build());
+    Mutation.Builder reconnectWith(String node, UnaryOperator<NodeDescription.Builder> change) {
+        NodeDescription.Builder description = leader.state().node(node).orElseThrow().getDescription().toBuilder();
+        return openSession(node, change.apply(description.setTrafficAddress(node + ":7373")).build());
     }
 
-    private Mutation.Builder session(String node, NodeDescription description) {
+    private Mutation.Builder openSession(String node, NodeDescription description) {
         return Mutation.newBuilder()
                 .setOpenSession(OpenSession.newBuilder()
                         .setNodeId(node)
@@ -79,7 +79,7 @@ final class ScenarioNodes {
                         .setDescription(description));
     }
 
-    Mutation.Builder lost(String node, boolean endedByAgent) {
+    Mutation.Builder loseSession(String node, boolean endedByAgent) {
         return Mutation.newBuilder()
                 .setLoseSession(LoseSession.newBuilder()
                         .setNodeId(node)
@@ -95,18 +95,18 @@ final class ScenarioNodes {
 
     /** Returns the reports of all connected agents after each task has moved one step towards its desired state. */
     List<Mutation.Builder> step() {
-        List<Mutation.Builder> news = new ArrayList<>();
+        List<Mutation.Builder> reports = new ArrayList<>();
         ClusterState state = leader.state();
         if (state.leavingTasks().stream().anyMatch(this::hasShutdownDelay) || state.leavingTasks().isEmpty()) {
-            settlement.check(state, _ -> state.index(), leader.now())
+            routeConvergence.check(state, _ -> state.index(), leader.now())
                     .ifPresent(
-                            settled -> news.add(RouteConvergence.mutation(state, settled, leader.now()).toBuilder()));
+                            settled -> reports.add(RouteConvergence.mutation(state, settled, leader.now()).toBuilder()));
         }
         for (Task task : leader.state().tasks()) {
-            next(task).filter(seen -> reachable(task))
-                    .ifPresent(seen -> news.add(observation(task, seen, status -> status)));
+            nextState(task).filter(observed -> isConnected(task))
+                    .ifPresent(observed -> reports.add(observation(task, observed, status -> status)));
         }
-        return news;
+        return reports;
     }
 
     /**
@@ -119,17 +119,17 @@ final class ScenarioNodes {
                 .isPresent();
     }
 
-    private Optional<TaskState> next(Task task) {
-        TaskState seen = task.getStatus().getState();
+    private Optional<TaskState> nextState(Task task) {
+        TaskState observed = task.getStatus().getState();
         String image = ScenarioService.image(leader.state(), task);
         if (TaskStates.isTerminal(task) || task.getNodeId().isEmpty()
                 || (HeldStops.isHeld(leader.state(), task) && hasShutdownDelay(task))) {
             return Optional.empty();
         } else if (!TaskStates.isDesired(task)) {
             return Optional.of(TaskState.TASK_STATE_SHUTDOWN);
-        } else if (TaskStates.isBefore(seen, TaskState.TASK_STATE_READY)) {
+        } else if (TaskStates.isBefore(observed, TaskState.TASK_STATE_READY)) {
             return Optional.of(image.startsWith("bad") ? TaskState.TASK_STATE_REJECTED : TaskState.TASK_STATE_READY);
-        } else if (seen == TaskState.TASK_STATE_READY && task.getDesired().getState() == TaskState.TASK_STATE_RUNNING
+        } else if (observed == TaskState.TASK_STATE_READY && task.getDesired().getState() == TaskState.TASK_STATE_RUNNING
                 && leader.state().task(task.getDesired().getStartAfterStopOf()).map(TaskStates::isTerminal)
                         .orElse(true)) {
             return Optional.of(image.startsWith("crash")
@@ -139,17 +139,17 @@ final class ScenarioNodes {
         return Optional.empty();
     }
 
-    private boolean reachable(Task task) {
+    private boolean isConnected(Task task) {
         return leader.state().node(task.getNodeId()).filter(node -> node.getSession().getLostClockMillis() == 0)
                 .isPresent();
     }
 
-    Mutation.Builder observation(Task task, TaskState seen, UnaryOperator<TaskStatus.Builder> details) {
+    Mutation.Builder observation(Task task, TaskState observed, UnaryOperator<TaskStatus.Builder> details) {
         return Mutation.newBuilder()
                 .setObserveTask(ObserveTask.newBuilder()
                         .setTaskId(task.getId())
                         .setNodeId(task.getNodeId())
                         .setSessionId(sessionOf(task.getNodeId()))
-                        .setStatus(details.apply(TaskStatus.newBuilder().setState(seen))));
+                        .setStatus(details.apply(TaskStatus.newBuilder().setState(observed))));
     }
 }

@@ -40,7 +40,7 @@ final class ScenarioService {
     // ---- user requests
 
     static Mutation.Builder[] replicated(String image, int replicas, UnaryOperator<RestartPolicy.Builder> restart) {
-        return created(image, restart, service -> service
+        return create(image, restart, service -> service
                 .setReplicated(ReplicatedMode.newBuilder().setReplicas(replicas))
                 .setUpdate(UpdateConfig.newBuilder()
                         .setParallelism(Share.newBuilder().setCount(1))
@@ -49,10 +49,10 @@ final class ScenarioService {
     }
 
     static Mutation.Builder[] global(String image) {
-        return created(image, restart -> restart, service -> service.setGlobal(GlobalMode.getDefaultInstance()));
+        return create(image, restart -> restart, service -> service.setGlobal(GlobalMode.getDefaultInstance()));
     }
 
-    static Mutation.Builder[] created(String image, UnaryOperator<RestartPolicy.Builder> restart,
+    static Mutation.Builder[] create(String image, UnaryOperator<RestartPolicy.Builder> restart,
             UnaryOperator<Service.Builder> mode) {
         RestartPolicy.Builder policy =
                 RestartPolicy.newBuilder().setCondition(RestartPolicy.Condition.ANY).setDelay(Durations.fromSeconds(5));
@@ -62,19 +62,19 @@ final class ScenarioService {
         return revision(1, spec, mode.apply(Service.newBuilder().setId(ID).setName(ID)));
     }
 
-    Mutation.Builder changed(UnaryOperator<Service.Builder> change) {
+    Mutation.Builder modify(UnaryOperator<Service.Builder> change) {
         return Mutation.newBuilder().setPutService(change.apply(current().toBuilder()));
     }
 
-    Mutation.Builder[] updated(UnaryOperator<TaskSpec.Builder> change) {
+    Mutation.Builder[] update(UnaryOperator<TaskSpec.Builder> change) {
         ClusterState state = leader.state();
-        long next = 1 + state.revisionsOf(ID).stream().mapToLong(Revision::getNumber).max().orElse(0);
+        long nextNumber = 1 + state.revisionsOf(ID).stream().mapToLong(Revision::getNumber).max().orElse(0);
         TaskSpec.Builder spec = state.currentRevision(current()).orElseThrow().getTask().toBuilder();
-        TaskSpec.Builder changed = change.apply(spec);
-        Mutation.Builder[] mutations = revision(next, changed, current().toBuilder());
-        CurrentSpec present = new CurrentSpec(state, current());
-        if (present.continuesRun(changed.build())) {
-            mutations[0].getPutRevisionBuilder().setContinuesRun(present.run());
+        TaskSpec.Builder newSpec = change.apply(spec);
+        Mutation.Builder[] mutations = revision(nextNumber, newSpec, current().toBuilder());
+        CurrentSpec currentSpec = new CurrentSpec(state, current());
+        if (currentSpec.continuesRun(newSpec.build())) {
+            mutations[0].getPutRevisionBuilder().setContinuesRun(currentSpec.run());
         }
         return mutations;
     }
@@ -88,18 +88,18 @@ final class ScenarioService {
 
     // ---- status
 
-    String rollout() {
+    String formatRollout() {
         return leader.state().rollout(ID)
                 .map(rollout -> rollout.getState().name().replace("ROLLOUT_STATE_", "").toLowerCase(Locale.ROOT) + ": "
                         + rollout.getMessage())
                 .orElse("none");
     }
 
-    String slot(int slot) {
+    String formatSlot(int slot) {
         return leader.state().tasksOfSlot(ID, slot).stream().map(this::describe).collect(Collectors.joining(", "));
     }
 
-    String wanted() {
+    String formatDesiredTasks() {
         return Slot.existingOf(leader.state(), ID)
                 .stream()
                 .map(slot -> slot.number() + " "
@@ -107,7 +107,7 @@ final class ScenarioService {
                 .collect(Collectors.joining(", "));
     }
 
-    String placement() {
+    String formatPlacement() {
         return leader.state().tasksOfService(ID)
                 .stream()
                 .filter(TaskStates::isDesired)
@@ -115,7 +115,7 @@ final class ScenarioService {
                 .collect(Collectors.joining(" "));
     }
 
-    long running(String image) {
+    long countRunning(String image) {
         return leader.state().tasksOfService(ID)
                 .stream()
                 .filter(task -> TaskStates.isRunning(task) && image(leader.state(), task).equals(image))

@@ -35,27 +35,27 @@ final class CapacityInvariant {
     /** Checks that the peak demand of the node's tasks, as known to the managers, fits the node. */
     static void check(ClusterState state, String nodeId) {
         Optional<Node> node = state.node(nodeId);
-        List<Task> there = occupants(state, nodeId).filter(task -> asks(spec(state, task))).toList();
-        if (node.isEmpty() || there.isEmpty()) {
+        List<Task> tasks = occupants(state, nodeId).filter(task -> hasDemand(spec(state, task))).toList();
+        if (node.isEmpty() || tasks.isEmpty()) {
             return;
         }
-        assertThat(atOnce(state, there, CapacityInvariant::cpus)).as("CPUs promised on " + nodeId)
+        assertThat(peakDemand(state, tasks, CapacityInvariant::cpus)).as("CPUs promised on " + nodeId)
                 .isLessThanOrEqualTo(node.get().getDescription().getNanoCpus());
-        assertThat(atOnce(state, there, CapacityInvariant::memory)).as("memory promised on " + nodeId)
+        assertThat(peakDemand(state, tasks, CapacityInvariant::memory)).as("memory promised on " + nodeId)
                 .isLessThanOrEqualTo(node.get().getDescription().getMemoryBytes());
-        assertThat(claims(state, there)).as("ports promised on " + nodeId).doesNotHaveDuplicates();
+        assertThat(portClaims(state, tasks)).as("ports promised on " + nodeId).doesNotHaveDuplicates();
     }
 
     /** Checks that the containers that actually run on a host fit it. */
-    static void check(NodeDescription machine, Collection<TaskSpec> running) {
-        if (running.stream().noneMatch(CapacityInvariant::asks)) {
+    static void check(NodeDescription host, Collection<TaskSpec> running) {
+        if (running.stream().noneMatch(CapacityInvariant::hasDemand)) {
             return;
         }
-        String name = machine.getHostname();
+        String name = host.getHostname();
         assertThat(running.stream().mapToLong(CapacityInvariant::cpus).sum()).as("CPUs used on " + name)
-                .isLessThanOrEqualTo(machine.getNanoCpus());
+                .isLessThanOrEqualTo(host.getNanoCpus());
         assertThat(running.stream().mapToLong(CapacityInvariant::memory).sum()).as("memory used on " + name)
-                .isLessThanOrEqualTo(machine.getMemoryBytes());
+                .isLessThanOrEqualTo(host.getMemoryBytes());
         assertThat(running.stream().flatMap(CapacityInvariant::ports)).as("ports used on " + name)
                 .doesNotHaveDuplicates();
     }
@@ -63,36 +63,36 @@ final class CapacityInvariant {
     /**
      * True if some node can certainly run the task, even without taking over resources from other tasks of its slot.
      */
-    static boolean hasPlace(ClusterState state, Task task) {
-        return state.nodes().stream().anyMatch(node -> takes(state, node, task));
+    static boolean isSchedulable(ClusterState state, Task task) {
+        return state.nodes().stream().anyMatch(node -> canRun(state, node, task));
     }
 
-    private static boolean takes(ClusterState state, Node node, Task task) {
+    private static boolean canRun(ClusterState state, Node node, Task task) {
         TaskSpec spec = spec(state, task);
-        List<TaskSpec> all = new ArrayList<>(
+        List<TaskSpec> specs = new ArrayList<>(
                 occupants(state, node.getId()).map(other -> spec(state, other)).toList());
-        List<Integer> taken = all.stream().flatMap(CapacityInvariant::ports).toList();
-        all.add(spec);
+        List<Integer> usedPorts = specs.stream().flatMap(CapacityInvariant::ports).toList();
+        specs.add(spec);
         return node.getState() == NodeState.NODE_STATE_READY
                 && node.getAvailability() == Node.Availability.ACTIVE
                 && (task.getOnlyNodeId().isEmpty() || task.getOnlyNodeId().equals(node.getId()))
-                && meets(spec, node)
+                && meetsConstraints(spec, node)
                 && new DataLocator(state).of(task).allows(node.getId())
-                && SimulatedNetworks.hasPlace(state, node, spec)
-                && ports(spec).noneMatch(taken::contains)
-                && all.stream().mapToLong(CapacityInvariant::cpus).sum() <= node.getDescription().getNanoCpus()
-                && all.stream().mapToLong(CapacityInvariant::memory).sum() <= node.getDescription().getMemoryBytes();
+                && SimulatedNetworks.hasFreeAddresses(state, node, spec)
+                && ports(spec).noneMatch(usedPorts::contains)
+                && specs.stream().mapToLong(CapacityInvariant::cpus).sum() <= node.getDescription().getNanoCpus()
+                && specs.stream().mapToLong(CapacityInvariant::memory).sum() <= node.getDescription().getMemoryBytes();
     }
 
     /** True if the node satisfies the spec's placement constraints. */
-    static boolean meets(TaskSpec spec, Node node) {
+    static boolean meetsConstraints(TaskSpec spec, Node node) {
         return spec.getPlacement().getConstraintsList().stream().allMatch(constraint -> {
             boolean equal = constraint.contains("==");
-            String[] sides = constraint.split("[!=]=");
-            return equal == sides[1].equals(switch (sides[0]) {
+            String[] operands = constraint.split("[!=]=");
+            return equal == operands[1].equals(switch (operands[0]) {
                 case "node.id" -> node.getId();
                 case "node.hostname" -> node.getName();
-                default -> label(node, sides[0].substring("node.labels.".length()));
+                default -> label(node, operands[0].substring("node.labels.".length()));
             });
         });
     }
@@ -112,7 +112,7 @@ final class CapacityInvariant {
                 .orElseGet(TaskSpec::getDefaultInstance);
     }
 
-    private static boolean asks(TaskSpec spec) {
+    private static boolean hasDemand(TaskSpec spec) {
         return spec.hasResources() || spec.getPortsCount() > 0;
     }
 
@@ -124,15 +124,15 @@ final class CapacityInvariant {
      * Returns the peak demand of the tasks. Per slot, the tasks that may be running add up; any other task has to wait
      * for them, so it counts only if it is larger.
      */
-    private static long atOnce(ClusterState state, List<Task> tasks, ToLongFunction<TaskSpec> amount) {
-        Map<String, Long> together = new HashMap<>();
+    private static long peakDemand(ClusterState state, List<Task> tasks, ToLongFunction<TaskSpec> amount) {
+        Map<String, Long> concurrent = new HashMap<>();
         Map<String, Long> largest = new HashMap<>();
         for (Task task : tasks) {
-            long asked = amount.applyAsLong(spec(state, task));
-            together.merge(slot(task), mayBeAtWork(state, task) ? asked : 0, Long::sum);
-            largest.merge(slot(task), asked, Math::max);
+            long demand = amount.applyAsLong(spec(state, task));
+            concurrent.merge(slotKey(task), mayBeRunning(state, task) ? demand : 0, Long::sum);
+            largest.merge(slotKey(task), demand, Math::max);
         }
-        return together.entrySet().stream().mapToLong(
+        return concurrent.entrySet().stream().mapToLong(
                 slot -> Math.max(slot.getValue(), largest.getOrDefault(slot.getKey(), 0L))).sum();
     }
 
@@ -140,23 +140,23 @@ final class CapacityInvariant {
      * Returns each port once per claim: the sequential tasks of a slot share one claim, and each task that may be
      * running has its own.
      */
-    private static List<Integer> claims(ClusterState state, List<Task> tasks) {
-        List<Integer> claims = new ArrayList<>();
+    private static List<Integer> portClaims(ClusterState state, List<Task> tasks) {
+        List<Integer> portClaims = new ArrayList<>();
         Map<String, List<Integer>> waiting = new HashMap<>();
-        Map<String, List<Integer>> working = new HashMap<>();
+        Map<String, List<Integer>> running = new HashMap<>();
         for (Task task : tasks) {
-            (mayBeAtWork(state, task) ? working : waiting).computeIfAbsent(slot(task), slot -> new ArrayList<>())
+            (mayBeRunning(state, task) ? running : waiting).computeIfAbsent(slotKey(task), slot -> new ArrayList<>())
                     .addAll(ports(spec(state, task)).toList());
         }
-        working.values().forEach(claims::addAll);
+        running.values().forEach(portClaims::addAll);
         waiting.forEach((slot, ports) -> ports.stream()
                 .distinct()
-                .filter(port -> !working.getOrDefault(slot, List.of()).contains(port))
-                .forEach(claims::add));
-        return claims;
+                .filter(port -> !running.getOrDefault(slot, List.of()).contains(port))
+                .forEach(portClaims::add));
+        return portClaims;
     }
 
-    private static String slot(Task task) {
+    private static String slotKey(Task task) {
         return task.getServiceId() + "." + task.getSlot();
     }
 
@@ -164,7 +164,7 @@ final class CapacityInvariant {
      * True if the task has desired state RUNNING and does not wait for another task to stop, or was stopped after it
      * started. A task that is stopped before it starts never starts.
      */
-    private static boolean mayBeAtWork(ClusterState state, Task task) {
+    private static boolean mayBeRunning(ClusterState state, Task task) {
         if (!TaskStates.isDesired(task)) {
             return !TaskStates.isBefore(task.getStatus().getState(), TaskState.TASK_STATE_STARTING);
         }

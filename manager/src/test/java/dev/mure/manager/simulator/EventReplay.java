@@ -13,9 +13,9 @@ import java.util.stream.Stream;
 /** Reconstructs the set of services and nodes from the events alone, to compare it with the state. */
 final class EventReplay {
 
-    private final Set<String> there = new TreeSet<>();
+    private final Set<String> existing = new TreeSet<>();
 
-    void applied(ClusterState before, ClusterState after, Transaction transaction) {
+    void onApplied(ClusterState before, ClusterState after, Transaction transaction) {
         for (Event event : transaction.getEventsList()) {
             // Secrets and configs cannot be tracked by id, because an update changes it.
             if (!event.getType().equals("service") && !event.getType().equals("node")) {
@@ -23,15 +23,15 @@ final class EventReplay {
             }
             String subject = event.getType() + ' ' + event.getId();
             switch (event.getAction()) {
-                case "create" -> assertThat(there.add(subject)).as("%s is new", subject).isTrue();
-                case "remove" -> assertThat(there.remove(subject)).as("%s was there", subject).isTrue();
-                default -> assertThat(there).as("what changes").contains(subject);
+                case "create" -> assertThat(existing.add(subject)).as("%s is new", subject).isTrue();
+                case "remove" -> assertThat(existing.remove(subject)).as("%s was there", subject).isTrue();
+                default -> assertThat(existing).as("what changes").contains(subject);
             }
         }
     }
 
     void check(ClusterState state) {
-        assertThat(there).as("what is there by the events").isEqualTo(Stream.concat(
+        assertThat(existing).as("what is there by the events").isEqualTo(Stream.concat(
                 state.services().stream().filter(service -> !service.getRemoved())
                         .map(service -> "service " + service.getId()),
                 state.nodes().stream().map(node -> "node " + node.getId())).collect(Collectors.toSet()));

@@ -8,58 +8,58 @@ import java.util.Random;
 final class FaultMix {
 
     private final Random random;
-    private final boolean splitting;
+    private final boolean splitPlans;
     private final int lossPercent;
     private final int crashPercent;
-    private final int enginePercent;
+    private final int engineFailurePercent;
     private final int slowness;
-    private boolean over;
+    private boolean stopped;
 
     FaultMix(Random random) {
         this.random = random;
-        splitting = random.nextInt(3) == 0;
+        splitPlans = random.nextInt(3) == 0;
         lossPercent = random.nextBoolean() ? 0 : random.nextInt(30);
         crashPercent = random.nextBoolean() ? 0 : random.nextInt(10);
-        enginePercent = random.nextInt(3) > 0 ? 0 : random.nextInt(30);
+        engineFailurePercent = random.nextInt(3) > 0 ? 0 : random.nextInt(30);
         slowness = 1 + random.nextInt(10);
     }
 
     void stop() {
-        over = true;
+        stopped = true;
     }
 
-    boolean over() {
-        return over;
+    boolean isStopped() {
+        return stopped;
     }
 
     boolean splitsPlan() {
-        return !over && splitting;
+        return !stopped && splitPlans;
     }
 
     long commitDelay() {
-        return random.nextInt(over ? 3 : 20);
+        return random.nextInt(stopped ? 3 : 20);
     }
 
     /** Returns the latency of a message, which is occasionally very high. */
     long messageDelay() {
-        return !over && random.nextInt(40) == 0 ? random.nextInt(10_000) : random.nextInt(30);
+        return !stopped && random.nextInt(40) == 0 ? random.nextInt(10_000) : random.nextInt(30);
     }
 
     boolean losesMessage() {
-        return !over && random.nextInt(100) < lossPercent;
+        return !stopped && random.nextInt(100) < lossPercent;
     }
 
-    boolean repeatsMessage() {
-        return !over && random.nextInt(100) < lossPercent;
+    boolean duplicatesMessage() {
+        return !stopped && random.nextInt(100) < lossPercent;
     }
 
-    boolean goodTaskCrashes() {
-        return !over && random.nextInt(100) < crashPercent;
+    boolean healthyTaskCrashes() {
+        return !stopped && random.nextInt(100) < crashPercent;
     }
 
     /** True if creating a container fails for a reason unrelated to its image or spec. */
     boolean engineFails() {
-        return !over && random.nextInt(100) < enginePercent;
+        return !stopped && random.nextInt(100) < engineFailurePercent;
     }
 
     long prepareTime() {
@@ -70,7 +70,7 @@ final class FaultMix {
         return random.nextInt(100 * slowness);
     }
 
-    long slowStart() {
+    long slowStartDelay() {
         return random.nextInt(20_000);
     }
 
@@ -78,7 +78,7 @@ final class FaultMix {
         return random.nextInt(1_200 * slowness);
     }
 
-    long lifeTime() {
+    long lifetime() {
         return random.nextInt(15_000);
     }
 }

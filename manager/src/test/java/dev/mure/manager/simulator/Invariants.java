@@ -36,14 +36,14 @@ final class Invariants {
 
     private final Trace trace;
     private final SimulatedVolumes volumes;
-    private final UpdateBudget budget = new UpdateBudget();
-    private final FailureCount failures = new FailureCount();
-    private final RolloutRules rollouts = new RolloutRules(failures);
-    private final Set<Transaction> asked = Collections.newSetFromMap(new IdentityHashMap<>());
+    private final DisruptionBudgetInvariant budget = new DisruptionBudgetInvariant();
+    private final FailureCountInvariant failures = new FailureCountInvariant();
+    private final RolloutInvariants rollouts = new RolloutInvariants(failures);
+    private final Set<Transaction> userTransactions = Collections.newSetFromMap(new IdentityHashMap<>());
     /** Tasks that were on a node while it was marked down; they may run concurrently with their successors. */
-    private final Set<String> excused = new HashSet<>();
+    private final Set<String> exemptTasks = new HashSet<>();
     /** Tasks that were started alongside the task that they replace (start-first). */
-    private final Set<String> beside = new HashSet<>();
+    private final Set<String> startFirstTasks = new HashSet<>();
 
     Invariants(Trace trace, SimulatedVolumes volumes) {
         this.trace = trace;
@@ -51,52 +51,52 @@ final class Invariants {
     }
 
     /** Marks the transaction as requested by a user. */
-    void askedFor(Transaction transaction) {
-        asked.add(transaction);
+    void markUserRequested(Transaction transaction) {
+        userTransactions.add(transaction);
     }
 
     void check(ClusterState before, ClusterState after, Transaction transaction) {
-        boolean byUser = asked.remove(transaction);
+        boolean byUser = userTransactions.remove(transaction);
         Set<String> services = new TreeSet<>();
         for (Mutation mutation : transaction.getMutationsList()) {
-            trace.say(() -> "#" + after.index() + (byUser ? " USER " : " ") + TraceText.mutation(after, mutation));
+            trace.log(() -> "#" + after.index() + (byUser ? " USER " : " ") + TraceText.mutation(after, mutation));
             if (mutation.hasSetNodeState() && mutation.getSetNodeState().getState() == NodeState.NODE_STATE_DOWN) {
-                before.tasksOnNode(mutation.getSetNodeState().getNodeId()).forEach(task -> excused.add(task.getId()));
+                before.tasksOnNode(mutation.getSetNodeState().getNodeId()).forEach(task -> exemptTasks.add(task.getId()));
             }
             switch (mutation.getKindCase()) {
                 case PUT_ROLLOUT -> services.add(mutation.getPutRollout().getServiceId());
-                case REMOVE_REVISION -> forgottenOnlyWhenUnstable(before, after,
+                case REMOVE_REVISION -> checkRevisionRemoval(before, after,
                         mutation.getRemoveRevision().getServiceId(), mutation.getRemoveRevision().getNumber());
                 case PUT_OBJECT -> {
                     if (byUser) {
-                        volumes.released(mutation.getPutObject());
+                        volumes.onReleased(mutation.getPutObject());
                     }
                 }
-                case PUT_REVISION -> reallyStable(before, after, mutation.getPutRevision());
+                case PUT_REVISION -> checkStableRevision(before, after, mutation.getPutRevision());
                 default -> {}
             }
         }
         services.forEach(id -> rollouts.check(before, after, id, byUser));
         Set<String> nodes = new TreeSet<>();
         for (String id : changedTasks(transaction)) {
-            Optional<Task> now = after.task(id);
-            Optional<Task> was = before.task(id);
-            now.map(Task::getServiceId).ifPresent(services::add);
-            now.map(Task::getNodeId).ifPresent(nodes::add);
-            if (now.isPresent() && was.isPresent()) {
-                onlyForward(was.get(), now.get());
-                stoppedForAReason(before, after, was.get(), now.get());
-                failures.observe(before, after, was.get(), now.get());
-                volumes.observe(after, was.get(), now.get());
-            } else if (was.isPresent()) {
-                forgottenOnlyWhenGone(before, after, was.get());
+            Optional<Task> latest = after.task(id);
+            Optional<Task> previous = before.task(id);
+            latest.map(Task::getServiceId).ifPresent(services::add);
+            latest.map(Task::getNodeId).ifPresent(nodes::add);
+            if (latest.isPresent() && previous.isPresent()) {
+                checkMonotonic(previous.get(), latest.get());
+                checkStopReason(before, after, previous.get(), latest.get());
+                failures.onTaskChanged(before, after, previous.get(), latest.get());
+                volumes.onTaskChanged(after, previous.get(), latest.get());
+            } else if (previous.isPresent()) {
+                checkTaskRemoval(before, after, previous.get());
             }
-            now.ifPresent(task -> startsAlone(before, after, was, task));
-            now.filter(task -> was.isEmpty()).ifPresent(task -> rollouts.backsOff(after, task));
+            latest.ifPresent(task -> checkExclusiveStart(before, after, previous, task));
+            latest.filter(task -> previous.isEmpty()).ifPresent(task -> rollouts.checkRestartBackoff(after, task));
         }
         nodes.forEach(node -> CapacityInvariant.check(after, node));
         services.stream().map(after::service).flatMap(Optional::stream).forEach(
-                service -> budget.settle(after, service));
+                service -> budget.pruneRecovered(after, service));
     }
 
     static Set<String> changedTasks(Transaction transaction) {
@@ -121,7 +121,7 @@ final class Invariants {
     /**
      * I11: desired and observed states only move forward, a terminal state is final, and a task never changes its node.
      */
-    private static void onlyForward(Task old, Task task) {
+    private static void checkMonotonic(Task old, Task task) {
         boolean forward = task.getDesired().getState().getNumber() >= old.getDesired().getState().getNumber()
                 && task.getStatus().getState().getNumber() >= old.getStatus().getState().getNumber()
                 && (!TaskStates.isTerminal(old) || task.getStatus().getState() == old.getStatus().getState())
@@ -136,14 +136,14 @@ final class Invariants {
      * is instructed to wait for the last one. The exception is a start-first replacement of a serving task, with no
      * further task in the slot.
      */
-    private void startsAlone(ClusterState before, ClusterState after, Optional<Task> was, Task task) {
-        boolean toldNow = task.getDesired().getState() == TaskState.TASK_STATE_RUNNING
-                && was.filter(old -> old.getDesired().getState() == TaskState.TASK_STATE_RUNNING).isEmpty();
-        if (!toldNow || task.getServiceId().isEmpty()) {
+    private void checkExclusiveStart(ClusterState before, ClusterState after, Optional<Task> previous, Task task) {
+        boolean justStarted = task.getDesired().getState() == TaskState.TASK_STATE_RUNNING
+                && previous.filter(old -> old.getDesired().getState() == TaskState.TASK_STATE_RUNNING).isEmpty();
+        if (!justStarted || task.getServiceId().isEmpty()) {
             return;
         }
         Slot slot = slotOf(after, task);
-        List<Task> inTheWay = slot.otherTasks(task)
+        List<Task> blocking = slot.otherTasks(task)
                 .stream()
                 .filter(other -> !EffectiveTaskState.isReleased(after, other)
                         || EffectiveTaskState.holdsSlot(after, other))
@@ -152,21 +152,21 @@ final class Invariants {
                         || !other.getId().equals(task.getDesired().getStartAfterStopOf())
                         || !other.getNodeId().equals(task.getNodeId()))
                 .toList();
-        if (inTheWay.size() == 1 && followed(before, task, inTheWay.getFirst())) {
+        if (blocking.size() == 1 && isStartedWithNewerTask(before, task, blocking.getFirst())) {
             return;
         }
-        if (inTheWay.size() == 1 && EffectiveTaskState.mayBeRunning(after, inTheWay.getFirst())) {
-            beside.add(task.getId());
-            rollouts.mayRunBeside(before, after, slot, task, inTheWay.getFirst());
+        if (blocking.size() == 1 && EffectiveTaskState.mayBeRunning(after, blocking.getFirst())) {
+            startFirstTasks.add(task.getId());
+            rollouts.checkStartFirst(before, after, slot, task, blocking.getFirst());
         } else {
-            assertThat(inTheWay.stream().map(TraceText::task)).as("others beside the started " + TraceText.task(task))
+            assertThat(blocking.stream().map(TraceText::task)).as("others beside the started " + TraceText.task(task))
                     .isEmpty();
         }
         Optional<Service> job = after.service(task.getServiceId()).filter(Service::hasJob);
         if (job.isPresent()) {
-            SimulatedJobs.mayStart(after, job.get(), task);
+            SimulatedJobs.checkStart(after, job.get(), task);
         } else {
-            rollouts.mayStart(before, after, task);
+            rollouts.checkStart(before, after, task);
         }
         if (task.getRestart().getNotBeforeClockMillis() > after.clockMillis()) {
             assertThat(task).as("started before its restart delay is over").isNull();
@@ -174,7 +174,7 @@ final class Invariants {
     }
 
     /** True if both tasks are started in one transaction and the other one is newer; only the newer task is checked. */
-    private static boolean followed(ClusterState before, Task task, Task other) {
+    private static boolean isStartedWithNewerTask(ClusterState before, Task task, Task other) {
         return before.task(other.getId())
                 .filter(old -> old.getDesired().getState() == TaskState.TASK_STATE_RUNNING)
                 .isEmpty() && other.getMeta().getCreatedVersion() > task.getMeta().getCreatedVersion();
@@ -184,7 +184,7 @@ final class Invariants {
      * I13: an active task is never stopped without a reason, and the slots taken out of service must fit the disruption
      * budget.
      */
-    private void stoppedForAReason(ClusterState before, ClusterState after, Task old, Task task) {
+    private void checkStopReason(ClusterState before, ClusterState after, Task old, Task task) {
         if (!EffectiveTaskState.mayBeRunning(after, old.toBuilder().setStatus(task.getStatus()).build())
                 || TaskStates.isDesired(task)) {
             return;
@@ -199,39 +199,39 @@ final class Invariants {
                     .isTrue();
         }
         if (task.getDesired().getState() == TaskState.TASK_STATE_REMOVE) {
-            rollouts.mayRemove(after, service, task);
+            rollouts.checkRemoval(after, service, task);
             return;
         }
         Slot slot = slotOf(after, task);
-        List<Task> rest =
+        List<Task> remaining =
                 slot.desiredTasks().stream().filter(other -> EffectiveTaskState.holdsSlot(after, other)).toList();
-        boolean served = rest.stream().anyMatch(TaskStates::isRunning);
-        boolean superfluous = rest.stream().anyMatch(other -> EffectiveTaskState.mayBeRunning(after, other)
+        boolean served = remaining.stream().anyMatch(TaskStates::isRunning);
+        boolean redundant = remaining.stream().anyMatch(other -> EffectiveTaskState.mayBeRunning(after, other)
                 && ((TaskStates.isRunning(other) && !TaskStates.isRunning(task))
                         || other.getMeta().getCreatedVersion() <= task.getMeta().getCreatedVersion()));
         CurrentSpec current = new CurrentSpec(after, service);
-        if (!superfluous) {
-            assertThat(rest).as("successor of " + TraceText.task(task))
-                    .anyMatch(other -> TaskStates.isRunning(other) || SimulatedVolumes.waitsForNode(after, other, task)
+        if (!redundant) {
+            assertThat(remaining).as("successor of " + TraceText.task(task))
+                    .anyMatch(other -> TaskStates.isRunning(other) || SimulatedVolumes.isWaitingForDataNode(after, other, task)
                             || !TaskStates.isBefore(other.getStatus().getState(), TaskState.TASK_STATE_READY));
             // Evaluates the old task, because a task counts as unsupported by an older agent only while it is desired.
             boolean evicted = Eviction.isDue(after, old);
-            boolean replaced = !current.isUpToDate(task) && rest.stream()
+            boolean replaced = !current.isUpToDate(task) && remaining.stream()
                     .anyMatch(other -> current.isUpToDate(other) && other.getRevision() != task.getRevision());
             assertThat(evicted || replaced).as("reason to stop " + TraceText.task(task)).isTrue();
             if (!evicted || replaced) {
-                rollouts.mayReplace(before, after, service, task, served);
+                rollouts.checkReplacement(before, after, service, task, served);
             }
         }
         if (TaskStates.isRunning(task) && !served) {
-            budget.take(before, after, service, task.getSlot());
+            budget.onSlotStopped(before, after, service, task.getSlot());
         }
     }
 
-    private static void forgottenOnlyWhenGone(ClusterState before, ClusterState after, Task old) {
-        boolean kept = EffectiveTaskState.isLost(before, old) && LocalVolumes.hasPersistentData(before, old)
+    private static void checkTaskRemoval(ClusterState before, ClusterState after, Task old) {
+        boolean retainedForData = EffectiveTaskState.isLost(before, old) && LocalVolumes.hasPersistentData(before, old)
                 && after.node(old.getNodeId()).isPresent();
-        assertThat(!kept && (EffectiveTaskState.isReleased(before, old) || EffectiveTaskState.isReleased(after, old)))
+        assertThat(!retainedForData && (EffectiveTaskState.isReleased(before, old) || EffectiveTaskState.isReleased(after, old)))
                 .as("forgets a task that may run: " + TraceText.task(old))
                 .isTrue();
     }
@@ -243,11 +243,11 @@ final class Invariants {
     // ---- revisions
 
     /** Checks that a revision is marked stable only when every slot is running it or has completed it successfully. */
-    private static void reallyStable(ClusterState before, ClusterState after, Revision revision) {
-        boolean news = revision.getStable() && before.revision(revision.getServiceId(), revision.getNumber())
+    private static void checkStableRevision(ClusterState before, ClusterState after, Revision revision) {
+        boolean newlyStable = revision.getStable() && before.revision(revision.getServiceId(), revision.getNumber())
                 .filter(Revision::getStable)
                 .isEmpty();
-        if (!news) {
+        if (!newlyStable) {
             return;
         }
         Service service = after.service(revision.getServiceId()).orElseThrow();
@@ -269,18 +269,18 @@ final class Invariants {
         }
     }
 
-    private static void forgottenOnlyWhenUnstable(ClusterState before, ClusterState after, String serviceId,
+    private static void checkRevisionRemoval(ClusterState before, ClusterState after, String serviceId,
             long number) {
-        boolean gone = after.service(serviceId).filter(service -> !service.getRemoved()).isEmpty();
-        boolean newer = after.revisionsOf(serviceId)
+        boolean serviceRemoved = after.service(serviceId).filter(service -> !service.getRemoved()).isEmpty();
+        boolean hasNewerStable = after.revisionsOf(serviceId)
                 .stream()
                 .anyMatch(other -> other.getStable() && other.getNumber() > number);
         boolean stable = before.revision(serviceId, number).filter(Revision::getStable).isPresent();
-        assertThat(gone || newer || !stable).as("forgets revision " + number + ", the newest stable one").isTrue();
+        assertThat(serviceRemoved || hasNewerStable || !stable).as("forgets revision " + number + ", the newest stable one").isTrue();
     }
 
     /** Checks the target of an aborted update: a stable revision, or else one that all slots ran at least briefly. */
-    static void leadsToWhatRan(ClusterState state, Service service) {
+    static void checkAbortTarget(ClusterState state, Service service) {
         assertThat(state.currentRevision(service)).as("the revision to go back to")
                 .hasValueSatisfying(revision -> assertThat(revision.hasStableAt()).isTrue());
     }
@@ -288,7 +288,7 @@ final class Invariants {
     // ---- periodic checks
 
     /** Checks that each rollout has counted exactly the observed failures. Call only when no entry is in flight. */
-    void checkCounters(ClusterState state) {
+    void checkFailureCounts(ClusterState state) {
         failures.check(state);
     }
 
@@ -296,23 +296,23 @@ final class Invariants {
      * Checks the running containers; called when a process starts. A slot has at most one, plus a start-first
      * replacement, and no node exceeds its capacity. Tasks whose node was marked down are exempt.
      */
-    void checkContainers(Simulation world) {
+    void checkContainers(Simulation simulation) {
         Map<SlotId, String> alive = new HashMap<>();
-        Set<SlotId> doubled = new HashSet<>();
-        for (SimulatedAgent agent : world.agents()) {
+        Set<SlotId> slotsWithTwoTasks = new HashSet<>();
+        for (SimulatedAgent agent : simulation.agents()) {
             List<TaskSpec> running = new ArrayList<>();
             Set<NetworkAddress> addresses = new HashSet<>();
-            aloneWithItsData(agent);
+            checkExclusiveDataAccess(agent);
             for (SimulatedContainer container : agent.containers()) {
                 Task task = container.task;
-                if (container.alive() && !excused.contains(task.getId())) {
+                if (container.isAlive() && !exemptTasks.contains(task.getId())) {
                     running.add(container.spec);
                     task.getAddressesList().forEach(address -> assertThat(addresses.add(address))
                             .as(address.getAddress() + " of " + task.getId() + " is used once").isTrue());
                     SlotId slot = new SlotId(task.getServiceId(), task.getSlot());
                     String other = alive.put(slot, task.getId());
                     boolean allowed = other == null
-                            || ((beside.contains(task.getId()) || beside.contains(other)) && doubled.add(slot));
+                            || ((startFirstTasks.contains(task.getId()) || startFirstTasks.contains(other)) && slotsWithTwoTasks.add(slot));
                     assertThat(allowed).as(task.getId() + " runs beside " + other + " in slot " + task.getSlot())
                             .isTrue();
                 }
@@ -325,14 +325,14 @@ final class Invariants {
      * I20: a slot's volumes and bind mounts on a node are used by one task at a time, even if the node was marked down
      * in between.
      */
-    private void aloneWithItsData(SimulatedAgent agent) {
+    private void checkExclusiveDataAccess(SimulatedAgent agent) {
         Map<SlotId, String> alive = new HashMap<>();
         for (SimulatedContainer container : agent.containers()) {
             Task task = container.task;
-            if (container.alive() && LocalVolumes.hasPersistentData(container.spec)) {
+            if (container.isAlive() && LocalVolumes.hasPersistentData(container.spec)) {
                 int slot = task.getOnlyNodeId().isEmpty() ? task.getSlot() : 0;
                 String other = alive.put(new SlotId(task.getServiceId(), slot), task.getId());
-                assertThat(other == null || beside.contains(task.getId()) || beside.contains(other))
+                assertThat(other == null || startFirstTasks.contains(task.getId()) || startFirstTasks.contains(other))
                         .as(task.getId() + " runs beside " + other + " on " + agent.nodeId() + ", on the same data")
                         .isTrue();
             }

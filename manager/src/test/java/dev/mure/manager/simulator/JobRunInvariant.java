@@ -29,76 +29,76 @@ final class JobRunInvariant {
     /**
      * @param generation the number of times that a scale-down has removed the slot
      */
-    private record Work(Run run, String place, int generation) {}
+    private record WorkItem(Run run, String slotKey, int generation) {}
 
     /** Maps each service revision to the run that it belongs to. */
-    private final Map<Run, Run> runs = new HashMap<>();
+    private final Map<Run, Run> runByRevision = new HashMap<>();
     /** Runs whose restart condition was not none at some point. */
     private final Set<Run> repeatable = new HashSet<>();
     private final Map<String, Integer> generations = new HashMap<>();
-    private final Map<String, Work> workByTask = new HashMap<>();
-    private final Map<Work, String> started = new HashMap<>();
+    private final Map<String, WorkItem> workByTask = new HashMap<>();
+    private final Map<WorkItem, String> startedTasks = new HashMap<>();
 
-    void applied(ClusterState before, ClusterState after, Transaction transaction) {
+    void onApplied(ClusterState before, ClusterState after, Transaction transaction) {
         for (Mutation mutation : transaction.getMutationsList()) {
             switch (mutation.getKindCase()) {
-                case PUT_REVISION -> note(before, mutation.getPutRevision());
-                case CREATE_TASK -> note(after, mutation.getCreateTask());
+                case PUT_REVISION -> track(before, mutation.getPutRevision());
+                case CREATE_TASK -> track(after, mutation.getCreateTask());
                 case SET_DESIRED_STATE -> before.task(mutation.getSetDesiredState().getTaskId())
                         .filter(task -> mutation.getSetDesiredState().getState() == TaskState.TASK_STATE_REMOVE
-                                && hasSurplus(before, task.getServiceId()))
-                        .ifPresent(task -> generations.merge(place(task), 1, Integer::sum));
+                                && hasExcessSlots(before, task.getServiceId()))
+                        .ifPresent(task -> generations.merge(slotKey(task), 1, Integer::sum));
                 default -> {}
             }
         }
     }
 
-    private void note(ClusterState before, Revision revision) {
-        Run own = new Run(revision.getServiceId(), revision.getNumber());
-        Run run = runs.containsKey(own)
-                ? runs.get(own)
+    private void track(ClusterState before, Revision revision) {
+        Run revisionKey = new Run(revision.getServiceId(), revision.getNumber());
+        Run run = runByRevision.containsKey(revisionKey)
+                ? runByRevision.get(revisionKey)
                 : before.service(revision.getServiceId())
                         .flatMap(before::currentRevision)
                         .filter(previous -> differInPlacementOnly(previous.getTask(), revision.getTask()))
-                        .map(previous -> runs.get(new Run(previous.getServiceId(), previous.getNumber())))
-                        .orElse(own);
-        runs.put(own, run);
+                        .map(previous -> runByRevision.get(new Run(previous.getServiceId(), previous.getNumber())))
+                        .orElse(revisionKey);
+        runByRevision.put(revisionKey, run);
         if (revision.getTask().getRestart().getCondition() != RestartPolicy.Condition.NONE) {
             repeatable.add(run);
         }
     }
 
-    private void note(ClusterState after, Task task) {
+    private void track(ClusterState after, Task task) {
         if (after.service(task.getServiceId()).filter(Service::hasJob).isPresent()) {
-            Run own = new Run(task.getServiceId(), task.getRevision());
+            Run revisionKey = new Run(task.getServiceId(), task.getRevision());
             workByTask.put(task.getId(),
-                    new Work(runs.getOrDefault(own, own), place(task), generations.getOrDefault(place(task), 0)));
+                    new WorkItem(runByRevision.getOrDefault(revisionKey, revisionKey), slotKey(task), generations.getOrDefault(slotKey(task), 0)));
         }
     }
 
-    private static boolean differInPlacementOnly(TaskSpec one, TaskSpec other) {
-        return !one.getPlacement().equals(other.getPlacement())
-                && one.toBuilder().clearPlacement().build().equals(other.toBuilder().clearPlacement().build());
+    private static boolean differInPlacementOnly(TaskSpec first, TaskSpec second) {
+        return !first.getPlacement().equals(second.getPlacement())
+                && first.toBuilder().clearPlacement().build().equals(second.toBuilder().clearPlacement().build());
     }
 
-    private static boolean hasSurplus(ClusterState state, String serviceId) {
+    private static boolean hasExcessSlots(ClusterState state, String serviceId) {
         return state.service(serviceId)
                 .filter(service -> service.hasJob() && service.hasReplicated()
                         && Slot.existingOf(state, serviceId).size() > service.getReplicated().getReplicas())
                 .isPresent();
     }
 
-    private static String place(Task task) {
+    private static String slotKey(Task task) {
         return task.getServiceId()
                 + (task.getOnlyNodeId().isEmpty() ? "." + task.getSlot() : "@" + task.getOnlyNodeId());
     }
 
     /** Must be called when a process of the task starts. */
-    void starts(Task task) {
-        Work work = workByTask.get(task.getId());
+    void onProcessStarted(Task task) {
+        WorkItem work = workByTask.get(task.getId());
         if (work != null && !repeatable.contains(work.run)) {
-            assertThat(started.put(work, task.getId()))
-                    .as("earlier start of " + work.place + " in the run in which " + task.getId() + " starts")
+            assertThat(startedTasks.put(work, task.getId()))
+                    .as("earlier start of " + work.slotKey + " in the run in which " + task.getId() + " starts")
                     .isNull();
         }
     }

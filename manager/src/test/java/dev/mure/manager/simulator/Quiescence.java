@@ -33,15 +33,15 @@ import java.util.Optional;
 final class Quiescence {
 
     /** Time added to the clock for explanations, because a slow operation is explained only after it has taken long. */
-    private static final long A_WHILE_MILLIS = 20_000;
+    private static final long EXPLANATION_DELAY_MILLIS = 20_000;
 
-    private final Simulation world;
+    private final Simulation simulation;
 
-    Quiescence(Simulation world) {
-        this.world = world;
+    Quiescence(Simulation simulation) {
+        this.simulation = simulation;
     }
 
-    boolean reached() {
+    boolean isReached() {
         return problems().isEmpty();
     }
 
@@ -51,7 +51,7 @@ final class Quiescence {
 
     private List<String> problems() {
         List<String> problems = new ArrayList<>();
-        ClusterState state = world.log().state();
+        ClusterState state = simulation.log().state();
         for (Service service : state.services()) {
             if (service.getRemoved() && state.tasksOfService(service.getId())
                     .stream()
@@ -68,9 +68,9 @@ final class Quiescence {
                 SimulatedNetworks.inspect(state, service, problems);
             }
         }
-        SimulatedFiles.inspect(state, world.agents(), problems);
-        world.stacks().inspect(state, problems);
-        for (SimulatedAgent agent : world.agents()) {
+        SimulatedFiles.inspect(state, simulation.agents(), problems);
+        simulation.stacks().inspect(state, problems);
+        for (SimulatedAgent agent : simulation.agents()) {
             inspect(state, agent, problems);
         }
         return problems;
@@ -83,16 +83,16 @@ final class Quiescence {
             problems.add(service.getId() + " has " + slots.size() + " slots");
         }
         if (service.hasGlobal()) {
-            inspectNodes(state, service, slots, problems);
+            inspectGlobalSlots(state, service, slots, problems);
         }
         Optional<Rollout> rollout = state.rollout(service.getId());
         rollout.filter(RolloutStates::isInProgress)
                 .ifPresent(update -> problems.add(service.getId() + " is still " + update.getState()));
-        boolean mayBeOld = rollout.filter(RolloutStates::isPaused).isPresent();
+        boolean mayBeOutdated = rollout.filter(RolloutStates::isPaused).isPresent();
         for (Slot slot : slots) {
-            String bound = slot.tasks().getLast().getOnlyNodeId();
-            if (bound.isEmpty() || usable(state, bound)) {
-                inspect(state, service, current, slot, mayBeOld, problems);
+            String pinnedNode = slot.tasks().getLast().getOnlyNodeId();
+            if (pinnedNode.isEmpty() || isUsable(state, pinnedNode)) {
+                inspect(state, service, current, slot, mayBeOutdated, problems);
             }
             if (!isExplained(state, slot)) {
                 problems.add(service.getId() + "." + slot.number() + " does not run, and nobody can say why");
@@ -105,75 +105,75 @@ final class Quiescence {
      * any history.
      */
     private boolean isExplained(ClusterState state, Slot slot) {
-        boolean runs = slot.desiredTasks().stream().anyMatch(task -> EffectiveTaskState.isRunning(state, task));
+        boolean running = slot.desiredTasks().stream().anyMatch(task -> EffectiveTaskState.isRunning(state, task));
         boolean done = slot.desiredTasks().isEmpty()
                 && slot.lastDesired().filter(task -> EffectiveTaskState.hasSucceeded(state, task)).isPresent();
-        List<Explanation> told = runs || done
+        List<Explanation> explanations = running || done
                 ? List.of()
-                : new Explanations(state, world.log().state().clockMillis() + A_WHILE_MILLIS,
+                : new Explanations(state, simulation.log().state().clockMillis() + EXPLANATION_DELAY_MILLIS,
                         ManagerObservations.HEALTHY)
                         .of(slot.tasks().getLast());
-        return runs || done || told.stream().anyMatch(one -> !one.getSummary().isEmpty() && !one.getStep().isEmpty());
+        return running || done || explanations.stream().anyMatch(explanation -> !explanation.getSummary().isEmpty() && !explanation.getStep().isEmpty());
     }
 
     /** Checks that a global service has one slot on each eligible node, and none on nodes that it has to leave. */
-    private static void inspectNodes(ClusterState state, Service service, List<Slot> slots, List<String> problems) {
+    private static void inspectGlobalSlots(ClusterState state, Service service, List<Slot> slots, List<String> problems) {
         TaskSpec spec = state.currentRevision(service).map(Revision::getTask).orElseThrow();
         List<String> nodes = slots.stream().map(slot -> slot.tasks().getLast().getOnlyNodeId()).toList();
         if (nodes.size() != nodes.stream().distinct().count()) {
             problems.add(service.getId() + " has two slots on a node");
         }
         for (Node node : state.nodes()) {
-            boolean has = nodes.contains(node.getId());
-            boolean meant = CapacityInvariant.meets(spec, node);
-            if (!has && meant && usable(state, node.getId())) {
+            boolean hasSlot = nodes.contains(node.getId());
+            boolean eligible = CapacityInvariant.meetsConstraints(spec, node);
+            if (!hasSlot && eligible && isUsable(state, node.getId())) {
                 problems.add(service.getId() + " is missing on " + node.getId());
             }
-            if (has && (!meant || node.getAvailability() == Node.Availability.DRAIN)) {
+            if (hasSlot && (!eligible || node.getAvailability() == Node.Availability.DRAIN)) {
                 problems.add(service.getId() + " is still on " + node.getId() + ", which it has to leave");
             }
         }
     }
 
-    private static boolean usable(ClusterState state, String node) {
+    private static boolean isUsable(ClusterState state, String node) {
         return state.node(node)
-                .filter(known -> known.getState() == NodeState.NODE_STATE_READY
-                        && known.getAvailability() == Node.Availability.ACTIVE)
+                .filter(candidate -> candidate.getState() == NodeState.NODE_STATE_READY
+                        && candidate.getAvailability() == Node.Availability.ACTIVE)
                 .isPresent();
     }
 
-    private void inspect(ClusterState state, Service service, CurrentSpec current, Slot slot, boolean mayBeOld,
+    private void inspect(ClusterState state, Service service, CurrentSpec current, Slot slot, boolean mayBeOutdated,
             List<String> problems) {
         // A lost task with local data resumes when its node returns; a replacement may be waiting alongside it.
-        List<Task> wanted =
+        List<Task> desired =
                 slot.desiredTasks().stream().filter(task -> !EffectiveTaskState.isLost(state, task)).toList();
-        if (wanted.isEmpty() && !slot.desiredTasks().isEmpty()) {
+        if (desired.isEmpty() && !slot.desiredTasks().isEmpty()) {
             return;
         }
         String name = service.getId() + "." + slot.number();
-        boolean onlyGood = wanted.stream().allMatch(task -> image(state, service, task.getRevision()).stays());
+        boolean allLongRunning = desired.stream().allMatch(task -> image(state, service, task.getRevision()).isLongRunning());
         // A task stays pending if no node can run it, even alongside the task that it replaces.
-        boolean waits = wanted.stream().anyMatch(task -> waitsForRoom(state, task));
+        boolean unschedulable = desired.stream().anyMatch(task -> isUnschedulable(state, task));
         // With its own max-unavailable limit, a service that has failed slots is not disrupted further by a drain.
-        boolean leaves = service.hasReplicated() && wanted.stream().anyMatch(task -> Eviction.isDue(state, task));
-        if (wanted.size() > 1 && onlyGood && !(leaves && (service.hasMaxUnavailable() || waits))) {
+        boolean evictionDue = service.hasReplicated() && desired.stream().anyMatch(task -> Eviction.isDue(state, task));
+        if (desired.size() > 1 && allLongRunning && !(evictionDue && (service.hasMaxUnavailable() || unschedulable))) {
             problems.add(name + " is held twice");
         }
-        boolean refused = wanted.isEmpty();
-        if (refused && !world.files().hadOtherPolicies(service)
-                && slot.lastDesired().filter(task -> mayStayEnded(state, task)).isEmpty()) {
+        boolean noDesiredTask = desired.isEmpty();
+        if (noDesiredTask && !simulation.files().hadRestartPolicyChange(service)
+                && slot.lastDesired().filter(task -> mayStayTerminated(state, task)).isEmpty()) {
             problems.add(name + " was given up although its policy restarts it");
         }
-        if (!refused && onlyGood && !(waits && wanted.size() == 1)
-                && wanted.stream()
+        if (!noDesiredTask && allLongRunning && !(unschedulable && desired.size() == 1)
+                && desired.stream()
                         .noneMatch(task -> EffectiveTaskState.mayBeRunning(state, task) && TaskStates.isRunning(task)
-                                && reallyRuns(task))) {
+                                && hasLiveContainer(task))) {
             problems.add(name + " does not run");
         }
-        if (onlyGood && leaves && !service.hasMaxUnavailable() && !anyWaitsForRoom(state, service)) {
+        if (allLongRunning && evictionDue && !service.hasMaxUnavailable() && !hasUnschedulableTask(state, service)) {
             problems.add(name + " is still on a node that it has to leave");
         }
-        if (!mayBeOld && !(refused ? slot.lastDesired().stream() : wanted.stream()).allMatch(current::isUpToDate)) {
+        if (!mayBeOutdated && !(noDesiredTask ? slot.lastDesired().stream() : desired.stream()).allMatch(current::isUpToDate)) {
             problems.add(name + " is not on the current revision");
         }
     }
@@ -182,16 +182,16 @@ final class Quiescence {
      * True if any task of the service is unschedulable. Such a task also blocks the eviction of the others, because
      * they move a few at a time.
      */
-    private static boolean anyWaitsForRoom(ClusterState state, Service service) {
-        return state.tasksOfService(service.getId()).stream().anyMatch(task -> waitsForRoom(state, task));
+    private static boolean hasUnschedulableTask(ClusterState state, Service service) {
+        return state.tasksOfService(service.getId()).stream().anyMatch(task -> isUnschedulable(state, task));
     }
 
-    private static boolean waitsForRoom(ClusterState state, Task task) {
+    private static boolean isUnschedulable(ClusterState state, Task task) {
         return TaskStates.isDesired(task) && EffectiveTaskState.isUnassigned(task)
-                && !CapacityInvariant.hasPlace(state, task);
+                && !CapacityInvariant.isSchedulable(state, task);
     }
 
-    private static boolean mayStayEnded(ClusterState state, Task task) {
+    private static boolean mayStayTerminated(ClusterState state, Task task) {
         RestartPolicy policy =
                 state.revision(task.getServiceId(), task.getRevision()).orElseThrow().getTask().getRestart();
         return policy.getMaxAttempts() > 0 || switch (policy.getCondition()) {
@@ -201,24 +201,24 @@ final class Quiescence {
         };
     }
 
-    private boolean reallyRuns(Task task) {
-        return world.agents()
+    private boolean hasLiveContainer(Task task) {
+        return simulation.agents()
                 .stream()
                 .filter(agent -> agent.nodeId().equals(task.getNodeId()))
                 .flatMap(agent -> agent.containers().stream())
-                .anyMatch(container -> container.task.getId().equals(task.getId()) && container.alive());
+                .anyMatch(container -> container.task.getId().equals(task.getId()) && container.isAlive());
     }
 
     private static void inspect(ClusterState state, SimulatedAgent agent, List<String> problems) {
-        if (agent.dead()) {
+        if (agent.isDead()) {
             return;
         }
-        if (!agent.connected()) {
+        if (!agent.isConnected()) {
             problems.add(agent.nodeId() + " is not connected");
         }
         for (SimulatedContainer container : agent.containers()) {
             Optional<Task> task = state.task(container.task.getId());
-            if (container.alive() && task.filter(TaskStates::isDesired).isEmpty()) {
+            if (container.isAlive() && task.filter(TaskStates::isDesired).isEmpty()) {
                 problems.add(agent.nodeId() + " runs " + container.task.getId() + ", which nobody wants");
             }
         }

@@ -15,7 +15,7 @@ final class ReplicatedLog {
     /** Receives each applied transaction. */
     @FunctionalInterface
     interface Listener {
-        void applied(ClusterState before, ClusterState after, Transaction transaction);
+        void onApplied(ClusterState before, ClusterState after, Transaction transaction);
     }
 
     private final Timeline timeline;
@@ -28,7 +28,7 @@ final class ReplicatedLog {
         this.timeline = timeline;
     }
 
-    void listen(Listener listener) {
+    void addListener(Listener listener) {
         listeners.add(listener);
     }
 
@@ -55,7 +55,7 @@ final class ReplicatedLog {
         ClusterState before = state;
         state = result;
         appliedAt = timeline.now();
-        listeners.forEach(listener -> listener.applied(before, state, transaction));
+        listeners.forEach(listener -> listener.onApplied(before, state, transaction));
     }
 
     /**
@@ -67,18 +67,18 @@ final class ReplicatedLog {
         for (Batch entry : entries) {
             replica = Applier.apply(replica, entry, entry.getTerm()).state();
         }
-        assertSame(replica, state);
-        assertSame(ClusterState.restore(state.snapshotHeader().build(), state.records().iterator()), state);
+        assertSameState(replica, state);
+        assertSameState(ClusterState.restore(state.snapshotHeader().build(), state.records().iterator()), state);
     }
 
-    static void assertSame(ClusterState one, ClusterState other) {
-        assertThat(one.records().toList()).isEqualTo(other.records().toList());
-        assertThat(one.unassignedTasks()).isEqualTo(other.unassignedTasks());
-        assertThat(one.leavingTasks()).isEqualTo(other.leavingTasks());
-        other.services()
-                .forEach(service -> assertThat(one.tasksOfService(service.getId()))
-                        .isEqualTo(other.tasksOfService(service.getId())));
-        other.nodes()
-                .forEach(node -> assertThat(one.tasksOnNode(node.getId())).isEqualTo(other.tasksOnNode(node.getId())));
+    static void assertSameState(ClusterState actual, ClusterState expected) {
+        assertThat(actual.records().toList()).isEqualTo(expected.records().toList());
+        assertThat(actual.unassignedTasks()).isEqualTo(expected.unassignedTasks());
+        assertThat(actual.leavingTasks()).isEqualTo(expected.leavingTasks());
+        expected.services()
+                .forEach(service -> assertThat(actual.tasksOfService(service.getId()))
+                        .isEqualTo(expected.tasksOfService(service.getId())));
+        expected.nodes()
+                .forEach(node -> assertThat(actual.tasksOnNode(node.getId())).isEqualTo(expected.tasksOnNode(node.getId())));
     }
 }

@@ -37,30 +37,30 @@ import java.util.TreeMap;
 final class SimulatedAgent {
 
     /** Spec for a task whose revision no longer exists. */
-    private static final TaskSpec UNKNOWN = TaskSpec.newBuilder()
+    private static final TaskSpec UNKNOWN_SPEC = TaskSpec.newBuilder()
             .setContainer(ContainerSpec.newBuilder().setImage(SimulatedImage.GOOD.tagged(0)))
             .build();
 
-    private final Simulation world;
+    private final Simulation simulation;
     private final String nodeId;
     private NodeDescription description;
     private final Random random;
     private final TreeMap<String, SimulatedContainer> containers = new TreeMap<>();
     private final SentFiles files = new SentFiles();
-    private boolean machineUp = true;
+    private boolean hostUp = true;
     private boolean connected;
     private boolean connecting;
     private boolean dead;
     private String session = "";
-    private int sessions;
+    private int sessionCount;
     private long seenIndex;
     private boolean reporting;
 
-    SimulatedAgent(Simulation world, String nodeId) {
-        this.world = world;
+    SimulatedAgent(Simulation simulation, String nodeId) {
+        this.simulation = simulation;
         this.nodeId = nodeId;
-        this.description = world.networks().restarted(world.builds().restarted(world.scarcity().node(nodeId)));
-        this.random = world.random();
+        this.description = simulation.networks().restarted(simulation.versions().restarted(simulation.resources().describeNode(nodeId)));
+        this.random = simulation.random();
     }
 
     NodeDescription description() {
@@ -79,7 +79,7 @@ final class SimulatedAgent {
         return files;
     }
 
-    boolean connected() {
+    boolean isConnected() {
         return connected;
     }
 
@@ -92,35 +92,35 @@ final class SimulatedAgent {
     }
 
     /** Drops the session while the host keeps running, the agent restarts, or the whole host crashes. */
-    void haveTrouble() {
-        if (dead || !machineUp) {
+    void injectFault() {
+        if (dead || !hostUp) {
             return;
         }
         int kind = random.nextInt(3);
         if (kind == 2) {
-            crashMachine();
+            crashHost();
         }
         disconnect();
-        startAgain(world.networks().restarted(world.builds().restarted(description)));
-        world.timeline().after(random.nextInt(random.nextBoolean() ? 1_000 : 30_000), this::recover);
+        restartAs(simulation.networks().restarted(simulation.versions().restarted(description)));
+        simulation.timeline().after(random.nextInt(random.nextBoolean() ? 1_000 : 30_000), this::recover);
     }
 
     void recover() {
         if (dead) {
             return;
         }
-        if (!machineUp) {
-            machineUp = true;
-            containers.values().forEach(this::step);
+        if (!hostUp) {
+            hostUp = true;
+            containers.values().forEach(this::reconcile);
         }
         connect();
     }
 
     /** Upgrades the agent to the latest version, if it is older. */
     void upgrade() {
-        NodeDescription newest = world.networks().upgraded(SimulatedBuilds.upgraded(description));
-        if (!newest.equals(description)) {
-            startAgain(newest);
+        NodeDescription upgraded = simulation.networks().upgraded(SimulatedVersions.upgraded(description));
+        if (!upgraded.equals(description)) {
+            restartAs(upgraded);
             disconnect();
         }
     }
@@ -129,32 +129,32 @@ final class SimulatedAgent {
      * Restarts the agent if its description changed. The new process knows only the containers that were created, and
      * receives the other tasks again.
      */
-    private void startAgain(NodeDescription build) {
-        if (!build.equals(description)) {
-            description = build;
+    private void restartAs(NodeDescription agentDescription) {
+        if (!agentDescription.equals(description)) {
+            description = agentDescription;
             containers.values().removeIf(
                     container -> TaskStates.isBefore(container.state, TaskState.TASK_STATE_READY));
         }
     }
 
-    void dieForGood() {
+    void failPermanently() {
         dead = true;
-        crashMachine();
+        crashHost();
         disconnect();
     }
 
-    boolean dead() {
+    boolean isDead() {
         return dead;
     }
 
-    private void crashMachine() {
-        world.trace().say(() -> nodeId + " crashes");
-        machineUp = false;
+    private void crashHost() {
+        simulation.trace().log(() -> nodeId + " crashes");
+        hostUp = false;
         for (SimulatedContainer container : containers.values()) {
-            container.activity++;
+            container.operationId++;
             container.interrupted = true;
             container.stopping = false;
-            if (container.alive()) {
+            if (container.isAlive()) {
                 container.state = TaskState.TASK_STATE_FAILED;
                 container.failure = FailureKind.FAILURE_KIND_INFRASTRUCTURE;
             }
@@ -164,9 +164,9 @@ final class SimulatedAgent {
     // ---- session
 
     private void disconnect() {
-        world.trace().say(() -> nodeId + " loses its session");
+        simulation.trace().log(() -> nodeId + " loses its session");
         connected = false;
-        world.timeline().after(random.nextInt(2_000), this::reportLost);
+        simulation.timeline().after(random.nextInt(2_000), this::reportLost);
     }
 
     /** Reports the session as lost, as its manager would. Retries until a new session is being opened. */
@@ -174,15 +174,15 @@ final class SimulatedAgent {
         if (connected || connecting) {
             return;
         }
-        world.withLeader(leader -> leader.decide((state, now) -> state.node(nodeId)
+        simulation.withLeader(leader -> leader.decide((state, now) -> state.node(nodeId)
                 .map(Node::getSession)
-                .filter(held -> !held.getId().isEmpty() && held.getLostClockMillis() == 0)
-                .map(held -> Mutation.newBuilder()
-                        .setLoseSession(LoseSession.newBuilder().setNodeId(nodeId).setSessionId(held.getId()))
+                .filter(current -> !current.getId().isEmpty() && current.getLostClockMillis() == 0)
+                .map(current -> Mutation.newBuilder()
+                        .setLoseSession(LoseSession.newBuilder().setNodeId(nodeId).setSessionId(current.getId()))
                         .build())
                 .stream()
                 .toList()));
-        world.timeline().after(500, this::reportLost);
+        simulation.timeline().after(500, this::reportLost);
     }
 
     private void connect() {
@@ -190,72 +190,72 @@ final class SimulatedAgent {
             return;
         }
         connecting = true;
-        openSession(nodeId + "-" + ++sessions);
+        openSession(nodeId + "-" + ++sessionCount);
     }
 
     private void openSession(String id) {
-        if (!machineUp) {
+        if (!hostUp) {
             connecting = false;
             reportLost();
             return;
         }
-        Node node = world.log().state().node(nodeId).orElse(Node.getDefaultInstance());
+        Node node = simulation.log().state().node(nodeId).orElse(Node.getDefaultInstance());
         if (node.getSession().getId().equals(id) && !node.getDescription().equals(description)) {
-            openSession(nodeId + "-" + ++sessions); // An agent of another version has replaced the process meanwhile.
+            openSession(nodeId + "-" + ++sessionCount); // An agent of another version has replaced the process meanwhile.
             return;
         }
         if (node.getSession().getId().equals(id)) {
             connecting = false;
             connected = true;
             session = id;
-            world.traffic().begins(this);
-            hello();
+            simulation.traffic().onSessionOpened(this);
+            resync();
             return;
         }
-        world.withLeader(leader -> leader.decide((state, now) -> List.of(Mutation.newBuilder()
+        simulation.withLeader(leader -> leader.decide((state, now) -> List.of(Mutation.newBuilder()
                 .setOpenSession(OpenSession.newBuilder()
                         .setNodeId(nodeId)
                         .setSessionId(id)
                         .setManagerId("manager")
                         .setDescription(description))
                 .build())));
-        world.timeline().after(100, () -> openSession(id));
+        simulation.timeline().after(100, () -> openSession(id));
     }
 
     /**
      * Reports the agent's containers, so that unknown ones are condemned. Then resynchronizes all assignments and
      * statuses.
      */
-    private void hello() {
-        world.trace().say(() -> nodeId + " has session " + session);
-        String mine = session;
-        boolean stray = containers.values()
+    private void resync() {
+        simulation.trace().log(() -> nodeId + " has session " + session);
+        String sessionId = session;
+        boolean hasUnknownContainer = containers.values()
                 .stream()
                 .anyMatch(
-                        container -> !container.ended() && world.log().state().task(container.task.getId()).isEmpty());
-        boolean heard = world.withLeader(leader -> leader.decide((state, now) -> containers.values()
+                        container -> !container.isTerminated() && simulation.log().state().task(container.task.getId()).isEmpty());
+        boolean reachedLeader = simulation.withLeader(leader -> leader.decide((state, now) -> containers.values()
                 .stream()
                 .filter(container -> state.task(container.task.getId()).isEmpty())
                 .map(container -> Mutation.newBuilder()
                         .setCondemnTask(CondemnTask.newBuilder().setTaskId(container.task.getId()).setNodeId(nodeId))
                         .build())
                 .toList()));
-        if (!heard || stray) {
+        if (!reachedLeader || hasUnknownContainer) {
             // Retries until the condemnation is known to be committed.
-            world.timeline().after(200, () -> {
-                if (connected && session.equals(mine)) {
-                    hello();
+            simulation.timeline().after(200, () -> {
+                if (connected && session.equals(sessionId)) {
+                    resync();
                 }
             });
         }
-        if (!heard) {
+        if (!reachedLeader) {
             return;
         }
         seenIndex = 0;
-        files.beginSession();
+        files.startSession();
         containers.values().forEach(container -> container.acknowledged = TaskState.TASK_STATE_NEW);
-        receive(world.log().state());
-        reportSoon();
+        receive(simulation.log().state());
+        scheduleReport();
     }
 
     // ---- assignments
@@ -264,11 +264,11 @@ final class SimulatedAgent {
      * Handles a commit that affects this node's tasks. The agent receives it after a delay, possibly merged with later
      * commits.
      */
-    void applied(ClusterState state) {
-        NodeDescription build = description;
+    void onApplied(ClusterState state) {
+        NodeDescription agentDescription = description;
         if (connected) {
-            world.timeline().after(world.faults().messageDelay(), () -> {
-                if (connected && build.equals(description)) {
+            simulation.timeline().after(simulation.faults().messageDelay(), () -> {
+                if (connected && agentDescription.equals(description)) {
                     receive(state);
                 }
             });
@@ -283,13 +283,13 @@ final class SimulatedAgent {
         List<Task> tasks =
                 state.tasksOnNode(nodeId).stream().filter(task -> !AgentCompatibility.isUnsupported(state, task))
                         .toList();
-        files.hear(state, tasks);
-        tasks.forEach(task -> obey(state, task));
+        files.receive(state, tasks);
+        tasks.forEach(task -> applyAssignment(state, task));
         // A terminated container is removed once its task is deleted; a live one is stopped only by its desired state.
-        containers.values().removeIf(container -> container.ended() && state.task(container.task.getId()).isEmpty());
+        containers.values().removeIf(container -> container.isTerminated() && state.task(container.task.getId()).isEmpty());
     }
 
-    private void obey(ClusterState state, Task task) {
+    private void applyAssignment(ClusterState state, Task task) {
         SimulatedContainer container = containers.get(task.getId());
         if (container == null) {
             if (TaskStates.isTerminal(task)) {
@@ -300,125 +300,125 @@ final class SimulatedAgent {
             containers.put(task.getId(), container);
         }
         container.acknowledged = task.getStatus().getState();
-        DesiredState order = HeldStops.effectiveDesiredState(state, task);
-        if (order.getVersion() >= container.desired.getVersion()) {
-            container.desired = order;
+        DesiredState desired = HeldStops.effectiveDesiredState(state, task);
+        if (desired.getVersion() >= container.desired.getVersion()) {
+            container.desired = desired;
         }
-        step(container);
+        reconcile(container);
         if (container.acknowledged != container.state) {
-            reportSoon();
+            scheduleReport();
         }
     }
 
     private static TaskSpec specOf(ClusterState state, Task task) {
-        return state.revision(task.getServiceId(), task.getRevision()).map(Revision::getTask).orElse(UNKNOWN);
+        return state.revision(task.getServiceId(), task.getRevision()).map(Revision::getTask).orElse(UNKNOWN_SPEC);
     }
 
     /** Performs the next action that moves the container from its current state towards its desired state. */
-    private void step(SimulatedContainer container) {
-        if (!machineUp || container.ended()) {
+    private void reconcile(SimulatedContainer container) {
+        if (!hostUp || container.isTerminated()) {
             return;
         }
-        if (container.toldToEnd()) {
+        if (container.shouldStop()) {
             stop(container);
         } else if (container.state == TaskState.TASK_STATE_ACCEPTED) {
-            become(container, TaskState.TASK_STATE_PREPARING);
+            transition(container, TaskState.TASK_STATE_PREPARING);
             prepare(container);
-        } else if (container.state == TaskState.TASK_STATE_READY && container.wantedRunning()
-                && predecessorEnded(container)) {
-            become(container, TaskState.TASK_STATE_STARTING);
+        } else if (container.state == TaskState.TASK_STATE_READY && container.shouldRun()
+                && isPredecessorTerminated(container)) {
+            transition(container, TaskState.TASK_STATE_STARTING);
             start(container);
         } else if (container.state == TaskState.TASK_STATE_PREPARING && container.interrupted) {
             prepare(container);
         }
     }
 
-    private boolean predecessorEnded(SimulatedContainer container) {
+    private boolean isPredecessorTerminated(SimulatedContainer container) {
         SimulatedContainer predecessor = containers.get(container.desired.getStartAfterStopOf());
-        return predecessor == null || predecessor.ended();
+        return predecessor == null || predecessor.isTerminated();
     }
 
     private void prepare(SimulatedContainer container) {
         assertThat(NewFields.of(container.spec).level()).as("what %s asks of %s", container.task.getId(), nodeId)
                 .isLessThanOrEqualTo(description.getFeatureLevel());
         container.interrupted = false;
-        later(container, world.faults().prepareTime(), () -> {
+        schedule(container, simulation.faults().prepareTime(), () -> {
             if (container.image == SimulatedImage.MISSING) {
                 fail(container, TaskState.TASK_STATE_REJECTED, FailureKind.FAILURE_KIND_IMAGE);
-            } else if (!SimulatedImage.fits(container.reference(), nodeId) || world.faults().engineFails()) {
-                container.registryTrouble = random.nextBoolean();
+            } else if (!SimulatedImage.canRunOn(container.imageReference(), nodeId) || simulation.faults().engineFails()) {
+                container.registryUnavailable = random.nextBoolean();
                 fail(container, TaskState.TASK_STATE_REJECTED, FailureKind.FAILURE_KIND_INFRASTRUCTURE);
             } else {
-                become(container, TaskState.TASK_STATE_READY);
+                transition(container, TaskState.TASK_STATE_READY);
             }
         });
     }
 
     private void start(SimulatedContainer container) {
-        if (!world.files().start(world.log().state(), container, files)) {
-            later(container, 0,
+        if (!simulation.files().checkStart(simulation.log().state(), container, files)) {
+            schedule(container, 0,
                     () -> fail(container, TaskState.TASK_STATE_FAILED, FailureKind.FAILURE_KIND_APPLICATION));
             return;
         }
         long time =
-                world.faults().startTime() + (container.image == SimulatedImage.SLOW ? world.faults().slowStart() : 0);
+                simulation.faults().startTime() + (container.image == SimulatedImage.SLOW ? simulation.faults().slowStartDelay() : 0);
         boolean crashesNow = container.image == SimulatedImage.CRASHES
                 || (container.image == SimulatedImage.FLAPS && random.nextInt(3) == 0);
         boolean crashesLater = container.image == SimulatedImage.CRASHES_LATER
                 || (container.image == SimulatedImage.FLAPS && random.nextBoolean())
-                || (container.image.stays() && world.faults().goodTaskCrashes());
+                || (container.image.isLongRunning() && simulation.faults().healthyTaskCrashes());
         if (container.image == SimulatedImage.NEVER_HEALTHY) {
             return;
         }
-        later(container, time, () -> {
+        schedule(container, time, () -> {
             if (crashesNow) {
                 fail(container, TaskState.TASK_STATE_FAILED, FailureKind.FAILURE_KIND_APPLICATION);
                 return;
             }
-            become(container, TaskState.TASK_STATE_RUNNING);
+            transition(container, TaskState.TASK_STATE_RUNNING);
             if (crashesLater) {
-                later(container, world.faults().lifeTime(),
+                schedule(container, simulation.faults().lifetime(),
                         () -> fail(container, TaskState.TASK_STATE_FAILED, FailureKind.FAILURE_KIND_APPLICATION));
             } else if (container.image == SimulatedImage.COMPLETES) {
-                later(container, world.faults().lifeTime(), () -> become(container, TaskState.TASK_STATE_COMPLETE));
+                schedule(container, simulation.faults().lifetime(), () -> transition(container, TaskState.TASK_STATE_COMPLETE));
             }
         });
     }
 
     private void fail(SimulatedContainer container, TaskState state, FailureKind kind) {
         container.failure = kind;
-        become(container, state);
+        transition(container, state);
     }
 
     private void stop(SimulatedContainer container) {
         if (!container.stopping) {
             container.stopping = true;
-            world.traffic().checkStop(container.task.getId());
-            long time = container.alive() ? world.faults().stopTime() : random.nextInt(20);
-            later(container, time, () -> become(container, TaskState.TASK_STATE_SHUTDOWN));
+            simulation.traffic().checkStop(container.task.getId());
+            long time = container.isAlive() ? simulation.faults().stopTime() : random.nextInt(20);
+            schedule(container, time, () -> transition(container, TaskState.TASK_STATE_SHUTDOWN));
         }
     }
 
-    private void later(SimulatedContainer container, long delay, Runnable action) {
-        long activity = ++container.activity;
-        world.timeline().after(delay, () -> {
-            if (container.activity == activity && machineUp && containers.containsValue(container)) {
+    private void schedule(SimulatedContainer container, long delay, Runnable action) {
+        long operationId = ++container.operationId;
+        simulation.timeline().after(delay, () -> {
+            if (container.operationId == operationId && hostUp && containers.containsValue(container)) {
                 action.run();
             }
         });
     }
 
-    private void become(SimulatedContainer container, TaskState state) {
-        world.trace().say(() -> nodeId + ": " + container.task.getId() + " is " + TraceText.state(state));
+    private void transition(SimulatedContainer container, TaskState state) {
+        simulation.trace().log(() -> nodeId + ": " + container.task.getId() + " is " + TraceText.state(state));
         container.state = state;
         if (state == TaskState.TASK_STATE_STARTING) {
             container.started = true;
-            world.invariants().checkContainers(world);
-            world.removals().check(this);
-            world.jobRuns().starts(container.task);
+            simulation.invariants().checkContainers(simulation);
+            simulation.removals().check(this);
+            simulation.jobRuns().onProcessStarted(container.task);
         }
-        containers.values().stream().toList().forEach(this::step);
-        reportSoon();
+        containers.values().stream().toList().forEach(this::reconcile);
+        scheduleReport();
     }
 
     // ---- statuses
@@ -426,40 +426,40 @@ final class SimulatedAgent {
     /**
      * Schedules a status report. Only one is pending at a time, and it is retried until its statuses are acknowledged.
      */
-    private void reportSoon() {
+    private void scheduleReport() {
         if (!reporting && connected) {
             reporting = true;
-            world.timeline().after(random.nextInt(20), this::report);
+            simulation.timeline().after(random.nextInt(20), this::report);
         }
     }
 
     private void report() {
         reporting = false;
-        List<Mutation> news = news();
-        if (!connected || news.isEmpty()) {
+        List<Mutation> statuses = unacknowledgedStatuses();
+        if (!connected || statuses.isEmpty()) {
             return;
         }
-        if (!world.faults().losesMessage()) {
-            deliver(news);
+        if (!simulation.faults().losesMessage()) {
+            deliver(statuses);
         }
-        if (world.faults().repeatsMessage()) {
-            deliver(news);
+        if (simulation.faults().duplicatesMessage()) {
+            deliver(statuses);
         }
         reporting = true;
-        world.timeline().after(400, this::report);
+        simulation.timeline().after(400, this::report);
     }
 
-    private void deliver(List<Mutation> news) {
-        world.timeline()
-                .after(world.faults().messageDelay(),
-                        () -> world.withLeader(leader -> leader.decide((state, now) -> news)));
+    private void deliver(List<Mutation> statuses) {
+        simulation.timeline()
+                .after(simulation.faults().messageDelay(),
+                        () -> simulation.withLeader(leader -> leader.decide((state, now) -> statuses)));
     }
 
-    private List<Mutation> news() {
-        List<Mutation> news = new ArrayList<>();
+    private List<Mutation> unacknowledgedStatuses() {
+        List<Mutation> statuses = new ArrayList<>();
         for (SimulatedContainer container : containers.values()) {
             if (container.acknowledged != container.state) {
-                news.add(Mutation.newBuilder()
+                statuses.add(Mutation.newBuilder()
                         .setObserveTask(ObserveTask.newBuilder()
                                 .setTaskId(container.task.getId())
                                 .setNodeId(nodeId)
@@ -471,10 +471,10 @@ final class SimulatedAgent {
                                             default -> "";
                                         })
                                         .setContainer(ContainerStatus.newBuilder().setStarted(container.started))
-                                        .setFailure(container.failure).setRegistryTrouble(container.registryTrouble)))
+                                        .setFailure(container.failure).setRegistryTrouble(container.registryUnavailable)))
                         .build());
             }
         }
-        return news;
+        return statuses;
     }
 }

@@ -39,73 +39,73 @@ import java.util.stream.Stream;
  */
 final class SimulatedClient {
 
-    private static final int MOST_SERVICES = 2;
-    private static final int MOST_REPLICAS = 6;
+    private static final int MAX_SERVICES = 2;
+    private static final int MAX_REPLICAS = 6;
 
-    private final Simulation world;
+    private final Simulation simulation;
     private final IdSource ids;
     private final Random random;
 
-    SimulatedClient(Simulation world, IdSource ids) {
-        this.world = world;
+    SimulatedClient(Simulation simulation, IdSource ids) {
+        this.simulation = simulation;
         this.ids = ids;
-        this.random = world.random();
+        this.random = simulation.random();
     }
 
-    void actAtRandom() {
-        world.withLeader(leader -> leader.decideForUser(this::decide));
+    void performRandomAction() {
+        simulation.withLeader(leader -> leader.decideForUser(this::decide));
     }
 
     private List<Mutation> decide(ClusterState state, long nowMillis) {
-        Optional<List<Mutation>> release = world.volumes().release(state);
+        Optional<List<Mutation>> release = simulation.volumes().randomRelease(state);
         if (release.isPresent()) {
             return release.get();
         }
-        Optional<List<Mutation>> network = world.networks().change(state);
+        Optional<List<Mutation>> network = simulation.networks().randomAction(state);
         if (network.isPresent()) {
             return network.get();
         }
-        Optional<List<Mutation>> files = world.files().change(state, nowMillis);
+        Optional<List<Mutation>> files = simulation.files().randomAction(state, nowMillis);
         if (files.isPresent()) {
             return files.get();
         }
-        Optional<List<Mutation>> stacks = world.stacks().change(state, nowMillis);
+        Optional<List<Mutation>> stacks = simulation.stacks().randomAction(state, nowMillis);
         if (stacks.isPresent()) {
             return stacks.get();
         }
         List<Service> services = state.services().stream().filter(service -> !service.getRemoved()).toList();
-        if (services.isEmpty() || (services.size() < MOST_SERVICES && random.nextInt(10) == 0)) {
+        if (services.isEmpty() || (services.size() < MAX_SERVICES && random.nextInt(10) == 0)) {
             return create(state, List.of());
         }
         Service service = services.get(random.nextInt(services.size()));
         TaskSpec spec = state.currentRevision(service).map(Revision::getTask).orElseThrow();
-        if (world.removals().replaces(spec)) {
+        if (simulation.removals().shouldReplace(spec)) {
             return Stream.concat(Stream.of(put(service.toBuilder().setRemoved(true))),
                     create(state, spec.getContainer().getMountsList()).stream()).toList();
         }
-        if (world.jobs().isDisturbed(service)) {
-            return disturb(state, service, spec);
+        if (simulation.jobs().shouldDisrupt(service)) {
+            return disruptJob(state, service, spec);
         }
         Optional<Rollout> rollout = state.rollout(service.getId());
-        int dice = random.nextInt(100);
-        if (rollout.filter(RolloutStates::isPaused).isPresent() && dice < 35) {
-            return steerPaused(state, service, nowMillis);
-        } else if (rollout.filter(RolloutStates::isInProgress).isPresent() && dice < 25) {
-            return steer(state, service, nowMillis);
-        } else if (dice < 50) {
-            return update(state, service, SimulatedImage.any(random).tagged(random.nextInt(1000)));
-        } else if (dice < 54) {
-            return updateToAnOldSpec(state, service);
-        } else if (dice < 62) {
+        int roll = random.nextInt(100);
+        if (rollout.filter(RolloutStates::isPaused).isPresent() && roll < 35) {
+            return controlPausedRollout(state, service, nowMillis);
+        } else if (rollout.filter(RolloutStates::isInProgress).isPresent() && roll < 25) {
+            return controlActiveRollout(state, service, nowMillis);
+        } else if (roll < 50) {
+            return update(state, service, SimulatedImage.random(random).tagged(random.nextInt(1000)));
+        } else if (roll < 54) {
+            return updateToEarlierSpec(state, service);
+        } else if (roll < 62) {
             return service.hasJob() ? List.of() : rollBack(state, service, nowMillis);
-        } else if (dice < 74) {
+        } else if (roll < 74) {
             return service.hasGlobal()
-                    ? availability(state)
-                    : List.of(put(service.toBuilder().setReplicated(replicas())));
-        } else if (dice < 82) {
-            return service.hasJob() ? List.of() : List.of(put(configured(service.toBuilder())));
-        } else if (dice < 97) {
-            return availability(state);
+                    ? setAvailability(state)
+                    : List.of(put(service.toBuilder().setReplicated(randomReplicas())));
+        } else if (roll < 82) {
+            return service.hasJob() ? List.of() : List.of(put(withRandomPolicies(service.toBuilder())));
+        } else if (roll < 97) {
+            return setAvailability(state);
         }
         return random.nextInt(2) == 0 ? List.of(put(service.toBuilder().setRemoved(true))) : List.of();
     }
@@ -117,93 +117,93 @@ final class SimulatedClient {
      */
     private List<Mutation> create(ClusterState state, List<Mount> mounts) {
         String id = "s" + ids.next();
-        SimulatedImage image = random.nextInt(4) == 0 ? SimulatedImage.any(random) : SimulatedImage.GOOD;
-        Service.Builder service = configured(Service.newBuilder().setId(id).setName(id).setRevision(1));
+        SimulatedImage image = random.nextInt(4) == 0 ? SimulatedImage.random(random) : SimulatedImage.GOOD;
+        Service.Builder service = withRandomPolicies(Service.newBuilder().setId(id).setName(id).setRevision(1));
         TaskSpec.Builder spec = TaskSpec.newBuilder()
                 .setContainer(ContainerSpec.newBuilder()
                         .setImage(image.tagged(0))
                         .setStopGracePeriod(Durations.fromSeconds(10)))
-                .setRestart(restartPolicy());
-        world.scarcity().ask(spec);
-        world.builds().ask(spec);
+                .setRestart(randomRestartPolicy());
+        simulation.resources().randomize(spec);
+        simulation.versions().randomize(spec);
         if (mounts.isEmpty()) {
-            world.volumes().ask(spec);
+            simulation.volumes().randomize(spec);
         }
         spec.getContainerBuilder().addAllMounts(mounts);
-        world.networks().ask(state, spec);
-        world.files().ask(state, spec);
+        simulation.networks().randomize(state, spec);
+        simulation.files().randomize(state, spec);
         if (random.nextInt(4) == 0) {
             service.setGlobal(GlobalMode.getDefaultInstance());
         } else {
-            service.setReplicated(replicas());
+            service.setReplicated(randomReplicas());
         }
-        world.jobs().ask(service, spec);
+        simulation.jobs().randomize(service, spec);
         return List.of(revision(id, 1, spec.build()), put(service));
     }
 
     private List<Mutation> update(ClusterState state, Service service, String image) {
         TaskSpec.Builder spec = state.currentRevision(service).map(Revision::getTask).orElseThrow().toBuilder();
         if (random.nextInt(4) == 0) {
-            spec.setRestart(restartPolicy());
+            spec.setRestart(randomRestartPolicy());
         }
-        if (!world.scarcity().onlyChanges()) {
+        if (!simulation.resources().shouldKeepImage()) {
             spec.getContainerBuilder().setImage(image);
         }
-        world.scarcity().change(spec);
-        world.builds().ask(spec);
-        world.volumes().change(spec);
-        world.networks().ask(state, spec);
-        world.files().ask(state, spec);
-        SimulatedJobs.settle(service.toBuilder(), spec);
+        simulation.resources().mutate(spec);
+        simulation.versions().randomize(spec);
+        simulation.volumes().mutate(spec);
+        simulation.networks().randomize(state, spec);
+        simulation.files().randomize(state, spec);
+        SimulatedJobs.normalize(service.toBuilder(), spec);
         long next = nextRevision(state, service);
-        return updated(state, service, revision(service.getId(), next, spec.build()), next);
+        return updateMutations(state, service, revision(service.getId(), next, spec.build()), next);
     }
 
     /**
      * Drains or relabels the node of a running job, or changes only the job's placement. Neither may run the job again.
      */
-    private List<Mutation> disturb(ClusterState state, Service job, TaskSpec spec) {
+    private List<Mutation> disruptJob(ClusterState state, Service job, TaskSpec spec) {
         if (random.nextBoolean()) {
             Node.Availability availability = random.nextBoolean() ? Node.Availability.DRAIN : Node.Availability.ACTIVE;
             return state.tasksOfService(job.getId()).stream()
                     .filter(task -> EffectiveTaskState.mayBeRunning(state, task))
                     .findFirst()
-                    .map(task -> List.of(availability(state, task.getNodeId(), availability)))
-                    .orElseGet(() -> availability(state));
+                    .map(task -> List.of(setAvailability(state, task.getNodeId(), availability)))
+                    .orElseGet(() -> setAvailability(state));
         }
-        TaskSpec.Builder placed = spec.toBuilder();
-        world.scarcity().askForPlace(placed);
+        TaskSpec.Builder changed = spec.toBuilder();
+        simulation.resources().randomizePlacement(changed);
         long next = nextRevision(state, job);
-        return placed.getPlacement().equals(spec.getPlacement())
+        return changed.getPlacement().equals(spec.getPlacement())
                 ? List.of()
-                : updated(state, job, revision(job.getId(), next, placed.build()), next);
+                : updateMutations(state, job, revision(job.getId(), next, changed.build()), next);
     }
 
     /**
      * Updates the service to an earlier spec, so that tasks which still run that spec are clean. Choosing the current
      * spec simulates a tag that was pushed again.
      */
-    private List<Mutation> updateToAnOldSpec(ClusterState state, Service service) {
-        Revision old = anyRevision(state, service);
+    private List<Mutation> updateToEarlierSpec(ClusterState state, Service service) {
+        Revision old = randomRevision(state, service);
         long next = nextRevision(state, service);
         if (old.getNumber() == service.getRevision()) {
-            Revision anew = Revision.newBuilder()
+            Revision retagged = Revision.newBuilder()
                     .setServiceId(service.getId())
                     .setNumber(next)
                     .setTask(old.getTask())
                     .setImageDigest("sha256:" + next)
                     .setTagMoved(true)
                     .build();
-            return updated(state, service, Mutation.newBuilder().setPutRevision(anew).build(), next);
+            return updateMutations(state, service, Mutation.newBuilder().setPutRevision(retagged).build(), next);
         }
-        return updated(state, service, revision(service.getId(), next, old.getTask()), next);
+        return updateMutations(state, service, revision(service.getId(), next, old.getTask()), next);
     }
 
     /**
      * Returns the mutations of an update. An existing rollout is either removed with it, or left for the planner to
      * detect as superseded.
      */
-    private List<Mutation> updated(ClusterState state, Service service, Mutation revision, long number) {
+    private List<Mutation> updateMutations(ClusterState state, Service service, Mutation revision, long number) {
         List<Mutation> mutations = new ArrayList<>();
         CurrentSpec current = new CurrentSpec(state, service);
         Mutation.Builder continued = revision.toBuilder();
@@ -220,13 +220,13 @@ final class SimulatedClient {
 
     private List<Mutation> rollBack(ClusterState state, Service service, long nowMillis) {
         Optional<Revision> target =
-                random.nextBoolean() ? Rollback.target(state, service) : Optional.of(anyRevision(state, service));
+                random.nextBoolean() ? Rollback.target(state, service) : Optional.of(randomRevision(state, service));
         return target.filter(revision -> revision.getNumber() != service.getRevision())
                 .map(revision -> Rollback.to(state, service, revision, "manually requested rollback", nowMillis))
                 .orElseGet(List::of);
     }
 
-    private Revision anyRevision(ClusterState state, Service service) {
+    private Revision randomRevision(ClusterState state, Service service) {
         List<Revision> revisions = state.revisionsOf(service.getId())
                 .stream()
                 .filter(revision -> TaskNetworks.firstMissing(state, revision.getTask()).isEmpty()
@@ -244,24 +244,24 @@ final class SimulatedClient {
 
     // ---- rollouts
 
-    private List<Mutation> steerPaused(ClusterState state, Service service, long nowMillis) {
+    private List<Mutation> controlPausedRollout(ClusterState state, Service service, long nowMillis) {
         return mutations(switch (random.nextInt(10)) {
             case 0 -> RolloutControl.pause(state, service, nowMillis);
             case 1 -> RolloutControl.step(state, service, 1 + random.nextInt(3), nowMillis);
             case 2 -> RolloutControl.promote(state, service, nowMillis);
-            case 3 -> RolloutControl.set(state, service, changes());
+            case 3 -> RolloutControl.set(state, service, randomRolloutChanges());
             case 4, 5 -> abort(state, service, nowMillis);
             default -> RolloutControl.resume(state, service, nowMillis);
         });
     }
 
-    private List<Mutation> steer(ClusterState state, Service service, long nowMillis) {
+    private List<Mutation> controlActiveRollout(ClusterState state, Service service, long nowMillis) {
         return mutations(switch (random.nextInt(7)) {
             case 0, 1 -> RolloutControl.pause(state, service, nowMillis);
             case 2 -> RolloutControl.step(state, service, 1 + random.nextInt(3), nowMillis);
             case 3 -> RolloutControl.promote(state, service, nowMillis);
             case 4 -> abort(state, service, nowMillis);
-            default -> RolloutControl.set(state, service, changes());
+            default -> RolloutControl.set(state, service, randomRolloutChanges());
         });
     }
 
@@ -270,7 +270,7 @@ final class SimulatedClient {
         RolloutControl.Outcome outcome = RolloutControl.abort(state, service, nowMillis);
         mutations(outcome).stream()
                 .filter(Mutation::hasPutService)
-                .forEach(mutation -> Invariants.leadsToWhatRan(state, mutation.getPutService()));
+                .forEach(mutation -> Invariants.checkAbortTarget(state, mutation.getPutService()));
         return outcome;
     }
 
@@ -278,37 +278,37 @@ final class SimulatedClient {
         return outcome instanceof RolloutControl.Outcome.Changed(var mutations) ? mutations : List.of();
     }
 
-    private SetRollout changes() {
+    private SetRollout randomRolloutChanges() {
         SetRollout.Builder changes = SetRollout.newBuilder();
-        UpdateConfig policy = updateConfig();
+        UpdateConfig policy = randomUpdateConfig();
         switch (random.nextInt(6)) {
             case 0 -> changes.setParallelism(policy.getParallelism());
             case 1 -> changes.setDelay(policy.getDelay());
             case 2 -> changes.setFailureAction(policy.getFailureAction());
             case 3 -> changes.setMaxFailureRatio(policy.getMaxFailureRatio());
             case 4 -> changes.setMinHealthy(policy.getMinHealthy());
-            default -> changes.setStartDeadline(millis(1_000, 20_000)).setProgressDeadline(millis(1_000, 60_000));
+            default -> changes.setStartDeadline(randomDuration(1_000, 20_000)).setProgressDeadline(randomDuration(1_000, 60_000));
         }
         return changes.build();
     }
 
     // ---- nodes
 
-    private List<Mutation> availability(ClusterState state) {
+    private List<Mutation> setAvailability(ClusterState state) {
         Node.Availability[] availabilities = {Node.Availability.ACTIVE, Node.Availability.ACTIVE,
             Node.Availability.PAUSE, Node.Availability.DRAIN};
-        SimulatedAgent agent = world.agents().get(random.nextInt(world.agents().size()));
-        return List.of(availability(state, agent.nodeId(), availabilities[random.nextInt(availabilities.length)]));
+        SimulatedAgent agent = simulation.agents().get(random.nextInt(simulation.agents().size()));
+        return List.of(setAvailability(state, agent.nodeId(), availabilities[random.nextInt(availabilities.length)]));
     }
 
-    Mutation availability(ClusterState state, String node, Node.Availability availability) {
+    Mutation setAvailability(ClusterState state, String node, Node.Availability availability) {
         List<Label> labels = state.node(node).map(Node::getLabelsList).orElse(List.of());
         return Mutation.newBuilder()
                 .setPutNode(PutNode.newBuilder()
                         .setId(node)
                         .setName(node)
                         .setAvailability(availability)
-                        .addAllLabels(world.scarcity().labels(labels)))
+                        .addAllLabels(simulation.resources().labels(labels)))
                 .build();
     }
 
@@ -324,77 +324,77 @@ final class SimulatedClient {
                 .build();
     }
 
-    private ReplicatedMode replicas() {
+    private ReplicatedMode randomReplicas() {
         return ReplicatedMode.newBuilder()
-                .setReplicas(random.nextInt(8) == 0 ? 0 : 1 + random.nextInt(MOST_REPLICAS))
+                .setReplicas(random.nextInt(8) == 0 ? 0 : 1 + random.nextInt(MAX_REPLICAS))
                 .build();
     }
 
-    private Service.Builder configured(Service.Builder service) {
-        service.setUpdate(updateConfig()).setRollback(updateConfig());
-        world.traffic().ask(service);
-        world.networks().ask(service);
-        return world.files()
-                .valid(random.nextInt(3) == 0
-                        ? service.setMaxUnavailable(share(4))
+    private Service.Builder withRandomPolicies(Service.Builder service) {
+        service.setUpdate(randomUpdateConfig()).setRollback(randomUpdateConfig());
+        simulation.traffic().randomize(service);
+        simulation.networks().randomize(service);
+        return simulation.files()
+                .makeValid(random.nextInt(3) == 0
+                        ? service.setMaxUnavailable(randomShare(4))
                         : service.clearMaxUnavailable());
     }
 
-    private UpdateConfig updateConfig() {
+    private UpdateConfig randomUpdateConfig() {
         UpdateConfig.FailureAction[] actions = {UpdateConfig.FailureAction.PAUSE, UpdateConfig.FailureAction.CONTINUE,
             UpdateConfig.FailureAction.ROLLBACK};
         UpdateConfig.Order[] orders =
                 {UpdateConfig.Order.STOP_FIRST, UpdateConfig.Order.START_FIRST, UpdateConfig.Order.AUTO};
         UpdateConfig.Builder config = UpdateConfig.newBuilder()
-                .setParallelism(share(4))
-                .setMonitor(millis(1, 6_000))
+                .setParallelism(randomShare(4))
+                .setMonitor(randomDuration(1, 6_000))
                 .setFailureAction(actions[random.nextInt(actions.length)])
                 .setOrder(orders[random.nextInt(orders.length)])
                 .setMaxFailureRatio(random.nextBoolean() ? 0 : random.nextFloat());
         if (random.nextInt(3) == 0) {
-            config.setDelay(millis(0, 8_000));
+            config.setDelay(randomDuration(0, 8_000));
         }
         if (random.nextInt(3) == 0) {
-            config.setMinHealthy(millis(0, 5_000));
+            config.setMinHealthy(randomDuration(0, 5_000));
         }
         if (random.nextBoolean()) {
-            config.setStartDeadline(millis(500, 20_000));
+            config.setStartDeadline(randomDuration(500, 20_000));
         }
         if (random.nextBoolean()) {
-            config.setProgressDeadline(millis(500, 60_000));
+            config.setProgressDeadline(randomDuration(500, 60_000));
         }
         if (random.nextInt(4) == 0) {
-            config.setCanary(share(3));
+            config.setCanary(randomShare(3));
             if (random.nextBoolean()) {
-                config.setCanaryWait(millis(1, 10_000));
+                config.setCanaryWait(randomDuration(1, 10_000));
             }
         }
         for (int stages = random.nextInt(8); stages > 5; stages--) {
-            config.addPauseAfter(share(5));
+            config.addPauseAfter(randomShare(5));
         }
         return config.build();
     }
 
-    private Share share(int most) {
+    private Share randomShare(int max) {
         return random.nextInt(4) == 0
                 ? Share.newBuilder().setPercent(random.nextInt(101)).build()
-                : Share.newBuilder().setCount(random.nextInt(most)).build();
+                : Share.newBuilder().setCount(random.nextInt(max)).build();
     }
 
-    private Duration millis(int least, int most) {
-        return Durations.fromMillis(least + random.nextInt(most - least));
+    private Duration randomDuration(int min, int max) {
+        return Durations.fromMillis(min + random.nextInt(max - min));
     }
 
-    private RestartPolicy restartPolicy() {
+    private RestartPolicy randomRestartPolicy() {
         RestartPolicy.Condition[] conditions = {RestartPolicy.Condition.ANY, RestartPolicy.Condition.ANY,
             RestartPolicy.Condition.ANY, RestartPolicy.Condition.ON_FAILURE, RestartPolicy.Condition.NONE};
         RestartPolicy.Builder policy = RestartPolicy.newBuilder()
                 .setCondition(conditions[random.nextInt(conditions.length)])
-                .setDelay(random.nextInt(6) == 0 ? Durations.ZERO : millis(100, 5_000))
+                .setDelay(random.nextInt(6) == 0 ? Durations.ZERO : randomDuration(100, 5_000))
                 .setMaxAttempts(random.nextInt(3) == 0 ? 1 + random.nextInt(3) : 0)
-                .setWindow(random.nextBoolean() ? Durations.ZERO : millis(1, 30_000));
+                .setWindow(random.nextBoolean() ? Durations.ZERO : randomDuration(1, 30_000));
         if (random.nextBoolean()) {
-            policy.setMaxDelay(millis(100, 30_000));
+            policy.setMaxDelay(randomDuration(100, 30_000));
         }
         return policy.build();
     }

@@ -15,13 +15,13 @@ final class SimulatedContainer {
     final SimulatedImage image;
     FailureKind failure = FailureKind.FAILURE_KIND_NONE;
     /** True if the failure was caused only by an unavailable registry. */
-    boolean registryTrouble;
+    boolean registryUnavailable;
     TaskState state = TaskState.TASK_STATE_ACCEPTED;
     DesiredState desired;
     /** The latest state that the managers are known to have recorded. */
     TaskState acknowledged = TaskState.TASK_STATE_ASSIGNED;
     /** Id of the operation in progress (prepare, start, stop); a newer one cancels the older. */
-    long activity;
+    long operationId;
     boolean stopping;
     /** True if a process was ever started. */
     boolean started;
@@ -31,28 +31,28 @@ final class SimulatedContainer {
     SimulatedContainer(Task task, TaskSpec spec) {
         this.task = task;
         this.spec = spec;
-        this.image = SimulatedImage.of(reference());
+        this.image = SimulatedImage.of(imageReference());
         this.desired = task.getDesired();
     }
 
-    String reference() {
+    String imageReference() {
         return spec.getContainer().getImage();
     }
 
     /** True if the container has a process. */
-    boolean alive() {
+    boolean isAlive() {
         return state == TaskState.TASK_STATE_STARTING || state == TaskState.TASK_STATE_RUNNING;
     }
 
-    boolean ended() {
+    boolean isTerminated() {
         return TaskStates.isTerminal(state);
     }
 
-    boolean wantedRunning() {
+    boolean shouldRun() {
         return desired.getState() == TaskState.TASK_STATE_RUNNING;
     }
 
-    boolean toldToEnd() {
+    boolean shouldStop() {
         return TaskStates.isBefore(TaskState.TASK_STATE_RUNNING, desired.getState());
     }
 }

@@ -44,32 +44,32 @@ import java.util.stream.Stream;
  */
 final class SimulatedFiles {
 
-    private static final int NAMES = 3;
+    private static final int NAME_COUNT = 3;
 
     private final Trace trace;
     private final IdSource ids;
     private final Random random;
-    private final boolean used;
+    private final boolean inUse;
     private final Map<String, ByteString> contents = new HashMap<>();
     /** Services whose older revisions received the newest restart policy from the Control API. */
-    private final Set<String> otherPolicies = new HashSet<>();
+    private final Set<String> servicesWithChangedPolicy = new HashSet<>();
 
     SimulatedFiles(long seed, Trace trace, IdSource ids) {
         this.trace = trace;
         this.ids = ids;
-        used = Set.of(0L, 2L, 4L, 5L).contains(seed % 11);
+        inUse = Set.of(0L, 2L, 4L, 5L).contains(seed % 11);
         random = new Random(seed * 23);
     }
 
     // ---- users
 
     /** Occasionally creates, updates or removes a secret or config. */
-    Optional<List<Mutation>> change(ClusterState state, long nowMillis) {
-        if (!used || random.nextInt(5) > 0) {
+    Optional<List<Mutation>> randomAction(ClusterState state, long nowMillis) {
+        if (!inUse || random.nextInt(5) > 0) {
             return Optional.empty();
         }
         FileKind kind = random.nextBoolean() ? FileKind.FILE_KIND_SECRET : FileKind.FILE_KIND_CONFIG;
-        String name = "file" + random.nextInt(NAMES);
+        String name = "file" + random.nextInt(NAME_COUNT);
         ByteString data = ByteString.copyFromUtf8("content " + random.nextInt(4));
         Decision<?> decision = state.objectNamed(kindOf(kind), name).isEmpty()
                 ? FileDecisions.create(ids.next(), kind, name, data, random.nextInt(4) == 0)
@@ -78,8 +78,8 @@ final class SimulatedFiles {
                         : FileDecisions.update(ids.next(), kind, name, data);
         try {
             return Optional.of(decision.decide(state, nowMillis).mutations());
-        } catch (RejectedException refusal) {
-            trace.say(() -> "refused: " + refusal.getMessage());
+        } catch (RejectedException rejection) {
+            trace.log(() -> "refused: " + rejection.getMessage());
             return Optional.empty();
         }
     }
@@ -92,12 +92,12 @@ final class SimulatedFiles {
      * Randomly replaces the spec's references with others or none. This is how Docker users rotate a file: under a new
      * name.
      */
-    void ask(ClusterState state, TaskSpec.Builder spec) {
-        if (!used || random.nextInt(3) == 0) {
+    void randomize(ClusterState state, TaskSpec.Builder spec) {
+        if (!inUse || random.nextInt(3) == 0) {
             return;
         }
         ContainerSpec.Builder container = spec.getContainerBuilder().clearSecrets().clearConfigs();
-        for (int i = 0; i < NAMES; i++) {
+        for (int i = 0; i < NAME_COUNT; i++) {
             if (state.objectNamed(KindCase.SECRET, "file" + i).isPresent() && random.nextBoolean()) {
                 container.addSecrets(SecretReference.newBuilder().setSecretName("file" + i).setFile(target(i)));
             }
@@ -108,8 +108,8 @@ final class SimulatedFiles {
         try {
             TaskSpec pinned = FileDecisions.pin(state, spec.build());
             spec.setContainer(pinned.getContainer());
-        } catch (RejectedException refusal) {
-            throw new IllegalStateException(refusal);
+        } catch (RejectedException rejection) {
+            throw new IllegalStateException(rejection);
         }
     }
 
@@ -121,25 +121,25 @@ final class SimulatedFiles {
      * Makes the service pass validation, because the Control API validates the whole service again when one of its
      * secrets changes.
      */
-    Service.Builder valid(Service.Builder service) {
-        if (!used) {
+    Service.Builder makeValid(Service.Builder service) {
+        if (!inUse) {
             return service;
         }
         if (service.hasMaxUnavailable()) {
             service.setMaxUnavailable(atLeastOne(service.getMaxUnavailable()));
         }
-        return service.setUpdate(valid(service.getUpdate())).setRollback(valid(service.getRollback()));
+        return service.setUpdate(makeValid(service.getUpdate())).setRollback(makeValid(service.getRollback()));
     }
 
-    private static UpdateConfig valid(UpdateConfig config) {
-        UpdateConfig.Builder valid = config.toBuilder().clearPauseAfter();
-        config.getPauseAfterList().stream().limit(1).forEach(share -> valid.addPauseAfter(atLeastOne(share)));
+    private static UpdateConfig makeValid(UpdateConfig config) {
+        UpdateConfig.Builder builder = config.toBuilder().clearPauseAfter();
+        config.getPauseAfterList().stream().limit(1).forEach(share -> builder.addPauseAfter(atLeastOne(share)));
         if (config.hasCanary()) {
-            valid.setCanary(atLeastOne(config.getCanary()));
+            builder.setCanary(atLeastOne(config.getCanary()));
         }
         return config.getParallelism().hasPercent()
-                ? valid.setParallelism(atLeastOne(config.getParallelism())).build()
-                : valid.build();
+                ? builder.setParallelism(atLeastOne(config.getParallelism())).build()
+                : builder.build();
     }
 
     private static Share atLeastOne(Share share) {
@@ -151,29 +151,29 @@ final class SimulatedFiles {
     // ---- I22
 
     /** Checks I22 after each transaction. */
-    void applied(ClusterState before, ClusterState after, Transaction transaction) {
-        if (!used) {
+    void onApplied(ClusterState before, ClusterState after, Transaction transaction) {
+        if (!inUse) {
             return;
         }
         for (Mutation mutation : transaction.getMutationsList()) {
             if (mutation.hasPutObject()) {
-                isNew(before, after, mutation.getPutObject());
+                checkNewVersion(before, after, mutation.getPutObject());
             } else if (mutation.hasPutRevision()) {
-                pinsTheSame(before, mutation.getPutRevision());
+                checkReferencesUnchanged(before, mutation.getPutRevision());
             }
         }
         for (Service service : after.services()) {
             if (!service.getRemoved()) {
                 after.currentRevision(service).ifPresent(
-                        revision -> isThere(after, revision.getTask(), "service " + service.getId()));
+                        revision -> checkReferencesExist(after, revision.getTask(), "service " + service.getId()));
             }
         }
-        after.tasks().stream().filter(SimulatedFiles::needsThem)
-                .forEach(task -> isThere(after, CapacityInvariant.spec(after, task), TraceText.task(task)));
+        after.tasks().stream().filter(SimulatedFiles::needsFiles)
+                .forEach(task -> checkReferencesExist(after, CapacityInvariant.spec(after, task), TraceText.task(task)));
     }
 
     /** Checks that the content under an id never changes, and that every service moves to the new version. */
-    private void isNew(ClusterState before, ClusterState after, NamedObject file) {
+    private void checkNewVersion(ClusterState before, ClusterState after, NamedObject file) {
         if (!file.hasSecret() && !file.hasConfig()) {
             return;
         }
@@ -189,10 +189,10 @@ final class SimulatedFiles {
         }
     }
 
-    private void pinsTheSame(ClusterState before, Revision revision) {
+    private void checkReferencesUnchanged(ClusterState before, Revision revision) {
         before.revision(revision.getServiceId(), revision.getNumber()).ifPresent(old -> {
             if (!old.getTask().getRestart().equals(revision.getTask().getRestart())) {
-                otherPolicies.add(revision.getServiceId());
+                servicesWithChangedPolicy.add(revision.getServiceId());
             }
             assertThat(FileReference.in(revision.getTask())).as("files of an older revision")
                     .containsExactlyElementsOf(FileReference.in(old.getTask()).toList());
@@ -203,15 +203,15 @@ final class SimulatedFiles {
      * True if a slot may have been abandoned under a restart policy that its revision no longer has. Only an update
      * refills such a slot.
      */
-    boolean hadOtherPolicies(Service service) {
-        return otherPolicies.contains(service.getId());
+    boolean hadRestartPolicyChange(Service service) {
+        return servicesWithChangedPolicy.contains(service.getId());
     }
 
-    private static void isThere(ClusterState state, TaskSpec spec, String who) {
-        assertThat(FileReference.firstMissing(state, spec)).as("what " + who + " refers to and is gone").isEmpty();
+    private static void checkReferencesExist(ClusterState state, TaskSpec spec, String owner) {
+        assertThat(FileReference.firstMissing(state, spec)).as("what " + owner + " refers to and is gone").isEmpty();
     }
 
-    private static boolean needsThem(Task task) {
+    private static boolean needsFiles(Task task) {
         return TaskStates.isDesired(task) && !TaskStates.isTerminal(task);
     }
 
@@ -219,11 +219,11 @@ final class SimulatedFiles {
      * Checks that a container starts with exactly the files that its revision references. Returns false if the start
      * has to fail because the task is no longer desired and its files are gone.
      */
-    boolean start(ClusterState state, SimulatedContainer container, SentFiles sent) {
+    boolean checkStart(ClusterState state, SimulatedContainer container, SentFiles sent) {
         List<FileReference> missing = FileReference.in(container.spec)
                 .filter(reference -> sent.content(reference.id()).isEmpty())
                 .toList();
-        boolean needed = state.task(container.task.getId()).filter(SimulatedFiles::needsThem).isPresent();
+        boolean needed = state.task(container.task.getId()).filter(SimulatedFiles::needsFiles).isPresent();
         if (needed) {
             assertThat(missing).as("what " + container.task.getId() + " starts without").isEmpty();
         }
@@ -244,12 +244,12 @@ final class SimulatedFiles {
                 .filter(file -> file.getSuperseded() && !needed.contains(file.getId()))
                 .forEach(file -> problems.add("an older version of " + file.getName() + " is left"));
         for (SimulatedAgent agent : agents) {
-            Set<String> used = state.tasksOnNode(agent.nodeId()).stream()
-                    .filter(SimulatedFiles::needsThem)
+            Set<String> inUse = state.tasksOnNode(agent.nodeId()).stream()
+                    .filter(SimulatedFiles::needsFiles)
                     .flatMap(task -> FileReference.in(CapacityInvariant.spec(state, task)))
                     .map(FileReference::id)
                     .collect(Collectors.toSet());
-            if (!agent.dead() && !used.containsAll(agent.files().ids())) {
+            if (!agent.isDead() && !inUse.containsAll(agent.files().ids())) {
                 problems.add(agent.nodeId() + " has secrets that none of its tasks needs");
             }
         }

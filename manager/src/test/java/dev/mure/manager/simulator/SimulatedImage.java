@@ -32,17 +32,17 @@ enum SimulatedImage {
         return valueOf(reference.substring(0, reference.indexOf(':')).toUpperCase(Locale.ROOT));
     }
 
-    static SimulatedImage any(Random random) {
+    static SimulatedImage random(Random random) {
         return random.nextInt(100) < 50 ? GOOD : values()[random.nextInt(values().length)];
     }
 
     /** True if a task of this image runs indefinitely once it has started. */
-    boolean stays() {
+    boolean isLongRunning() {
         return this == GOOD || this == SLOW;
     }
 
     /** True if the node can prepare the image. The result varies by tag. */
-    static boolean fits(String reference, String nodeId) {
+    static boolean canRunOn(String reference, String nodeId) {
         return of(reference) != PICKY || (reference.toUpperCase(Locale.ROOT) + nodeId).hashCode() % 2 == 0;
     }
 }

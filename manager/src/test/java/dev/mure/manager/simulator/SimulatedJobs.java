@@ -21,7 +21,7 @@ import java.util.Random;
  */
 final class SimulatedJobs {
 
-    private static final int MOST_AT_ONCE = 3;
+    private static final int MAX_CONCURRENT = 3;
 
     private final Random random;
 
@@ -31,26 +31,26 @@ final class SimulatedJobs {
     }
 
     /** Randomly turns a new service into a job. */
-    void ask(Service.Builder service, TaskSpec.Builder spec) {
+    void randomize(Service.Builder service, TaskSpec.Builder spec) {
         if (random.nextInt(5) > 0) {
             return;
         }
-        service.setJob(Job.newBuilder().setMaxConcurrent(service.hasGlobal() ? 0 : 1 + random.nextInt(MOST_AT_ONCE)));
+        service.setJob(Job.newBuilder().setMaxConcurrent(service.hasGlobal() ? 0 : 1 + random.nextInt(MAX_CONCURRENT)));
         spec.getContainerBuilder()
                 .setImage((random.nextInt(4) == 0 ? SimulatedImage.FLAPS : SimulatedImage.COMPLETES).tagged(0));
         if (random.nextBoolean()) {
             spec.getRestartBuilder().setCondition(RestartPolicy.Condition.NONE);
         }
-        settle(service, spec);
+        normalize(service, spec);
     }
 
     /** True if the user's next action should affect the placement of this job. */
-    boolean isDisturbed(Service service) {
+    boolean shouldDisrupt(Service service) {
         return service.hasJob() && random.nextBoolean();
     }
 
     /** Normalizes a job's spec as the managers do. */
-    static void settle(Service.Builder service, TaskSpec.Builder spec) {
+    static void normalize(Service.Builder service, TaskSpec.Builder spec) {
         if (service.hasJob()) {
             service.setUpdate(UpdateConfig.getDefaultInstance()).setRollback(UpdateConfig.getDefaultInstance())
                     .clearMaxUnavailable();
@@ -61,7 +61,7 @@ final class SimulatedJobs {
     }
 
     /** Checks a job task that has just received desired state RUNNING. */
-    static void mayStart(ClusterState after, Service service, Task task) {
+    static void checkStart(ClusterState after, Service service, Task task) {
         CurrentSpec current = new CurrentSpec(after, service);
         assertThat(after.tasksOfSlot(service.getId(), task.getSlot()))
                 .as("starts " + TraceText.task(task) + " though the slot has done its work")
@@ -69,12 +69,12 @@ final class SimulatedJobs {
                         ? current.isInCurrentRun(other)
                         : other.getRevision() == task.getRevision())
                         && EffectiveTaskState.hasSucceeded(after, other));
-        long atWork = Slot.existingOf(after, service.getId())
+        long activeSlots = Slot.existingOf(after, service.getId())
                 .stream()
                 .filter(slot -> slot.desiredTasks().stream().anyMatch(current::isInCurrentRun))
                 .count();
         if (service.hasReplicated()) {
-            assertThat(atWork).as("slots at work with " + TraceText.task(task))
+            assertThat(activeSlots).as("slots at work with " + TraceText.task(task))
                     .isLessThanOrEqualTo(service.getJob().getMaxConcurrent());
         }
     }
@@ -87,24 +87,24 @@ final class SimulatedJobs {
                 .filter(revision -> SimulatedImage
                         .of(revision.getTask().getContainer().getImage()) == SimulatedImage.COMPLETES)
                 .isPresent();
-        long open = slots.stream().filter(slot -> !slot.desiredTasks().isEmpty()).count();
-        if (service.hasReplicated() && open == 0 && slots.size() != service.getReplicated().getReplicas()) {
+        long activeSlots = slots.stream().filter(slot -> !slot.desiredTasks().isEmpty()).count();
+        if (service.hasReplicated() && activeSlots == 0 && slots.size() != service.getReplicated().getReplicas()) {
             problems.add("job " + service.getId() + " has " + slots.size() + " slots");
         }
         for (Slot slot : slots) {
-            boolean waits = slot.desiredTasks().stream().anyMatch(
+            boolean waiting = slot.desiredTasks().stream().anyMatch(
                     task -> EffectiveTaskState.isUnassigned(task) || EffectiveTaskState.isLost(state, task));
-            boolean over = slot.desiredTasks().isEmpty();
-            if (completes && !over && !waits) {
+            boolean finished = slot.desiredTasks().isEmpty();
+            if (completes && !finished && !waiting) {
                 problems.add("job " + service.getId() + "." + slot.number() + " is not done");
             }
-            boolean hasItsTurnAhead = service.hasReplicated() && open >= service.getJob().getMaxConcurrent()
+            boolean queued = service.hasReplicated() && activeSlots >= service.getJob().getMaxConcurrent()
                     && slot.tasks().stream().noneMatch(current::isInCurrentRun);
             boolean done = isDone(state, service, slot.number());
-            boolean mayStayUndone = slot.lastDesired()
-                    .filter(task -> current.isInCurrentRun(task) && mayStayUndone(state, task))
+            boolean mayRemainIncomplete = slot.lastDesired()
+                    .filter(task -> current.isInCurrentRun(task) && mayRemainIncomplete(state, task))
                     .isPresent();
-            if (over && !hasItsTurnAhead && !done && !mayStayUndone) {
+            if (finished && !queued && !done && !mayRemainIncomplete) {
                 problems.add("job " + service.getId() + "." + slot.number() + " was given up");
             }
         }
@@ -123,7 +123,7 @@ final class SimulatedJobs {
                         && EffectiveTaskState.hasSucceeded(state, task));
     }
 
-    private static boolean mayStayUndone(ClusterState state, Task task) {
+    private static boolean mayRemainIncomplete(ClusterState state, Task task) {
         RestartPolicy policy = EffectiveTaskState.restartPolicy(state, task);
         return policy.getCondition() == RestartPolicy.Condition.NONE || policy.getMaxAttempts() > 0;
     }

@@ -39,31 +39,31 @@ import java.util.function.BiFunction;
 final class SimulatedLeader {
 
     /** A proposed transaction and its resulting state. */
-    private record Proposed(Transaction transaction, ClusterState result) {}
+    private record InFlightEntry(Transaction transaction, ClusterState result) {}
 
-    private final Simulation world;
+    private final Simulation simulation;
     private final long term;
     private final PlanningRound round;
     private final long clockOffset;
     private final TreeMap<TimerKey, Long> timers = new TreeMap<>();
-    private final Deque<Proposed> inFlight = new ArrayDeque<>();
-    private final RouteAcks taken = new RouteAcks();
-    private final RouteConvergence settlement = new RouteConvergence();
+    private final Deque<InFlightEntry> inFlight = new ArrayDeque<>();
+    private final RouteAcks routeAcks = new RouteAcks();
+    private final RouteConvergence convergence = new RouteConvergence();
     private ClusterState pending;
     private boolean deposed;
-    private boolean lookingAtStops;
-    private boolean lookingAtStacks;
+    private boolean pollingStops;
+    private boolean pollingStacks;
 
-    SimulatedLeader(Simulation world, long term, IdSource ids) {
-        this.world = world;
+    SimulatedLeader(Simulation simulation, long term, IdSource ids) {
+        this.simulation = simulation;
         this.term = term;
-        this.round = new PlanningRound(Planners.inOrder(ids, world.mostAtOnce()));
-        this.pending = world.log().state();
-        this.clockOffset = world.log().clock() - world.timeline().now();
+        this.round = new PlanningRound(Planners.inOrder(ids, simulation.maxSlotsPerPlan()));
+        this.pending = simulation.log().state();
+        this.clockOffset = simulation.log().clock() - simulation.timeline().now();
     }
 
-    void takeOffice() {
-        world.trace().say(() -> "--- leader of term " + term);
+    void startTerm() {
+        simulation.trace().log(() -> "--- leader of term " + term);
         if (pending.cluster().isPresent()) {
             StateDelta _ =
                     propose(List.of(Mutation.newBuilder().setLeaderBegan(LeaderBegan.getDefaultInstance()).build()),
@@ -73,14 +73,14 @@ final class SimulatedLeader {
     }
 
     long clock() {
-        return Math.max(pending.clockMillis(), world.timeline().now() + clockOffset);
+        return Math.max(pending.clockMillis(), simulation.timeline().now() + clockOffset);
     }
 
     ClusterState pending() {
         return pending;
     }
 
-    boolean idle() {
+    boolean isIdle() {
         return inFlight.isEmpty();
     }
 
@@ -94,22 +94,22 @@ final class SimulatedLeader {
      * request is rejected if a manager does not support it.
      */
     void decideForUser(BiFunction<ClusterState, Long, List<Mutation>> decision) {
-        List<Mutation> wanted = decision.apply(pending, clock());
-        if (!world.builds().reachesTheLeader(NewFields.of(Transaction.newBuilder().addAllMutations(wanted).build()))) {
+        List<Mutation> mutations = decision.apply(pending, clock());
+        if (!simulation.versions().isSupportedByLeader(NewFields.of(Transaction.newBuilder().addAllMutations(mutations).build()))) {
             return;
         }
         try {
-            boolean _ = new FeatureLevelGate(new AtOnce(), world.builds()::survey)
-                    .commit((state, now) -> new DecisionResult<>(wanted, Optional.empty(), true), Duration.ZERO);
-        } catch (RejectedException refusal) {
-            world.trace().say(() -> "refused: " + refusal.getMessage());
+            boolean _ = new FeatureLevelGate(new SynchronousDecisions(), simulation.versions()::queryLevels)
+                    .commit((state, now) -> new DecisionResult<>(mutations, Optional.empty(), true), Duration.ZERO);
+        } catch (RejectedException rejection) {
+            simulation.trace().log(() -> "refused: " + rejection.getMessage());
         } catch (NotLeadingException | OutcomeUnknownException | InterruptedException e) {
             throw new IllegalStateException(e);
         }
     }
 
     /** Commits decisions synchronously. */
-    private final class AtOnce implements Decisions {
+    private final class SynchronousDecisions implements Decisions {
 
         @Override
         public boolean isLeader() {
@@ -118,9 +118,9 @@ final class SimulatedLeader {
 
         @Override
         public <R> R commit(Decision<R> decision, Duration timeout) throws RejectedException {
-            DecisionResult<R> decided = decision.decide(pending, clock());
-            decide((state, now) -> decided.mutations(), true);
-            return decided.response();
+            DecisionResult<R> result = decision.decide(pending, clock());
+            decide((state, now) -> result.mutations(), true);
+            return result.response();
         }
     }
 
@@ -133,32 +133,32 @@ final class SimulatedLeader {
         }
     }
 
-    RouteAcks takenRoutes() {
-        return taken;
+    RouteAcks routeAcks() {
+        return routeAcks;
     }
 
     /** Polls while stops are held until the nodes acknowledge the routes. */
-    void letStopsGoOn() {
-        if (!lookingAtStops && !deposed && HeldStops.needsRelease(world.log().state())) {
-            lookingAtStops = true;
-            settlement.check(world.log().state(), taken::ackedIndex, world.log().clock())
+    void releaseStops() {
+        if (!pollingStops && !deposed && HeldStops.needsRelease(simulation.log().state())) {
+            pollingStops = true;
+            convergence.check(simulation.log().state(), routeAcks::ackedIndex, simulation.log().clock())
                     .ifPresent(settled -> decide(
                             (state, now) -> List.of(RouteConvergence.mutation(state, settled, now))));
-            world.timeline().after(50, () -> {
-                lookingAtStops = false;
-                letStopsGoOn();
+            simulation.timeline().after(50, () -> {
+                pollingStops = false;
+                releaseStops();
             });
         }
     }
 
     /** Polls while a stack deployment is in progress. */
-    void letStacksGoOn() {
-        if (!lookingAtStacks && !deposed && world.stacks().areUnderWay(world.log().state())) {
-            lookingAtStacks = true;
-            decideForUser(world.stacks()::progress);
-            world.timeline().after(300, () -> {
-                lookingAtStacks = false;
-                letStacksGoOn();
+    void advanceStacks() {
+        if (!pollingStacks && !deposed && simulation.stacks().isDeploying(simulation.log().state())) {
+            pollingStacks = true;
+            decideForUser(simulation.stacks()::advance);
+            simulation.timeline().after(300, () -> {
+                pollingStacks = false;
+                advanceStacks();
             });
         }
     }
@@ -168,8 +168,8 @@ final class SimulatedLeader {
      * notification.
      */
     void depose(int survivors) {
-        world.trace()
-                .say(() -> "--- leader of term " + term + " gone, " + survivors + " of " + inFlight.size()
+        simulation.trace()
+                .log(() -> "--- leader of term " + term + " gone, " + survivors + " of " + inFlight.size()
                         + " entries on their way survive");
         deposed = true;
         for (int i = 0; i < survivors && !inFlight.isEmpty(); i++) {
@@ -177,17 +177,17 @@ final class SimulatedLeader {
         }
     }
 
-    private void commit(Proposed proposed) {
-        world.log().append(term, proposed.transaction(), proposed.result());
+    private void commit(InFlightEntry entry) {
+        simulation.log().append(term, entry.transaction(), entry.result());
     }
 
-    int inFlight() {
+    int inFlightCount() {
         return inFlight.size();
     }
 
     /** Checks that a full reconcile finds nothing that incremental planning has missed. */
     void checkNothingMissed() {
-        while (lookAtWhatIsDue()) {
+        while (fireDueTimers()) {
             // Finishes work that is spread over several rounds.
         }
         Plan plan = round.run(pending, Changes.everything(pending), clock());
@@ -196,12 +196,12 @@ final class SimulatedLeader {
 
     private void plan(Changes changes) {
         Plan plan = round.run(pending, changes, clock());
-        plan.wakeups().times().forEach(this::wake);
-        List<Mutation> rest = plan.mutations();
-        while (!rest.isEmpty()) {
-            int size = world.faults().splitsPlan() ? 1 + world.random().nextInt(rest.size()) : rest.size();
-            propose(rest.subList(0, size), false);
-            rest = rest.subList(size, rest.size());
+        plan.wakeups().times().forEach(this::scheduleTimer);
+        List<Mutation> remaining = plan.mutations();
+        while (!remaining.isEmpty()) {
+            int size = simulation.faults().splitsPlan() ? 1 + simulation.random().nextInt(remaining.size()) : remaining.size();
+            propose(remaining.subList(0, size), false);
+            remaining = remaining.subList(size, remaining.size());
         }
     }
 
@@ -211,14 +211,14 @@ final class SimulatedLeader {
                 .setWallTime(Timestamp.newBuilder().setSeconds(1_700_000_000L + clock() / 1000))
                 .addAllMutations(mutations)
                 .build();
-        TransactionWithEvents whole = TransactionWithEvents.of(pending, transaction, byUser ? "a user" : "");
+        TransactionWithEvents withEvents = TransactionWithEvents.of(pending, transaction, byUser ? "a user" : "");
         if (byUser) {
-            world.invariants().askedFor(whole.transaction());
+            simulation.invariants().markUserRequested(withEvents.transaction());
         }
-        pending = whole.applied().state();
-        inFlight.add(new Proposed(whole.transaction(), pending));
-        world.timeline().after(world.faults().commitDelay(), this::commitNext);
-        return whole.applied().delta();
+        pending = withEvents.applied().state();
+        inFlight.add(new InFlightEntry(withEvents.transaction(), pending));
+        simulation.timeline().after(simulation.faults().commitDelay(), this::commitNext);
+        return withEvents.applied().delta();
     }
 
     private void commitNext() {
@@ -227,13 +227,13 @@ final class SimulatedLeader {
         }
     }
 
-    private void wake(TimerKey subject, long atMillis) {
-        timers.merge(subject, atMillis, Math::min);
-        world.timeline().after(atMillis - clock(), this::lookAtWhatIsDue);
+    private void scheduleTimer(TimerKey key, long atMillis) {
+        timers.merge(key, atMillis, Math::min);
+        simulation.timeline().after(atMillis - clock(), this::fireDueTimers);
     }
 
     /** Plans for all expired timers, and returns true if there were any. */
-    private boolean lookAtWhatIsDue() {
+    private boolean fireDueTimers() {
         if (deposed) {
             return false;
         }

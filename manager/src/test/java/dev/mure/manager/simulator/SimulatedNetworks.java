@@ -43,34 +43,34 @@ final class SimulatedNetworks {
     private static final List<String> SUBNETS = List.of("10.80.0.0/28", "10.80.1.0/26", "10.81.0.0/18");
 
     private final Random random;
-    private final boolean used;
+    private final boolean enabled;
 
     SimulatedNetworks(long seed) {
-        used = seed % 7 < 3;
+        enabled = seed % 7 < 3;
         random = new Random(seed * 19);
     }
 
-    boolean used() {
-        return used;
+    boolean isEnabled() {
+        return enabled;
     }
 
     /** Returns the description of a restarted agent, whose host occasionally loses or regains network support. */
     NodeDescription restarted(NodeDescription description) {
-        boolean able = random.nextInt(4) > 0;
-        return used ? of(description, able) : description;
+        boolean supported = random.nextInt(4) > 0;
+        return enabled ? withNetworkSupport(description, supported) : description;
     }
 
     /** Returns the description of an agent that is upgraded to the latest version. */
     NodeDescription upgraded(NodeDescription description) {
-        return used && !description.hasNetworks() ? of(description, true) : description;
+        return enabled && !description.hasNetworks() ? withNetworkSupport(description, true) : description;
     }
 
-    private static NodeDescription of(NodeDescription description, boolean able) {
+    private static NodeDescription withNetworkSupport(NodeDescription description, boolean supported) {
         if (description.getFeatureLevel() < FeatureLevel.CURRENT) {
             return description.toBuilder().clearNetworks().build();
         }
         return description.toBuilder()
-                .setNetworks(able
+                .setNetworks(supported
                         ? NetworkMembership.newBuilder()
                                 .setPublicKey(ByteString.copyFromUtf8(description.getHostname()))
                         : NetworkMembership.newBuilder().setTrouble("no TUN device"))
@@ -78,14 +78,14 @@ final class SimulatedNetworks {
     }
 
     /** Occasionally creates a network, or removes an unused one. */
-    Optional<List<Mutation>> change(ClusterState state) {
-        if (!used || random.nextInt(8) > 0) {
+    Optional<List<Mutation>> randomAction(ClusterState state) {
+        if (!enabled || random.nextInt(8) > 0) {
             return Optional.empty();
         }
         int number = random.nextInt(SUBNETS.size());
-        Optional<NamedObject> there = state.objectNamed(KindCase.NETWORK, "net" + number);
-        if (there.isPresent()) {
-            return there.map(NamedObject::getId)
+        Optional<NamedObject> existing = state.objectNamed(KindCase.NETWORK, "net" + number);
+        if (existing.isPresent()) {
+            return existing.map(NamedObject::getId)
                     .filter(id -> random.nextInt(3) == 0 && state.services()
                             .stream()
                             .noneMatch(service -> TaskNetworks.of(state, service).contains(id)))
@@ -101,8 +101,8 @@ final class SimulatedNetworks {
     }
 
     /** Randomly attaches the spec to networks or detaches it. */
-    void ask(ClusterState state, TaskSpec.Builder spec) {
-        if (used && random.nextInt(3) == 0) {
+    void randomize(ClusterState state, TaskSpec.Builder spec) {
+        if (enabled && random.nextInt(3) == 0) {
             spec.clearNetworks();
             for (NamedObject network : state.objects(KindCase.NETWORK)) {
                 if (random.nextBoolean()) {
@@ -113,8 +113,8 @@ final class SimulatedNetworks {
     }
 
     /** Randomly switches the service to DNS round robin, without a virtual IP. */
-    void ask(Service.Builder service) {
-        if (used && service.getEndpoint().getPortsCount() == 0 && random.nextInt(3) == 0) {
+    void randomize(Service.Builder service) {
+        if (enabled && service.getEndpoint().getPortsCount() == 0 && random.nextInt(3) == 0) {
             service.clearEndpoint();
             if (random.nextBoolean()) {
                 service.getEndpointBuilder().setMode(EndpointSpec.Mode.DNSRR);
@@ -123,26 +123,26 @@ final class SimulatedNetworks {
     }
 
     /** True if the node has a free address in each network of the spec, regardless of other allocations. */
-    static boolean hasPlace(ClusterState state, Node node, TaskSpec spec) {
+    static boolean hasFreeAddresses(ClusterState state, Node node, TaskSpec spec) {
         return spec.getNetworksList().stream().map(NetworkAttachment::getTarget).allMatch(id -> {
-            Optional<SubnetLayout> parts = parts(state, id);
-            long held = state.tasksOnNode(node.getId())
+            Optional<SubnetLayout> layout = layout(state, id);
+            long allocated = state.tasksOnNode(node.getId())
                     .stream()
                     .filter(task -> !TaskStates.isTerminal(task) && addressIn(id, task.getAddressesList()).isPresent())
                     .count();
-            return parts.isPresent() && takesPart(node) && node.getMeshNumber() <= parts.get().maxNodes()
+            return layout.isPresent() && isInMesh(node) && node.getMeshNumber() <= layout.get().maxNodes()
             // One address may be reserved for updates.
-                    && held < Math.max(1, parts.get().taskAddressIndexes(node.getMeshNumber(), false).count() - 1);
+                    && allocated < Math.max(1, layout.get().taskAddressIndexes(node.getMeshNumber(), false).count() - 1);
         });
     }
 
-    private static boolean takesPart(Node node) {
+    private static boolean isInMesh(Node node) {
         return node.getMeshNumber() > 0 && !node.getDescription().getNetworks().getPublicKey().isEmpty();
     }
 
     /** Checks I21 after each transaction. */
-    void applied(ClusterState before, ClusterState after, Transaction transaction) {
-        if (!used) {
+    void onApplied(ClusterState before, ClusterState after, Transaction transaction) {
+        if (!enabled) {
             return;
         }
         Set<Integer> numbers = new HashSet<>();
@@ -152,28 +152,28 @@ final class SimulatedNetworks {
             before.node(node.getId()).map(Node::getMeshNumber).filter(old -> old > 0)
                     .ifPresent(old -> assertThat(number).as("number of " + node.getId()).isEqualTo(old));
         }
-        Set<NetworkAddress> held = new HashSet<>();
+        Set<NetworkAddress> allocated = new HashSet<>();
         for (Service service : after.services()) {
-            service.getVirtualIpsList().forEach(address -> hold(held, address, service.getId()));
+            service.getVirtualIpsList().forEach(address -> claim(allocated, address, service.getId()));
         }
         for (Task task : after.tasks()) {
             if (TaskStates.occupiesNode(task)) {
-                task.getAddressesList().forEach(address -> hold(held, address, task.getId()));
+                task.getAddressesList().forEach(address -> claim(allocated, address, task.getId()));
             }
         }
         for (Mutation mutation : transaction.getMutationsList()) {
             if (mutation.hasAssignTask()) {
-                after.task(mutation.getAssignTask().getTaskId()).ifPresent(task -> hasItsAddresses(after, task));
+                after.task(mutation.getAssignTask().getTaskId()).ifPresent(task -> checkTaskAddresses(after, task));
             }
         }
     }
 
-    private static void hold(Set<NetworkAddress> held, NetworkAddress address, String holder) {
-        assertThat(held.add(address)).as(address.getAddress() + " of " + holder + " is held by one only").isTrue();
+    private static void claim(Set<NetworkAddress> allocated, NetworkAddress address, String holder) {
+        assertThat(allocated.add(address)).as(address.getAddress() + " of " + holder + " is held by one only").isTrue();
     }
 
     /** Checks that the task has one address for each network of its spec, from its node's range. */
-    private static void hasItsAddresses(ClusterState state, Task task) {
+    private static void checkTaskAddresses(ClusterState state, Task task) {
         TaskSpec spec = CapacityInvariant.spec(state, task);
         assertThat(task.getAddressesList()).as("networks of " + TraceText.task(task))
                 .extracting(NetworkAddress::getNetworkId)
@@ -181,27 +181,27 @@ final class SimulatedNetworks {
                         spec.getNetworksList().stream().map(NetworkAttachment::getTarget).sorted().toList());
         Node node = state.node(task.getNodeId()).orElseThrow();
         for (NetworkAddress address : task.getAddressesList()) {
-            assertThat(takesPart(node)).as(node.getId() + " takes part in networks").isTrue();
-            AddressRange part = parts(state, address.getNetworkId()).orElseThrow().nodeSubnet(node.getMeshNumber());
-            assertThat(part.contains(AddressRange.parse(address.getAddress()).orElseThrow()))
-                    .as(address.getAddress() + " is in " + part + " of " + node.getId()).isTrue();
+            assertThat(isInMesh(node)).as(node.getId() + " takes part in networks").isTrue();
+            AddressRange nodeRange = layout(state, address.getNetworkId()).orElseThrow().nodeSubnet(node.getMeshNumber());
+            assertThat(nodeRange.contains(AddressRange.parse(address.getAddress()).orElseThrow()))
+                    .as(address.getAddress() + " is in " + nodeRange + " of " + node.getId()).isTrue();
         }
     }
 
     /** Checks I21 at quiescence: the service has exactly the virtual IPs that it needs. */
     static void inspect(ClusterState state, Service service, List<String> problems) {
-        Set<String> wanted = new TreeSet<>();
+        Set<String> expected = new TreeSet<>();
         if (service.getEndpoint().getMode() != EndpointSpec.Mode.DNSRR) {
-            addNetworks(state, service, service.getRevision(), wanted);
+            addNetworks(state, service, service.getRevision(), expected);
             state.tasksOfService(service.getId())
                     .stream()
                     .filter(task -> !TaskStates.isTerminal(task) || TaskStates.isDesired(task))
-                    .forEach(task -> addNetworks(state, service, task.getRevision(), wanted));
+                    .forEach(task -> addNetworks(state, service, task.getRevision(), expected));
         }
-        List<String> has = service.getVirtualIpsList().stream().map(NetworkAddress::getNetworkId).toList();
-        wanted.removeIf(network -> !has.contains(network) && isFull(state, network));
-        if (!has.equals(List.copyOf(wanted))) {
-            problems.add(service.getId() + " has virtual IPs in " + has + " instead of " + wanted);
+        List<String> assigned = service.getVirtualIpsList().stream().map(NetworkAddress::getNetworkId).toList();
+        expected.removeIf(network -> !assigned.contains(network) && isFull(state, network));
+        if (!assigned.equals(List.copyOf(expected))) {
+            problems.add(service.getId() + " has virtual IPs in " + assigned + " instead of " + expected);
         }
     }
 
@@ -213,14 +213,14 @@ final class SimulatedNetworks {
     }
 
     private static boolean isFull(ClusterState state, String network) {
-        Predicate<Service> has = service -> addressIn(network, service.getVirtualIpsList()).isPresent();
-        return parts(state, network).map(parts -> parts.virtualIps().size() - 2).orElse(0L) <= state.services()
+        Predicate<Service> assigned = service -> addressIn(network, service.getVirtualIpsList()).isPresent();
+        return layout(state, network).map(layout -> layout.virtualIps().size() - 2).orElse(0L) <= state.services()
                 .stream()
-                .filter(has)
+                .filter(assigned)
                 .count();
     }
 
-    private static Optional<SubnetLayout> parts(ClusterState state, String network) {
+    private static Optional<SubnetLayout> layout(ClusterState state, String network) {
         return state.object(network).flatMap(found -> AddressRange.parse(found.getNetwork().getSubnet()))
                 .map(SubnetLayout::new);
     }

@@ -34,11 +34,11 @@ final class SimulatedRemovals {
     }
 
     /** True if the user should now replace the service that has this spec with a new one. */
-    boolean replaces(TaskSpec spec) {
+    boolean shouldReplace(TaskSpec spec) {
         return spec.getContainer().getMountsCount() > 0 && random.nextInt(10) == 0;
     }
 
-    void applied(ClusterState before, ClusterState after, Transaction transaction) {
+    void onApplied(ClusterState before, ClusterState after, Transaction transaction) {
         after.services().stream().filter(Service::getRemoved).map(Service::getId).forEach(removed::add);
         Invariants.changedTasks(transaction).stream()
                 .flatMap(id -> after.task(id).stream())
@@ -50,11 +50,11 @@ final class SimulatedRemovals {
 
     /** Must be called when a process starts on the agent's node. */
     void check(SimulatedAgent agent) {
-        List<SimulatedContainer> alive = agent.containers().stream().filter(SimulatedContainer::alive).toList();
+        List<SimulatedContainer> alive = agent.containers().stream().filter(SimulatedContainer::isAlive).toList();
         for (SimulatedContainer container : alive) {
-            Set<String> gone = removedBefore.getOrDefault(container.task.getId(), Set.of());
+            Set<String> removedServices = removedBefore.getOrDefault(container.task.getId(), Set.of());
             assertThat(alive.stream()
-                    .filter(old -> old != container && gone.contains(old.task.getServiceId())
+                    .filter(old -> old != container && removedServices.contains(old.task.getServiceId())
                             && !old.task.getServiceId().equals(container.task.getServiceId())
                             && shareData(old.spec, container.spec))
                     .map(old -> old.task.getId()))
@@ -63,10 +63,10 @@ final class SimulatedRemovals {
         }
     }
 
-    private static boolean shareData(TaskSpec one, TaskSpec other) {
-        return one.getContainer().getMountsList().stream().anyMatch(mount -> other.getContainer().getMountsList()
+    private static boolean shareData(TaskSpec first, TaskSpec second) {
+        return first.getContainer().getMountsList().stream().anyMatch(mount -> second.getContainer().getMountsList()
                 .stream()
-                .anyMatch(second -> contains(mount, second) || contains(second, mount)));
+                .anyMatch(otherMount -> contains(mount, otherMount) || contains(otherMount, mount)));
     }
 
     private static boolean contains(Mount outer, Mount inner) {

@@ -29,7 +29,7 @@ final class SimulatedResources {
     }
 
     /** Returns the description of a joining node. Called once per node, because capacities never change. */
-    NodeDescription node(String hostname) {
+    NodeDescription describeNode(String hostname) {
         NodeDescription.Builder description = NodeDescription.newBuilder().setHostname(hostname);
         if (scarce) {
             description.setNanoCpus((1 + random.nextInt(4)) * CPU).setMemoryBytes((1 + random.nextInt(8)) * MEMORY);
@@ -38,9 +38,9 @@ final class SimulatedResources {
     }
 
     /** Returns the labels for a node update, which are usually the current ones. */
-    List<Label> labels(List<Label> known) {
+    List<Label> labels(List<Label> current) {
         if (!scarce || random.nextInt(3) > 0) {
-            return known;
+            return current;
         }
         return switch (random.nextInt(3)) {
             case 0 -> List.of();
@@ -54,33 +54,33 @@ final class SimulatedResources {
     }
 
     /** True if an update should keep the image and change only the requirements. */
-    boolean onlyChanges() {
+    boolean shouldKeepImage() {
         return scarce && random.nextInt(4) == 0;
     }
 
     /** Sets random requirements for a new service. */
-    void ask(TaskSpec.Builder spec) {
+    void randomize(TaskSpec.Builder spec) {
         if (scarce) {
-            askForRoom(spec);
-            askForPort(spec);
-            askForPlace(spec);
+            randomizeReservations(spec);
+            randomizePorts(spec);
+            randomizePlacement(spec);
         }
     }
 
     /** Randomly changes one requirement in an update. */
-    void change(TaskSpec.Builder spec) {
+    void mutate(TaskSpec.Builder spec) {
         if (!scarce) {
             return;
         }
         switch (random.nextInt(6)) {
-            case 0 -> askForRoom(spec);
-            case 1 -> askForPort(spec);
-            case 2 -> askForPlace(spec);
+            case 0 -> randomizeReservations(spec);
+            case 1 -> randomizePorts(spec);
+            case 2 -> randomizePlacement(spec);
             default -> {}
         }
     }
 
-    private void askForRoom(TaskSpec.Builder spec) {
+    private void randomizeReservations(TaskSpec.Builder spec) {
         spec.clearResources();
         if (random.nextInt(3) > 0) {
             spec.setResources(Resources.newBuilder()
@@ -90,7 +90,7 @@ final class SimulatedResources {
         }
     }
 
-    private void askForPort(TaskSpec.Builder spec) {
+    private void randomizePorts(TaskSpec.Builder spec) {
         spec.clearPorts();
         if (random.nextInt(4) == 0) {
             spec.addPorts(PortConfig.newBuilder()
@@ -101,19 +101,19 @@ final class SimulatedResources {
         }
     }
 
-    void askForPlace(TaskSpec.Builder spec) {
+    void randomizePlacement(TaskSpec.Builder spec) {
         spec.clearPlacement();
         switch (random.nextInt(10)) {
-            case 0 -> only(spec, "node.labels.zone==a");
-            case 1 -> only(spec, "node.labels.zone!=a");
-            case 2 -> only(spec, "node.labels.zone==b");
-            case 3 -> only(spec, "node.hostname!=node1");
-            case 4 -> only(spec, "node.id==node2");
+            case 0 -> constrain(spec, "node.labels.zone==a");
+            case 1 -> constrain(spec, "node.labels.zone!=a");
+            case 2 -> constrain(spec, "node.labels.zone==b");
+            case 3 -> constrain(spec, "node.hostname!=node1");
+            case 4 -> constrain(spec, "node.id==node2");
             default -> {}
         }
     }
 
-    private static void only(TaskSpec.Builder spec, String constraint) {
+    private static void constrain(TaskSpec.Builder spec, String constraint) {
         spec.setPlacement(Placement.newBuilder().addConstraints(constraint));
     }
 }

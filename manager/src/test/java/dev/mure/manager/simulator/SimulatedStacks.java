@@ -37,42 +37,42 @@ final class SimulatedStacks {
     private final Trace trace;
     private final IdSource ids;
     private final Random random;
-    private final boolean used;
-    private final boolean withData;
+    private final boolean enabled;
+    private final boolean withVolume;
 
     SimulatedStacks(long seed, Trace trace, IdSource ids) {
         this.trace = trace;
         this.ids = ids;
-        used = seed % 6 == 1;
-        withData = seed % 4 == 3;
+        enabled = seed % 6 == 1;
+        withVolume = seed % 4 == 3;
         random = new Random(seed * 37);
     }
 
     /** Occasionally deploys, rolls back or removes the stack. */
-    Optional<List<Mutation>> change(ClusterState state, long nowMillis) {
-        if (!used || random.nextInt(5) > 0) {
+    Optional<List<Mutation>> randomAction(ClusterState state, long nowMillis) {
+        if (!enabled || random.nextInt(5) > 0) {
             return Optional.empty();
         }
-        int dice = random.nextInt(10);
-        Decision<?> decision = dice < 7
-                ? StackDecisions.deploy(deployment(), ids)
-                : dice < 9 ? StackDecisions.rollBack(NAME, ids) : StackDecisions.remove(NAME, ids);
+        int roll = random.nextInt(10);
+        Decision<?> decision = roll < 7
+                ? StackDecisions.deploy(randomDeployment(), ids)
+                : roll < 9 ? StackDecisions.rollBack(NAME, ids) : StackDecisions.remove(NAME, ids);
         try {
             return Optional.of(decision.decide(state, nowMillis).mutations());
-        } catch (RejectedException refusal) {
-            trace.say(() -> "refused: " + refusal.getMessage());
+        } catch (RejectedException rejection) {
+            trace.log(() -> "refused: " + rejection.getMessage());
             return Optional.empty();
         }
     }
 
-    private DeployStackRequest deployment() {
+    private DeployStackRequest randomDeployment() {
         StackSpec.Builder stack = StackSpec.newBuilder().setName(NAME);
         String database = random.nextInt(3) == 0 ? RENAMED : SERVICES.getFirst();
         for (int i = 0; i < SERVICES.size(); i++) {
             if (i == 0 || random.nextInt(4) > 0) {
                 StackService.Builder service =
-                        stack.addServicesBuilder().setSpec(spec(i == 0 ? database : SERVICES.get(i)));
-                if (i == 0 && withData) {
+                        stack.addServicesBuilder().setSpec(randomSpec(i == 0 ? database : SERVICES.get(i)));
+                if (i == 0 && withVolume) {
                     service.getSpecBuilder().getTaskBuilder().getContainerBuilder().addMountsBuilder()
                             .setType(Mount.Type.VOLUME).setSource("shop_data").setTarget("/data");
                 }
@@ -84,8 +84,8 @@ final class SimulatedStacks {
         return DeployStackRequest.newBuilder().setStack(stack).setPrune(random.nextBoolean()).build();
     }
 
-    private ServiceSpec spec(String name) {
-        SimulatedImage image = random.nextInt(3) == 0 ? SimulatedImage.any(random) : SimulatedImage.GOOD;
+    private ServiceSpec randomSpec(String name) {
+        SimulatedImage image = random.nextInt(3) == 0 ? SimulatedImage.random(random) : SimulatedImage.GOOD;
         return ServiceSpec.newBuilder()
                 .setName(name)
                 .setReplicated(ReplicatedMode.newBuilder().setReplicas(1 + random.nextInt(3)))
@@ -95,12 +95,12 @@ final class SimulatedStacks {
     }
 
     /** Returns the mutations with which the leader advances the deployment. */
-    List<Mutation> progress(ClusterState state, long nowMillis) {
-        return used ? StackDecisions.progress(state, ids, nowMillis) : List.of();
+    List<Mutation> advance(ClusterState state, long nowMillis) {
+        return enabled ? StackDecisions.reconcileNext(state, ids, nowMillis) : List.of();
     }
 
-    boolean areUnderWay(ClusterState state) {
-        return used && StackDecisions.isAnyUnderWay(state);
+    boolean isDeploying(ClusterState state) {
+        return enabled && StackDecisions.isAnyInProgress(state);
     }
 
     /**
@@ -109,12 +109,12 @@ final class SimulatedStacks {
      */
     void inspect(ClusterState state, List<String> problems) {
         for (NamedObject stack : state.objects(KindCase.STACK)) {
-            boolean waits = stack.getStack().getRollout().getStepsList()
+            boolean paused = stack.getStack().getRollout().getStepsList()
                     .stream()
                     .map(StackStep::getServiceName)
                     .flatMap(name -> state.serviceByName(name).stream())
                     .anyMatch(service -> state.rollout(service.getId()).filter(RolloutStates::isPaused).isPresent());
-            if (areUnderWay(state) && !waits) {
+            if (isDeploying(state) && !paused) {
                 problems.add("stack is still " + stack.getStack().getRollout().getState());
             }
         }

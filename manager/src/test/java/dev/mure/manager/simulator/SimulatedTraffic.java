@@ -34,37 +34,37 @@ import java.util.stream.Collectors;
 final class SimulatedTraffic {
 
     /** The routes that one node uses. A restarted agent has none. */
-    private static final class Taken {
+    private static final class NodeRoutes {
         private String session = "";
         private long index;
         private Set<String> tasks = Set.of();
     }
 
-    private final Simulation world;
+    private final Simulation simulation;
     private final Random random;
     /** True if services publish ports. */
-    private final boolean publishes;
+    private final boolean publishesPorts;
     /** True if services with published ports have shutdown delays. */
-    private final boolean delays;
-    private final boolean used;
-    private final Map<String, Taken> byNode = new HashMap<>();
+    private final boolean hasShutdownDelays;
+    private final boolean enabled;
+    private final Map<String, NodeRoutes> byNode = new HashMap<>();
 
-    SimulatedTraffic(Simulation world, long seed) {
-        this.world = world;
-        publishes = seed % 3 == 1;
-        delays = seed % 6 == 4;
-        used = publishes || world.networks().used();
+    SimulatedTraffic(Simulation simulation, long seed) {
+        this.simulation = simulation;
+        publishesPorts = seed % 3 == 1;
+        hasShutdownDelays = seed % 6 == 4;
+        enabled = publishesPorts || simulation.networks().isEnabled();
         random = new Random(seed * 13);
     }
 
     /** Randomly adds, changes or removes the service's published port. */
-    void ask(Service.Builder service) {
-        if (publishes && random.nextInt(3) > 0) {
+    void randomize(Service.Builder service) {
+        if (publishesPorts && random.nextInt(3) > 0) {
             service.clearEndpoint();
             if (random.nextInt(4) > 0) {
                 service.getEndpointBuilder().addPorts(
                         IngressPort.newBuilder().setTargetPort(80).setPublishedPort(30_000 + random.nextInt(1_000)));
-                if (delays) {
+                if (hasShutdownDelays) {
                     service.getEndpointBuilder().setShutdownDelay(Durations.fromSeconds(random.nextInt(20)));
                 }
             }
@@ -72,23 +72,23 @@ final class SimulatedTraffic {
     }
 
     /** Checks held stops and sends changed routes to every agent, each with its own delay. */
-    void applied(ClusterState before, ClusterState after, Transaction transaction) {
-        if (!used) {
+    void onApplied(ClusterState before, ClusterState after, Transaction transaction) {
+        if (!enabled) {
             return;
         }
         for (String id : Invariants.changedTasks(transaction)) {
-            after.task(id).ifPresent(task -> leavesInTime(before, task));
+            after.task(id).ifPresent(task -> checkLeavesRoutesFirst(before, task));
         }
         for (Task task : before.leavingTasks()) {
             assertThat(!HeldStops.isHeld(before, task)
-                    && after.task(task.getId()).filter(now -> HeldStops.isHeld(after, now)).isPresent())
+                    && after.task(task.getId()).filter(current -> HeldStops.isHeld(after, current)).isPresent())
                     .as("the released stop of " + task.getId() + " is held again").isFalse();
         }
-        boolean awaited =
+        boolean stopHeld =
                 HeldStops.awaitingRoutes(after).stream()
                         .anyMatch(task -> task.getLeaving().getVersion() == after.index());
-        if (awaited || !routes(before).equals(routes(after))) {
-            world.agents().forEach(agent -> tell(agent, after));
+        if (stopHeld || !routes(before).equals(routes(after))) {
+            simulation.agents().forEach(agent -> sendRoutes(agent, after));
         }
     }
 
@@ -103,78 +103,78 @@ final class SimulatedTraffic {
     }
 
     /** Checks that the stop of a routed task is held from the transaction that requests it. */
-    private static void leavesInTime(ClusterState before, Task now) {
+    private static void checkLeavesRoutesFirst(ClusterState before, Task current) {
         boolean stopped =
-                !TaskStates.isDesired(now) && before.task(now.getId()).filter(TaskStates::isDesired).isPresent();
-        if (stopped && targets(before).contains(now.getId())) {
-            assertThat(now.hasLeaving()).as(now.getId() + " leaves the routes before it stops").isTrue();
+                !TaskStates.isDesired(current) && before.task(current.getId()).filter(TaskStates::isDesired).isPresent();
+        if (stopped && targets(before).contains(current.getId())) {
+            assertThat(current.hasLeaving()).as(current.getId() + " leaves the routes before it stops").isTrue();
         }
     }
 
     /** Sends the complete routes to an agent that has a new session. */
-    void begins(SimulatedAgent agent) {
-        if (used) {
-            tell(agent, world.log().state());
+    void onSessionOpened(SimulatedAgent agent) {
+        if (enabled) {
+            sendRoutes(agent, simulation.log().state());
         }
     }
 
-    private void tell(SimulatedAgent agent, ClusterState state) {
+    private void sendRoutes(SimulatedAgent agent, ClusterState state) {
         String session = agent.session();
-        if (!agent.connected() || agent.description().getTrafficAddress().isEmpty()) {
+        if (!agent.isConnected() || agent.description().getTrafficAddress().isEmpty()) {
             return;
         }
-        long delay = random.nextInt(world.faults().over() ? 500 : 30) == 0
+        long delay = random.nextInt(simulation.faults().isStopped() ? 500 : 30) == 0
                 ? random.nextInt(12_000)
                 : random.nextInt(random.nextInt(5) == 0 ? 1_500 : 50);
-        world.timeline().after(delay, () -> {
-            Taken taken = byNode.computeIfAbsent(agent.nodeId(), none -> new Taken());
-            boolean newer = !taken.session.equals(session) || taken.index < state.index();
-            if (agent.connected() && agent.session().equals(session) && newer) {
-                taken.session = session;
-                taken.index = state.index();
-                taken.tasks = targets(state);
-                world.timeline().after(random.nextInt(30), () -> world.withLeader(leader -> report(leader, agent)));
+        simulation.timeline().after(delay, () -> {
+            NodeRoutes nodeRoutes = byNode.computeIfAbsent(agent.nodeId(), nodeId -> new NodeRoutes());
+            boolean newer = !nodeRoutes.session.equals(session) || nodeRoutes.index < state.index();
+            if (agent.isConnected() && agent.session().equals(session) && newer) {
+                nodeRoutes.session = session;
+                nodeRoutes.index = state.index();
+                nodeRoutes.tasks = targets(state);
+                simulation.timeline().after(random.nextInt(30), () -> simulation.withLeader(leader -> reportAck(leader, agent)));
             }
         });
     }
 
     /** Forwards an agent's acknowledgement to the leader, but only while a stop is held. */
-    private void report(SimulatedLeader leader, SimulatedAgent agent) {
-        Taken taken = byNode.get(agent.nodeId());
-        if (taken != null && agent.connected() && agent.session().equals(taken.session)
-                && !HeldStops.awaitingRoutes(world.log().state()).isEmpty()) {
-            leader.takenRoutes().record(ReportRequest.newBuilder().addObserved(NodeObservations.newBuilder()
+    private void reportAck(SimulatedLeader leader, SimulatedAgent agent) {
+        NodeRoutes nodeRoutes = byNode.get(agent.nodeId());
+        if (nodeRoutes != null && agent.isConnected() && agent.session().equals(nodeRoutes.session)
+                && !HeldStops.awaitingRoutes(simulation.log().state()).isEmpty()) {
+            leader.routeAcks().record(ReportRequest.newBuilder().addObserved(NodeObservations.newBuilder()
                     .setNodeId(agent.nodeId())
-                    .setSessionId(taken.session)
-                    .setRoutesTaken(taken.index)).build());
+                    .setSessionId(nodeRoutes.session)
+                    .setRoutesTaken(nodeRoutes.index)).build());
         }
     }
 
     /** Resends all acknowledgements, as the managers do when they detect a new leader. */
-    void elected(SimulatedLeader leader) {
-        if (used) {
-            world.timeline().after(random.nextInt(200),
-                    () -> world.agents().forEach(agent -> report(leader, agent)));
+    void onLeaderElected(SimulatedLeader leader) {
+        if (enabled) {
+            simulation.timeline().after(random.nextInt(200),
+                    () -> simulation.agents().forEach(agent -> reportAck(leader, agent)));
         }
     }
 
     /** Checks I20 when an agent stops the task. */
     void checkStop(String taskId) {
-        ClusterState state = world.log().state();
+        ClusterState state = simulation.log().state();
         Optional<Task> leaving = state.task(taskId).filter(Task::hasLeaving);
         if (leaving.isEmpty()
-                || world.log().clock() - leaving.get().getLeaving().getClockMillis() >= HeldStops.MAX_HOLD_MILLIS) {
+                || simulation.log().clock() - leaving.get().getLeaving().getClockMillis() >= HeldStops.MAX_HOLD_MILLIS) {
             return;
         }
-        for (SimulatedAgent agent : world.agents()) {
-            Taken taken = byNode.getOrDefault(agent.nodeId(), new Taken());
-            boolean allTheTime = agent.connected() && agent.session().equals(taken.session)
+        for (SimulatedAgent agent : simulation.agents()) {
+            NodeRoutes nodeRoutes = byNode.getOrDefault(agent.nodeId(), new NodeRoutes());
+            boolean uninterrupted = agent.isConnected() && agent.session().equals(nodeRoutes.session)
                     && state.node(agent.nodeId()).map(Node::getSession)
-                            .filter(session -> session.getId().equals(taken.session))
+                            .filter(session -> session.getId().equals(nodeRoutes.session))
                             .map(Session::getOpenedClockMillis)
                             .filter(opened -> opened < leaving.get().getLeaving().getClockMillis())
                             .isPresent();
-            assertThat(allTheTime && taken.tasks.contains(taskId))
+            assertThat(uninterrupted && nodeRoutes.tasks.contains(taskId))
                     .as(agent.nodeId() + " passes connections on to " + taskId + ", which stops").isFalse();
         }
     }

@@ -32,34 +32,34 @@ import java.util.Set;
  */
 final class SimulatedVolumes {
 
-    private record Use(SlotKey slot, String volume) {}
+    private record SlotVolume(SlotKey slot, String volume) {}
 
     /** Nested paths, and one that only shares a prefix. */
     private static final List<String> PATHS = List.of("/srv", "/srv/db", "/srv/db", "/srv/db2");
 
     private final Random random;
-    private final boolean used;
-    private final boolean directories;
-    private final Map<Use, String> homes = new HashMap<>();
+    private final boolean volumesEnabled;
+    private final boolean bindMountsEnabled;
+    private final Map<SlotVolume, String> dataNodes = new HashMap<>();
     /** Data that may be on several nodes, until a task is observed running with it. */
-    private final Set<Use> scattered = new HashSet<>();
+    private final Set<SlotVolume> scattered = new HashSet<>();
     /**
      * Data that a user released, which permits one move each: a task may already have been prepared elsewhere while the
      * slot kept running on its node.
      */
-    private final Set<Use> released = new HashSet<>();
+    private final Set<SlotVolume> released = new HashSet<>();
 
     SimulatedVolumes(long seed) {
-        used = seed % 4 == 3 || seed % 8 == 6;
-        directories = seed % 4 == 1;
+        volumesEnabled = seed % 4 == 3 || seed % 8 == 6;
+        bindMountsEnabled = seed % 4 == 1;
         random = new Random(seed * 17);
     }
 
     /** Randomly adds a mount for a new service: a volume, which other services may share, or a bind mount. */
-    void ask(TaskSpec.Builder spec) {
-        if (used && random.nextInt(4) > 0) {
-            mount(spec);
-        } else if (directories && random.nextInt(4) > 0) {
+    void randomize(TaskSpec.Builder spec) {
+        if (volumesEnabled && random.nextInt(4) > 0) {
+            addVolume(spec);
+        } else if (bindMountsEnabled && random.nextInt(4) > 0) {
             spec.getContainerBuilder()
                     .addMounts(Mount.newBuilder()
                             .setType(Mount.Type.BIND)
@@ -69,15 +69,15 @@ final class SimulatedVolumes {
     }
 
     /** Randomly replaces or removes the mount in an update. */
-    void change(TaskSpec.Builder spec) {
-        if ((used || directories) && random.nextInt(8) == 0) {
+    void mutate(TaskSpec.Builder spec) {
+        if ((volumesEnabled || bindMountsEnabled) && random.nextInt(8) == 0) {
             spec.getContainerBuilder().clearMounts();
             spec.getPlacementBuilder().clearVolumesElsewhere();
-            ask(spec);
+            randomize(spec);
         }
     }
 
-    private void mount(TaskSpec.Builder spec) {
+    private void addVolume(TaskSpec.Builder spec) {
         spec.getContainerBuilder()
                 .addMounts(Mount.newBuilder()
                         .setType(Mount.Type.VOLUME)
@@ -89,8 +89,8 @@ final class SimulatedVolumes {
     }
 
     /** Occasionally releases a volume, as a user who does not want to wait for a node would. */
-    Optional<List<Mutation>> release(ClusterState state) {
-        List<NamedObject> volumes = used ? state.objects(NamedObject.KindCase.VOLUME) : List.of();
+    Optional<List<Mutation>> randomRelease(ClusterState state) {
+        List<NamedObject> volumes = volumesEnabled ? state.objects(NamedObject.KindCase.VOLUME) : List.of();
         if (volumes.isEmpty() || random.nextInt(20) > 0) {
             return Optional.empty();
         }
@@ -100,10 +100,10 @@ final class SimulatedVolumes {
     }
 
     /** Randomly removes the node that stays down, and occasionally releases its data too. */
-    void removeNode(Simulation world, String nodeId) {
+    void removeNode(Simulation simulation, String nodeId) {
         boolean release = random.nextInt(4) == 0;
         if (random.nextInt(3) > 0) {
-            world.withLeader(leader -> leader.decideForUser((state, now) -> state.node(nodeId)
+            simulation.withLeader(leader -> leader.decideForUser((state, now) -> state.node(nodeId)
                     .filter(node -> node.getState() == NodeState.NODE_STATE_DOWN)
                     .map(node -> NodeRemoval.of(state, node, release))
                     .orElseGet(List::of)));
@@ -111,7 +111,7 @@ final class SimulatedVolumes {
     }
 
     /** True if the task can be prepared only on the node with the old task's data, and that node is drained. */
-    static boolean waitsForNode(ClusterState state, Task task, Task old) {
+    static boolean isWaitingForDataNode(ClusterState state, Task task, Task old) {
         return task.getNodeId().isEmpty() && new DataLocator(state).of(task).isOnly(old.getNodeId())
                 && state.node(old.getNodeId())
                         .filter(node -> node.getAvailability() == Node.Availability.DRAIN)
@@ -119,14 +119,14 @@ final class SimulatedVolumes {
     }
 
     /** Handles a user's release, which covers the slots that the volume no longer lists. */
-    void released(NamedObject volume) {
-        for (Use use : List.copyOf(homes.keySet())) {
-            if (use.volume.equals(volume.getName()) && volume.getVolume().getHoldersList().stream()
-                    .noneMatch(holder -> holder.getNodeId().equals(homes.get(use))
-                            && VolumeRecords.users(holder).anyMatch(use.slot::equals)
-                            && !holder.getReleasedSlotsList().contains(use.slot))) {
-                homes.remove(use);
-                released.add(use);
+    void onReleased(NamedObject volume) {
+        for (SlotVolume slotVolume : List.copyOf(dataNodes.keySet())) {
+            if (slotVolume.volume.equals(volume.getName()) && volume.getVolume().getHoldersList().stream()
+                    .noneMatch(holder -> holder.getNodeId().equals(dataNodes.get(slotVolume))
+                            && VolumeRecords.users(holder).anyMatch(slotVolume.slot::equals)
+                            && !holder.getReleasedSlotsList().contains(slotVolume.slot))) {
+                dataNodes.remove(slotVolume);
+                released.add(slotVolume);
             }
         }
     }
@@ -140,16 +140,16 @@ final class SimulatedVolumes {
      * Checks the node of a task that is observed starting. Ignores a task that was abandoned with its node and reports
      * when the node returns.
      */
-    void observe(ClusterState after, Task was, Task task) {
-        boolean starts = mayHaveWritten(task) && !mayHaveWritten(was) && TaskStates.isDesired(task);
+    void onTaskChanged(ClusterState after, Task previous, Task task) {
+        boolean starting = mayHaveWritten(task) && !mayHaveWritten(previous) && TaskStates.isDesired(task);
         TaskSpec spec = CapacityInvariant.spec(after, task);
-        if (!starts || spec.getContainer().getMountsCount() == 0) {
+        if (!starting || spec.getContainer().getMountsCount() == 0) {
             return;
         }
         SlotKey slot = SlotKey.newBuilder().setServiceId(task.getServiceId()).setSlot(task.getSlot()).build();
         // If a user allows a slot to start anywhere, or releases it while its task runs, the slot may run on two nodes
         // until only one task is left. Its data is then on the node where it ran last.
-        boolean anywhere = after.tasksOfSlot(task.getServiceId(), task.getSlot())
+        boolean unpinned = after.tasksOfSlot(task.getServiceId(), task.getSlot())
                 .stream()
                 .filter(other -> other.equals(task) || !TaskStates.isTerminal(other))
                 .anyMatch(other -> !other.getOnlyNodeId().isEmpty()
@@ -160,22 +160,22 @@ final class SimulatedVolumes {
             if (mount.getType() != Mount.Type.VOLUME) {
                 continue;
             }
-            Use use = new Use(slot, mount.getSource());
-            if (anywhere) {
-                homes.remove(use);
-                scattered.add(use);
+            SlotVolume slotVolume = new SlotVolume(slot, mount.getSource());
+            if (unpinned) {
+                dataNodes.remove(slotVolume);
+                scattered.add(slotVolume);
                 continue;
             }
-            if (scattered.contains(use) && !TaskStates.isRunning(task)) {
+            if (scattered.contains(slotVolume) && !TaskStates.isRunning(task)) {
                 continue;
             }
-            scattered.remove(use);
-            String before = homes.put(use, task.getNodeId());
-            if (before != null && !before.equals(task.getNodeId()) && released.remove(use)) {
+            scattered.remove(slotVolume);
+            String previousNode = dataNodes.put(slotVolume, task.getNodeId());
+            if (previousNode != null && !previousNode.equals(task.getNodeId()) && released.remove(slotVolume)) {
                 continue;
             }
             assertThat(task.getNodeId()).as("where " + TraceText.task(task) + " starts with " + mount.getSource())
-                    .isIn(before == null ? task.getNodeId() : before);
+                    .isIn(previousNode == null ? task.getNodeId() : previousNode);
         }
     }
 }

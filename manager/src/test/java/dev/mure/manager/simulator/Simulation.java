@@ -23,17 +23,17 @@ final class Simulation {
      * Maximum time to converge after the faults stop. Exceeds the default deadlines of an update plus the rollback that
      * may follow it.
      */
-    private static final long CALM_MILLIS = 60 * 60 * 1000L;
+    private static final long CONVERGENCE_TIMEOUT_MILLIS = 60 * 60 * 1000L;
 
     private final Timeline timeline = new Timeline();
     private final Random random;
     private final Trace trace;
     private final FaultMix faults;
-    private final SimulatedResources scarcity;
+    private final SimulatedResources resources;
     private final SimulatedJobs jobs;
     private final JobRunInvariant jobRuns = new JobRunInvariant();
     private final SimulatedRemovals removals;
-    private final SimulatedBuilds builds;
+    private final SimulatedVersions versions;
     private final SimulatedVolumes volumes;
     private final SimulatedNetworks networks;
     private final SimulatedFiles files;
@@ -45,23 +45,23 @@ final class Simulation {
     private final List<SimulatedAgent> agents = new ArrayList<>();
     private final SimulatedClient client;
     private final IdSource ids;
-    private final int mostAtOnce;
+    private final int maxSlotsPerPlan;
     private Optional<SimulatedLeader> leader = Optional.empty();
     private long term;
     private long lastId;
-    private int counted;
+    private int checkedLogSize;
 
     Simulation(long seed, boolean traced) {
         random = new Random(seed);
         trace = new Trace(traced, timeline);
         faults = new FaultMix(random);
-        scarcity = new SimulatedResources(seed);
+        resources = new SimulatedResources(seed);
         jobs = new SimulatedJobs(seed);
         removals = new SimulatedRemovals(seed);
         // Every other history limits a plan to between one and three slots, to exercise the batching that a real leader
         // applies to thousands.
-        mostAtOnce = seed % 2 == 0 ? 1_000 : 1 + new Random(seed).nextInt(3);
-        builds = new SimulatedBuilds(seed);
+        maxSlotsPerPlan = seed % 2 == 0 ? 1_000 : 1 + new Random(seed).nextInt(3);
+        versions = new SimulatedVersions(seed);
         ids = () -> Integer.toString(random.nextInt(36 * 36), 36) + "x" + ++lastId;
         volumes = new SimulatedVolumes(seed);
         networks = new SimulatedNetworks(seed);
@@ -70,38 +70,38 @@ final class Simulation {
         traffic = new SimulatedTraffic(this, seed);
         invariants = new Invariants(trace, volumes);
         client = new SimulatedClient(this, ids);
-        log.listen(invariants::check);
-        log.listen(removals::applied);
-        log.listen(jobRuns::applied);
-        log.listen(events::applied);
-        log.listen((before, after, transaction) -> builds.checkRise(before, after));
+        log.addListener(invariants::check);
+        log.addListener(removals::onApplied);
+        log.addListener(jobRuns::onApplied);
+        log.addListener(events::onApplied);
+        log.addListener((before, after, transaction) -> versions.checkLevelIncrease(before, after));
         for (int i = 1; i <= 2 + random.nextInt(4); i++) {
             agents.add(new SimulatedAgent(this, "node" + i));
         }
-        log.listen(this::tellAgents);
-        log.listen(traffic::applied);
-        log.listen(networks::applied);
-        log.listen(files::applied);
-        log.listen((before, after, transaction) -> withLeader(SimulatedLeader::letStopsGoOn));
-        log.listen((before, after, transaction) -> withLeader(SimulatedLeader::letStacksGoOn));
+        log.addListener(this::notifyAgents);
+        log.addListener(traffic::onApplied);
+        log.addListener(networks::onApplied);
+        log.addListener(files::onApplied);
+        log.addListener((before, after, transaction) -> withLeader(SimulatedLeader::releaseStops));
+        log.addListener((before, after, transaction) -> withLeader(SimulatedLeader::advanceStacks));
     }
 
     /** Runs the history: first with faults, then without until it converges. Throws if an invariant is violated. */
-    void live() {
+    void run() {
         elect();
-        withLeader(lead -> lead.decide((state, now) -> cluster(state)));
+        withLeader(current -> current.decide((state, now) -> bootstrapMutations(state)));
         agents.forEach(SimulatedAgent::boot);
-        long trouble = 2_000L + random.nextInt(random.nextInt(4) == 0 ? 60_000 : 12_000);
-        scheduleTrouble(trouble);
-        while (timeline.step(trouble)) {
-            checkNowAndThen();
+        long faultMillis = 2_000L + random.nextInt(random.nextInt(4) == 0 ? 60_000 : 12_000);
+        scheduleFaults(faultMillis);
+        while (timeline.step(faultMillis)) {
+            runPeriodicChecks();
         }
-        calmDown();
+        stopFaults();
         Quiescence quiescence = new Quiescence(this);
-        long end = timeline.now() + CALM_MILLIS;
-        while (timeline.now() < end && !quiescence.reached()) {
-            long pause = timeline.now() + 5_000;
-            timeline.runUntil(pause);
+        long deadline = timeline.now() + CONVERGENCE_TIMEOUT_MILLIS;
+        while (timeline.now() < deadline && !quiescence.isReached()) {
+            long nextCheck = timeline.now() + 5_000;
+            timeline.runUntil(nextCheck);
         }
         quiescence.check();
         events.check(log.state());
@@ -111,23 +111,23 @@ final class Simulation {
         withLeader(SimulatedLeader::checkNothingMissed);
     }
 
-    private void scheduleTrouble(long until) {
+    private void scheduleFaults(long until) {
         boolean unstableLeaders = random.nextBoolean();
         boolean unstableNodes = random.nextBoolean();
-        long pace = 100L + random.nextInt(3_000);
-        for (long at = 0; at < until; at += 1 + random.nextInt((int) pace)) {
-            timeline.after(at, client::actAtRandom);
+        long maxActionInterval = 100L + random.nextInt(3_000);
+        for (long at = 0; at < until; at += 1 + random.nextInt((int) maxActionInterval)) {
+            timeline.after(at, client::performRandomAction);
         }
         for (long at = 1_000; unstableLeaders && at < until; at += 1 + random.nextInt(20_000)) {
             timeline.after(at, this::changeLeader);
         }
         for (long at = 1_000; unstableNodes && at < until; at += 1 + random.nextInt(15_000)) {
-            timeline.after(at, () -> agents.get(random.nextInt(agents.size())).haveTrouble());
+            timeline.after(at, () -> agents.get(random.nextInt(agents.size())).injectFault());
         }
     }
 
-    private void calmDown() {
-        trace.say(() -> "=== the faults stop");
+    private void stopFaults() {
+        trace.log(() -> "=== the faults stop");
         faults.stop();
         if (leader.isEmpty()) {
             elect();
@@ -138,19 +138,19 @@ final class Simulation {
         }
         // One node may stay down permanently, provided that there is another.
         if (agents.size() > 1 && random.nextInt(3) == 0) {
-            agents.getFirst().dieForGood();
+            agents.getFirst().failPermanently();
             timeline.after(10_000, () -> volumes.removeNode(this, agents.getFirst().nodeId()));
         }
         // Some nodes may stay paused or drained, provided that one node is up and active.
         boolean allActive = random.nextBoolean();
-        withLeader(lead -> lead.decideForUser((state, now) -> agents.stream()
+        withLeader(current -> current.decideForUser((state, now) -> agents.stream()
                 .filter(agent -> allActive || agent == agents.getLast())
-                .map(agent -> client.availability(state, agent.nodeId(), Node.Availability.ACTIVE))
+                .map(agent -> client.setAvailability(state, agent.nodeId(), Node.Availability.ACTIVE))
                 .toList()));
     }
 
     private void changeLeader() {
-        leader.ifPresent(lead -> lead.depose(random.nextInt(lead.inFlight() + 1)));
+        leader.ifPresent(current -> current.depose(random.nextInt(current.inFlightCount() + 1)));
         leader = Optional.empty();
         timeline.after(random.nextInt(3_000), () -> {
             if (leader.isEmpty()) {
@@ -160,16 +160,16 @@ final class Simulation {
     }
 
     private void elect() {
-        builds.elect(log.state());
+        versions.elect(log.state());
         leader = Optional.of(new SimulatedLeader(this, ++term, ids));
-        leader.get().takeOffice();
-        traffic.elected(leader.get());
+        leader.get().startTerm();
+        traffic.onLeaderElected(leader.get());
     }
 
-    private void checkNowAndThen() {
-        if (counted != log.size() && leader.filter(SimulatedLeader::idle).isPresent()) {
-            counted = log.size();
-            invariants.checkCounters(log.state());
+    private void runPeriodicChecks() {
+        if (checkedLogSize != log.size() && leader.filter(SimulatedLeader::isIdle).isPresent()) {
+            checkedLogSize = log.size();
+            invariants.checkFailureCounts(log.state());
         }
         if (random.nextInt(500) == 0) {
             withLeader(SimulatedLeader::checkNothingMissed);
@@ -177,25 +177,25 @@ final class Simulation {
     }
 
     /** Notifies only the agents whose tasks the transaction affects. */
-    private void tellAgents(ClusterState before, ClusterState after, Transaction transaction) {
-        Set<String> concerned = new HashSet<>();
+    private void notifyAgents(ClusterState before, ClusterState after, Transaction transaction) {
+        Set<String> affectedNodes = new HashSet<>();
         for (String task : Invariants.changedTasks(transaction)) {
-            before.task(task).map(Task::getNodeId).ifPresent(concerned::add);
-            after.task(task).map(Task::getNodeId).ifPresent(concerned::add);
+            before.task(task).map(Task::getNodeId).ifPresent(affectedNodes::add);
+            after.task(task).map(Task::getNodeId).ifPresent(affectedNodes::add);
         }
         if (transaction.getMutationsList().stream().anyMatch(Mutation::hasSettleRoutes)) {
-            before.leavingTasks().forEach(task -> concerned.add(task.getNodeId()));
+            before.leavingTasks().forEach(task -> affectedNodes.add(task.getNodeId()));
         }
-        if (!concerned.isEmpty()) {
+        if (!affectedNodes.isEmpty()) {
             for (SimulatedAgent agent : agents) {
-                if (concerned.contains(agent.nodeId())) {
-                    agent.applied(after);
+                if (affectedNodes.contains(agent.nodeId())) {
+                    agent.onApplied(after);
                 }
             }
         }
     }
 
-    private List<Mutation> cluster(ClusterState state) {
+    private List<Mutation> bootstrapMutations(ClusterState state) {
         List<Mutation> mutations = new ArrayList<>();
         mutations.add(Mutation.newBuilder()
                 .setPutCluster(Cluster.newBuilder()
@@ -204,7 +204,7 @@ final class Simulation {
                         .setNodeGrace(Durations.fromMillis(1_000 + random.nextInt(5_000))))
                 .build());
         for (SimulatedAgent agent : agents) {
-            mutations.add(client.availability(state, agent.nodeId(), Node.Availability.ACTIVE));
+            mutations.add(client.setAvailability(state, agent.nodeId(), Node.Availability.ACTIVE));
         }
         return mutations;
     }
@@ -232,8 +232,8 @@ final class Simulation {
     }
 
     /** Returns the maximum number of slots that one plan adds or removes. */
-    int mostAtOnce() {
-        return mostAtOnce;
+    int maxSlotsPerPlan() {
+        return maxSlotsPerPlan;
     }
 
     SimulatedJobs jobs() {
@@ -248,12 +248,12 @@ final class Simulation {
         return removals;
     }
 
-    SimulatedResources scarcity() {
-        return scarcity;
+    SimulatedResources resources() {
+        return resources;
     }
 
-    SimulatedBuilds builds() {
-        return builds;
+    SimulatedVersions versions() {
+        return versions;
     }
 
     SimulatedVolumes volumes() {
@@ -276,7 +276,7 @@ final class Simulation {
         return traffic;
     }
 
-    String story() {
+    String traceOutput() {
         return trace.toString();
     }
 

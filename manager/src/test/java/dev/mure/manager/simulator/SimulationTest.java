@@ -17,31 +17,31 @@ class SimulationTest {
 
     private static final int HISTORIES = Integer.getInteger("mure.sim.histories", 500);
 
-    private static final long FIRST = Long.getLong("mure.seed", 1);
+    private static final long FIRST_SEED = Long.getLong("mure.seed", 1);
 
     @Test
-    void whateverHappensTheInvariantsHold() {
-        Long one = Long.getLong("mure.sim.seed");
-        if (one != null) {
-            live(one, true);
+    void invariantsHoldInRandomHistories() {
+        Long singleSeed = Long.getLong("mure.sim.seed");
+        if (singleSeed != null) {
+            run(singleSeed, true);
         } else {
             // Histories are independent, and each runs on a single thread.
-            LongStream.range(FIRST, FIRST + HISTORIES).parallel().forEach(seed -> live(seed, false));
+            LongStream.range(FIRST_SEED, FIRST_SEED + HISTORIES).parallel().forEach(seed -> run(seed, false));
         }
     }
 
-    private static void live(long seed, boolean traced) {
-        Simulation world = new Simulation(seed, traced);
+    private static void run(long seed, boolean traced) {
+        Simulation simulation = new Simulation(seed, traced);
         try {
-            world.live();
+            simulation.run();
         } catch (AssertionError | RuntimeException e) {
             fail("history failed; to trace it: mvn test -pl manager -am -Dtest=SimulationTest"
                     + " -Dsurefire.failIfNoSpecifiedTests=false -Dmure.sim.seed=" + seed + "\n" + e.getMessage() + "\n"
-                    + world.story(),
+                    + simulation.traceOutput(),
                     e);
         }
         if (traced) {
-            System.out.println(world.story());
+            System.out.println(simulation.traceOutput());
         }
     }
 }

@@ -6,16 +6,16 @@ import java.util.function.Supplier;
 final class Trace {
 
     private final StringBuilder lines = new StringBuilder();
-    private final boolean on;
+    private final boolean enabled;
     private final Timeline timeline;
 
-    Trace(boolean on, Timeline timeline) {
-        this.on = on;
+    Trace(boolean enabled, Timeline timeline) {
+        this.enabled = enabled;
         this.timeline = timeline;
     }
 
-    void say(Supplier<String> line) {
-        if (on) {
+    void log(Supplier<String> line) {
+        if (enabled) {
             lines.append("%9d ".formatted(timeline.now())).append(line.get()).append('\n');
         }
     }

@@ -51,8 +51,8 @@ final class BridgedRuntime
 
     @Override
     public void afterEach(ExtensionContext context) throws Exception {
-        for (ExistingContainer held : runtime().listContainers(scope)) {
-            runtime().remove(held.container());
+        for (ExistingContainer existing : runtime().listContainers(scope)) {
+            runtime().remove(existing.container());
         }
         runtime().close();
     }

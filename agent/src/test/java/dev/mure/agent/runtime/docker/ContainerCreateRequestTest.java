@@ -33,7 +33,7 @@ class ContainerCreateRequestTest {
     }
 
     @Test
-    void ofARootlessEngineThisMachineAloneReachesTheContainerAtItsPublishedPorts() {
+    void aRootlessEngineBindsTargetPortsToLoopback() {
         Map<ExposedPort, Ports.Binding[]> bindings =
                 bindings(true, WEB, WEB.toBuilder().setPublishedPort(8081).build(),
                         WEB.toBuilder().setProtocol(PortConfig.Protocol.UDP).build());
@@ -43,7 +43,7 @@ class ContainerCreateRequestTest {
     }
 
     @Test
-    void ofOtherEnginesItHasAnAddress() {
+    void otherEnginesBindNoPorts() {
         assertThat(bindings(false, WEB)).isEmpty();
     }
 }

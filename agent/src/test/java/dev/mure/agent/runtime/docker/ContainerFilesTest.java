@@ -66,8 +66,8 @@ class ContainerFilesTest {
 
     @AfterEach
     void close() throws Exception {
-        for (var held : runtime.listContainers(SCOPE)) {
-            runtime.remove(held.container());
+        for (var existing : runtime.listContainers(SCOPE)) {
+            runtime.remove(existing.container());
         }
         runtime.close();
         assertThat(root).doesNotExist();
@@ -84,7 +84,7 @@ class ContainerFilesTest {
                 Optional.empty(), files, Optional.empty(), List.of(), NetworkAttachments.NONE);
     }
 
-    private List<String> output(ContainerRequest request) throws Exception {
+    private List<String> runAndGetOutput(ContainerRequest request) throws Exception {
         ContainerRef container = runtime.prepare(SCOPE, request).container();
         runtime.start(container, request.files(), NetworkAttachments.NONE);
         runtime.await(container);
@@ -92,7 +92,7 @@ class ContainerFilesTest {
     }
 
     @Test
-    void anotherUserThanRootReadsItsOwnAndChangesNothing() throws Exception {
+    void aNonRootUserCanReadOnlyItsOwnFilesAndWriteNone() throws Exception {
         String script = """
                 for f in /run/secrets/db /etc/app/key /site.conf /run/secrets/deep/down; do
                     read -r line <$f; echo $line
@@ -101,14 +101,14 @@ class ContainerFilesTest {
                 [ -r /run/secrets/root ] && echo readable
                 (echo x >/run/secrets/new) 2>/dev/null && echo made
                 exit 0""";
-        assertThat(output(request("t1", script, FILES)))
+        assertThat(runAndGetOutput(request("t1", script, FILES)))
                 .containsExactly("planted-secret", "planted-key", "planted-config", "planted-deep");
     }
 
     @Test
-    void aVariableIsInTheProgramAndNotInTheEngine() throws Exception {
-        List<TaskFile> files = List.of(SampleFiles.variable("token", "TOKEN", "planted-token\n"),
-                SampleFiles.variable("other", "OTHER", "planted other"));
+    void aSecretVariableReachesTheProcessButNotTheEngine() throws Exception {
+        List<TaskFile> files = List.of(SampleFiles.envSecret("token", "TOKEN", "planted-token\n"),
+                SampleFiles.envSecret("other", "OTHER", "planted other"));
         ContainerRequest request = request("t1", "echo \"$TOKEN+$OTHER+$HOME\"; sleep 1000", files);
         ContainerRef container = runtime.prepare(SCOPE, request).container();
         runtime.start(container, files, NetworkAttachments.NONE);
@@ -116,11 +116,11 @@ class ContainerFilesTest {
                 () -> assertThat(runtime.logs(container, 1)).containsExactly("planted-token+planted other+/"));
         assertThat(inspect(container)).doesNotContain("planted");
         runtime.remove(container);
-        assertThat(find(engineDirectory(), "planted-token")).isEmpty();
+        assertThat(findFilesContaining(engineDirectory(), "planted-token")).isEmpty();
     }
 
     @Test
-    void theImagesOwnCommandIsRunWithVariables() throws Exception {
+    void theLauncherResolvesTheCommandFromSpecAndImage() throws Exception {
         ContainerConfig image =
                 new ContainerConfig().withEntrypoint(new String[]{"serve"}).withCmd(new String[]{"all"});
         ContainerSpec.Builder spec = ContainerSpec.newBuilder();
@@ -134,14 +134,14 @@ class ContainerFilesTest {
     }
 
     @Test
-    void theyAreInMemoryAndGoWithTheContainer() throws Exception {
+    void filesAreInMemoryAndRemovedWithTheContainer() throws Exception {
         ContainerRequest request = request("t1", "sleep 1000", FILES);
         ContainerRef container = runtime.prepare(SCOPE, request).container();
         runtime.start(container, FILES, NetworkAttachments.NONE);
         assertThat(Files.getFileStore(root).type()).isEqualTo("tmpfs");
         assertThat(Files.getPosixFilePermissions(root)).hasSize(3);
         assertThat(inspect(container)).doesNotContain("planted");
-        assertThat(find(engineDirectory(), "planted-")).isEmpty();
+        assertThat(findFilesContaining(engineDirectory(), "planted-")).isEmpty();
         runtime.remove(container);
         assertThat(root.resolve("t1")).doesNotExist();
     }
@@ -158,7 +158,7 @@ class ContainerFilesTest {
     }
 
     /** Returns the files under the directory that contain the text. */
-    private static List<Path> find(Path directory, String text) throws IOException, InterruptedException {
+    private static List<Path> findFilesContaining(Path directory, String text) throws IOException, InterruptedException {
         Process grep = new ProcessBuilder("grep", "-rlF", text, directory.toString())
                 .redirectError(ProcessBuilder.Redirect.DISCARD).start();
         String found = new String(grep.getInputStream().readAllBytes(), java.nio.charset.StandardCharsets.UTF_8);
@@ -168,33 +168,33 @@ class ContainerFilesTest {
 
     /** A reboot loses the tmpfs content, but not the container. */
     @Test
-    void aPreparedContainerStartsAfterTheMachineDid() throws Exception {
+    void aPreparedContainerStartsAfterAReboot() throws Exception {
         ContainerRequest request = request("t1", "read -r line </run/secrets/db; echo $line", FILES);
         ContainerRef container = runtime.prepare(SCOPE, request).container();
         assertThat(new ProcessBuilder("umount", root.toString()).start().waitFor()).isZero();
-        try (DockerRuntime next =
+        try (DockerRuntime restarted =
                 new DockerRuntime(engine.address(), DockerFiles.in(root, directory.resolve("programs")))) {
-            next.start(container, FILES, NetworkAttachments.NONE);
+            restarted.start(container, FILES, NetworkAttachments.NONE);
         }
         await().atMost(Duration.ofSeconds(20))
                 .untilAsserted(() -> assertThat(runtime.logs(container, 1)).containsExactly("planted-secret"));
     }
 
     @Test
-    void whatACrashLeftIsSweptAndWhatIsHeldStays() throws Exception {
+    void sweepsCrashLeftoversAndKeepsFilesOfExistingContainers() throws Exception {
         runtime.prepare(SCOPE, request("held", "exit 0", FILES));
         Files.createDirectories(root.resolve("lost/secrets"));
         Files.createDirectories(root.resolve(".half"));
-        try (DockerRuntime next =
+        try (DockerRuntime restarted =
                 new DockerRuntime(engine.address(), DockerFiles.in(root, directory.resolve("programs")))) {
-            next.listContainers(SCOPE);
+            restarted.listContainers(SCOPE);
         }
         assertThat(root).isDirectoryContaining("glob:**/held");
         assertThat(root.toFile().list()).containsExactly("held");
     }
 
     @Test
-    void withoutAPlaceForThemTheyAreRefusedByName() throws Exception {
+    void rejectsFilesByNameWithoutAFileDirectory() throws Exception {
         try (DockerRuntime other = new DockerRuntime(engine.address())) {
             assertThat(other.describe().support().unsupported()).contains("container.secrets", "container.configs");
             assertThatExceptionOfType(ContainerRuntimeException.class)

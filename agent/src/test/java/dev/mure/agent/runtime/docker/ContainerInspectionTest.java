@@ -20,7 +20,7 @@ class ContainerInspectionTest {
 
     /** When the engine kills the container, a health check that has just started fails as a side effect. */
     @Test
-    void whyItIsUnhealthyIsWhatTheLastCheckSaidThatRan() throws Exception {
+    void theUnhealthyReasonIsTheOutputOfTheLastCheckThatRan() throws Exception {
         ContainerInspection inspection = inspection(false, """
                 {"State": {"Status": "exited", "ExitCode": 137, "Error": "", "OOMKilled": false,
                   "Health": {"Status": "unhealthy", "FailingStreak": 3, "Log": [
@@ -35,7 +35,7 @@ class ContainerInspectionTest {
     }
 
     @Test
-    void aCheckThatFailsWithoutAWordIsNotExplainedByAnEarlierOne() throws Exception {
+    void aCheckWithoutOutputDoesNotInheritEarlierOutput() throws Exception {
         assertThat(inspection(false, """
                 {"State": {"Status": "running", "Pid": 7, "Health": {"Status": "unhealthy", "FailingStreak": 2, "Log": [
                     {"Start": "2026-01-01T09:00:00Z", "ExitCode": -1, "Output": "Health check exceeded timeout (1s)"},
@@ -48,16 +48,16 @@ class ContainerInspectionTest {
     @ParameterizedTest(name = "exit code {0}, last check at {1}, engine able at {2}")
     @CsvSource({"1, 10:00:00, , true", "-1, 10:00:00, , false", "-1, 10:00:00, 10:00:01, false",
         "-1, 10:00:02, 10:00:01, true"})
-    void aCheckThatCameToNoEndCountsOnlyIfTheEngineWasAbleToMakeIt(int code, String begun, @Nullable String able,
-            boolean certain) throws Exception {
+    void anIncompleteCheckCountsOnlyIfTheEngineWasResponsive(int code, String checkStart, @Nullable String responsiveAt,
+            boolean conclusive) throws Exception {
         EngineHealthStatus health = inspection(false, """
                 {"State": {"Status": "running", "Pid": 7, "Health": {"Status": "unhealthy", "FailingStreak": 3, "Log": [
                     {"Start": "2026-01-01T09:00:00Z", "ExitCode": 1, "Output": "no answer"},
                     {"Start": "2026-01-01T%sZ", "ExitCode": %d, "Output": "Health check exceeded timeout (1s)"}]}},
                  "Config": {"Image": "redis:3.0.6"}, "NetworkSettings": {"Networks": {}, "Ports": {}}}
-                """.formatted(begun, code)).engineHealth();
-        assertThat(health.isConclusive(able == null ? Instant.MAX : Instant.parse("2026-01-01T" + able + "Z")))
-                .isEqualTo(certain);
+                """.formatted(checkStart, code)).engineHealth();
+        assertThat(health.isConclusive(responsiveAt == null ? Instant.MAX : Instant.parse("2026-01-01T" + responsiveAt + "Z")))
+                .isEqualTo(conclusive);
     }
 
     @ParameterizedTest(name = "exit code {0}, killed for memory: {1}")
@@ -68,19 +68,19 @@ class ContainerInspectionTest {
             0   | true  | one of its processes was killed for lack of memory
             5   | false | -
             """)
-    void memoryIsTheCauseOnlyIfTheProgramItselfWasKilledForIt(int code, boolean killed, @Nullable String cause)
+    void reportsOutOfMemoryOnlyIfTheMainProcessWasKilled(int code, boolean oomKilled, @Nullable String cause)
             throws Exception {
         ContainerInspection inspection = inspection(false, """
                 {"State": {"Status": "exited", "ExitCode": %d, "Error": "", "OOMKilled": %b},
                  "Config": {"Image": "redis:3.0.6"}}
-                """.formatted(code, killed));
+                """.formatted(code, oomKilled));
         assertThat(inspection.state())
                 .isEqualTo(new ContainerState.Exited(code, Objects.requireNonNullElse(cause, "")));
     }
 
     /** Rootless engines publish ports on loopback, because the host has no other route to their containers. */
     @Test
-    void whatIsPublishedForThisMachineAloneIsNoPortOfTheTask() throws Exception {
+    void loopbackBindingsOfARootlessEngineAreNotTaskPorts() throws Exception {
         String running = """
                 {"State": {"Status": "running", "Pid": 7}, "Config": {"Image": "redis:3.0.6"},
                  "NetworkSettings": {"Networks": {}, "Ports": {

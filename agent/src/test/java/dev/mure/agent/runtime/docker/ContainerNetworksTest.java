@@ -31,7 +31,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Timeout(120)
 class ContainerNetworksTest {
 
-    private static final Duration SOON = Duration.ofSeconds(20);
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
     @RegisterExtension
     static final BridgedRuntime DOCKER = new BridgedRuntime();
@@ -42,8 +42,8 @@ class ContainerNetworksTest {
     @Test
     void aContainerHasItsAddressInEachNetwork() throws Exception {
         try (EngineConnection engine = new EngineConnection(DOCKER.engine().address())) {
-            String shop = makeNetwork(engine, "10.213.0.0/24");
-            String back = makeNetwork(engine, "10.213.1.0/24");
+            String shop = createNetwork(engine, "10.213.0.0/24");
+            String back = createNetwork(engine, "10.213.1.0/24");
             NetworkAttachments attachments = new NetworkAttachments(
                     List.of(new Attachment(shop, "10.213.0.7"), new Attachment(back, "10.213.1.9")),
                     List.of("10.213.0.1"));
@@ -58,15 +58,15 @@ class ContainerNetworksTest {
             ContainerNetworks.connectAdditional(engine, container, attachments);
             runtime.remove(container);
             for (String network : List.of(shop, back)) {
-                engine.run("remove network", SOON, docker -> docker.removeNetworkCmd(network).exec());
+                engine.run("remove network", TIMEOUT, docker -> docker.removeNetworkCmd(network).exec());
             }
         }
     }
 
     @Test
-    void aPrunedNetworkIsWaitedFor() throws Exception {
+    void startSucceedsOnceAPrunedNetworkIsRecreated() throws Exception {
         try (EngineConnection engine = new EngineConnection(DOCKER.engine().address())) {
-            String shop = makeNetwork(engine, "shop", "10.213.0.0/24");
+            String shop = createNetwork(engine, "shop", "10.213.0.0/24");
             NetworkAttachments attachments =
                     new NetworkAttachments(List.of(new Attachment(shop, "10.213.0.7")), List.of("10.213.0.1"));
             ContainerRef container = runtime.prepare(scope, request("", attachments)).container();
@@ -77,16 +77,16 @@ class ContainerNetworksTest {
                     .extracting(ContainerRuntimeException::kind)
                     .isEqualTo(ContainerRuntimeException.Kind.NO_SUCH_NETWORK);
 
-            makeNetwork(engine, "shop", "10.213.0.0/24");
+            createNetwork(engine, "shop", "10.213.0.0/24");
             assertThat(runtime.start(container, List.of(), attachments).state())
                     .isInstanceOf(ContainerState.Running.class);
             runtime.remove(container);
-            engine.run("remove network", SOON, docker -> docker.removeNetworkCmd(shop).exec());
+            engine.run("remove network", TIMEOUT, docker -> docker.removeNetworkCmd(shop).exec());
         }
     }
 
     @Test
-    void aTaskCanHaveTheNetworkOfItsNode() throws Exception {
+    void aTaskCanUseTheHostNetwork() throws Exception {
         ContainerRef container = runtime.prepare(scope, request("host", NetworkAttachments.NONE)).container();
         runtime.start(container);
         assertThat(runtime.endpoint(container, PortConfig.Protocol.TCP, 80)).get()
@@ -107,18 +107,18 @@ class ContainerNetworksTest {
         runtime.remove(container);
     }
 
-    private static String makeNetwork(EngineConnection engine, String subnet) throws Exception {
-        return makeNetwork(engine, "mure-test-" + UUID.randomUUID(), subnet);
+    private static String createNetwork(EngineConnection engine, String subnet) throws Exception {
+        return createNetwork(engine, "mure-test-" + UUID.randomUUID(), subnet);
     }
 
-    private static String makeNetwork(EngineConnection engine, String name, String subnet) throws Exception {
-        engine.run("create network", SOON, docker -> docker.createNetworkCmd().withName(name)
+    private static String createNetwork(EngineConnection engine, String name, String subnet) throws Exception {
+        engine.run("create network", TIMEOUT, docker -> docker.createNetworkCmd().withName(name)
                 .withIpam(new Ipam().withConfig(new Ipam.Config().withSubnet(subnet))).exec());
         return name;
     }
 
     private static Map<String, String> addresses(EngineConnection engine, ContainerRef container) throws Exception {
-        return engine.call("inspect", SOON, docker -> docker.inspectContainerCmd(container.id()).exec()
+        return engine.call("inspect", TIMEOUT, docker -> docker.inspectContainerCmd(container.id()).exec()
                 .getNetworkSettings().getNetworks()).entrySet().stream()
                 .collect(Collectors.toMap(Map.Entry::getKey, network -> address(network.getValue())));
     }

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests mounts as seen from inside a container. */
 class DockerMountsTest {
 
-    private static final Duration SOON = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final NodeScope SCOPE = new NodeScope("cluster", "node");
     private static final String WRITE = "echo kept > /data/file && echo written || echo refused";
     private static final String READ = "read line < /data/file && echo $line || echo nothing";
@@ -54,24 +54,24 @@ class DockerMountsTest {
     @Test
     void aNamedVolumeOutlivesItsTasksAndAnAnonymousOneDoesNot() throws Exception {
         String named = "mounts { type: VOLUME source: 'named' target: '/data' }";
-        assertThat(output(WRITE, named)).containsExactly("written");
-        assertThat(output(READ, named)).containsExactly("kept");
-        assertThat(output(WRITE, named.replace("target", "read_only: true target"))).contains("refused");
+        assertThat(runAndGetOutput(WRITE, named)).containsExactly("written");
+        assertThat(runAndGetOutput(READ, named)).containsExactly("kept");
+        assertThat(runAndGetOutput(WRITE, named.replace("target", "read_only: true target"))).contains("refused");
 
         int before = volumes().size();
         String anonymous = "mounts { type: VOLUME target: '/data' }";
-        assertThat(output(WRITE, anonymous)).containsExactly("written");
-        assertThat(output(READ, anonymous)).contains("nothing");
+        assertThat(runAndGetOutput(WRITE, anonymous)).containsExactly("written");
+        assertThat(runAndGetOutput(READ, anonymous)).contains("nothing");
         assertThat(volumes()).hasSize(before).contains("named");
     }
 
     @Test
-    void whatAnotherNodeOfTheClusterLeftIsFoundWithItsVolumesAndEnded() throws Exception {
-        String left = "mounts { type: VOLUME source: 'left' target: '/data' } mounts { type: VOLUME target: '/x' }"
+    void findsAndRemovesLeftoverContainersOfAnotherNodeButKeepsVolumes() throws Exception {
+        String leftoverSpec = "mounts { type: VOLUME source: 'left' target: '/data' } mounts { type: VOLUME target: '/x' }"
                 + " stop_grace_period { seconds: 60 }";
         ContainerRef running = run(new NodeScope("cluster", "old"),
-                "trap 'echo ended in time >/data/file; exit' TERM; echo ready; while :; do sleep 0.1; done", left);
-        await().atMost(SOON).until(() -> runtime.logs(running, 1).contains("ready"));
+                "trap 'echo ended in time >/data/file; exit' TERM; echo ready; while :; do sleep 0.1; done", leftoverSpec);
+        await().atMost(TIMEOUT).until(() -> runtime.logs(running, 1).contains("ready"));
         ContainerRef foreign = run(new NodeScope("elsewhere", "old"), "sleep 1000", "");
         List<NeighbourContainer> found = runtime.listNeighbours(SCOPE);
         assertThat(found).singleElement().satisfies(container -> {
@@ -85,20 +85,20 @@ class DockerMountsTest {
         runtime.removeNeighbour(found.getFirst());
         runtime.removeNeighbour(found.getFirst());
         assertThat(runtime.listNeighbours(SCOPE)).isEmpty();
-        assertThat(output(READ, "mounts { type: VOLUME source: 'left' target: '/data' }"))
+        assertThat(runAndGetOutput(READ, "mounts { type: VOLUME source: 'left' target: '/data' }"))
                 .containsExactly("ended in time");
         runtime.remove(foreign);
     }
 
     @Test
-    void aBindIsTheNodesDirectoryAndIsNeverMade(@TempDir Path directory) throws Exception {
+    void aBindMountUsesTheHostDirectoryAndDoesNotCreateIt(@TempDir Path directory) throws Exception {
         String bind = "mounts { type: BIND source: '" + directory + "' target: '/data' }";
-        assertThat(output(WRITE, bind)).containsExactly("written");
+        assertThat(runAndGetOutput(WRITE, bind)).containsExactly("written");
         assertThat(directory.resolve("file")).hasContent("kept");
 
         Path missing = directory.resolve("missing");
         assertThatExceptionOfType(ContainerRuntimeException.class)
-                .isThrownBy(() -> output(READ, bind.replace(directory.toString(), missing.toString())))
+                .isThrownBy(() -> runAndGetOutput(READ, bind.replace(directory.toString(), missing.toString())))
                 .withMessageContaining("bind source path does not exist: " + missing)
                 .extracting(ContainerRuntimeException::kind)
                 .isEqualTo(ContainerRuntimeException.Kind.INFRASTRUCTURE);
@@ -106,20 +106,20 @@ class DockerMountsTest {
     }
 
     @Test
-    void aDirectoryIsMadeForABindThatAsksForItWhereTheEngineCan(@TempDir Path directory) throws Exception {
+    void createsTheBindSourceOnRequestIfTheEngineSupportsIt(@TempDir Path directory) throws Exception {
         assumeThat(runtime.describe().support().unsupported())
                 .doesNotContain("container.mounts.bind_options.create_mountpoint");
         Path missing = directory.resolve("missing");
-        assertThat(output(WRITE, "mounts { type: BIND source: '" + missing + "' target: '/data'"
+        assertThat(runAndGetOutput(WRITE, "mounts { type: BIND source: '" + missing + "' target: '/data'"
                 + " bind_options { create_mountpoint: true } }")).containsExactly("written");
         assertThat(missing.resolve("file")).hasContent("kept");
     }
 
     @Test
-    void aTmpfsIsAsLargeAsItMayBe() throws Exception {
+    void aTmpfsHasTheRequestedSizeAndMode() throws Exception {
         String mounts = "while read device place type options; do [ $place = /data ] && echo $type $options; done"
                 + " < /proc/mounts";
-        assertThat(output(mounts,
+        assertThat(runAndGetOutput(mounts,
                 "mounts { type: TMPFS target: '/data' tmpfs_options { size_bytes: 1048576 mode: 448 } }"))
                 .singleElement()
                 .asString()
@@ -128,8 +128,8 @@ class DockerMountsTest {
     }
 
     @Test
-    void aVolumeGetsTheDriversOptions(@TempDir Path directory) throws Exception {
-        assertThat(output(WRITE, "mounts { type: VOLUME source: 'elsewhere' target: '/data' volume_options {"
+    void passesDriverOptionsToAVolume(@TempDir Path directory) throws Exception {
+        assertThat(runAndGetOutput(WRITE, "mounts { type: VOLUME source: 'elsewhere' target: '/data' volume_options {"
                 + " labels { key: 'for' value: 'test' } driver_config { name: 'local' options { key: 'type' value: 'none' }"
                 + " options { key: 'o' value: 'bind' } options { key: 'device' value: '" + directory + "' } } } }"))
                 .containsExactly("written");
@@ -138,31 +138,31 @@ class DockerMountsTest {
 
     /** The engine would silently reuse the volume's existing directory. */
     @Test
-    void aVolumeThatIsThereWithOtherOptionsIsRefused(@TempDir Path directory) throws Exception {
+    void rejectsAnExistingVolumeWithDifferentOptions(@TempDir Path directory) throws Exception {
         Path other = Files.createDirectory(directory.resolve("other"));
-        assertThat(output(WRITE, bound(directory))).containsExactly("written");
-        assertThatExceptionOfType(ContainerRuntimeException.class).isThrownBy(() -> output(READ, bound(other)))
+        assertThat(runAndGetOutput(WRITE, bindVolume(directory))).containsExactly("written");
+        assertThatExceptionOfType(ContainerRuntimeException.class).isThrownBy(() -> runAndGetOutput(READ, bindVolume(other)))
                 .withMessage("volume bound is there with device=" + directory + ", not device=" + other
                         + ": give the new one another name")
                 .extracting(ContainerRuntimeException::kind)
                 .isEqualTo(ContainerRuntimeException.Kind.APPLICATION);
-        assertThat(output(READ, bound(directory))).containsExactly("kept");
-        assertThat(output(READ, "mounts { type: VOLUME source: 'bound' target: '/data' }")).containsExactly("kept");
+        assertThat(runAndGetOutput(READ, bindVolume(directory))).containsExactly("kept");
+        assertThat(runAndGetOutput(READ, "mounts { type: VOLUME source: 'bound' target: '/data' }")).containsExactly("kept");
     }
 
-    private static String bound(Path directory) {
+    private static String bindVolume(Path directory) {
         return "mounts { type: VOLUME source: 'bound' target: '/data' volume_options { driver_config {"
                 + " options { key: 'type' value: 'none' } options { key: 'o' value: 'bind' }"
                 + " options { key: 'device' value: '" + directory + "' } } } }";
     }
 
     @Test
-    void aVolumeIsDeletedOnceNoContainerHasIt() throws Exception {
+    void deletesAVolumeOnlyOnceNoContainerUsesIt() throws Exception {
         String mount = "mounts { type: VOLUME source: 'old' target: '/data' }";
-        ContainerRef held = runtime.prepare(SCOPE, request("exit 0", mount)).container();
+        ContainerRef holder = runtime.prepare(SCOPE, request("exit 0", mount)).container();
         assertThatExceptionOfType(ContainerRuntimeException.class).isThrownBy(() -> runtime.deleteVolume("old"))
                 .withMessageContaining("volume is in use");
-        runtime.remove(held);
+        runtime.remove(holder);
         assertThat(volumes()).contains("old");
         runtime.deleteVolume("old");
         runtime.deleteVolume("old");
@@ -171,31 +171,31 @@ class DockerMountsTest {
 
     /** An engine before API 1.45 would mount the whole volume. */
     @Test
-    void aPartOfAVolumeIsRefusedWhereItCanNotBeHad() throws Exception {
+    void rejectsAVolumeSubpathThatIsMissingOrUnsupported() throws Exception {
         assertThat(
-                output("echo inner > /data/file; echo done", "mounts { type: VOLUME source: 'parts' target: '/data' }"))
+                runAndGetOutput("echo inner > /data/file; echo done", "mounts { type: VOLUME source: 'parts' target: '/data' }"))
                 .containsExactly("done");
-        String part = "mounts { type: VOLUME source: 'parts' target: '/data' volume_options { subpath: 'sub' } }";
-        boolean known = !runtime.describe().support().unsupported().contains("container.mounts.volume_options.subpath");
-        assertThatExceptionOfType(ContainerRuntimeException.class).isThrownBy(() -> output(READ, part))
-                .withMessageContaining(known ? "sub" : "container.mounts.volume_options.subpath is not known to this");
+        String subpathMount = "mounts { type: VOLUME source: 'parts' target: '/data' volume_options { subpath: 'sub' } }";
+        boolean supported = !runtime.describe().support().unsupported().contains("container.mounts.volume_options.subpath");
+        assertThatExceptionOfType(ContainerRuntimeException.class).isThrownBy(() -> runAndGetOutput(READ, subpathMount))
+                .withMessageContaining(supported ? "sub" : "container.mounts.volume_options.subpath is not known to this");
     }
 
     private static ContainerRef run(NodeScope scope, String script, String mounts) throws Exception {
-        ContainerRef made = runtime.prepare(scope, request(script, mounts)).container();
-        runtime.start(made);
-        return made;
+        ContainerRef container = runtime.prepare(scope, request(script, mounts)).container();
+        runtime.start(container);
+        return container;
     }
 
     /** Runs a script in a container with the given mounts, removes the container, and returns its output. */
-    private static List<String> output(String script, String mounts) throws Exception {
-        ContainerRef made = runtime.prepare(SCOPE, request(script, mounts)).container();
+    private static List<String> runAndGetOutput(String script, String mounts) throws Exception {
+        ContainerRef container = runtime.prepare(SCOPE, request(script, mounts)).container();
         try {
-            runtime.start(made);
-            runtime.await(made);
-            return runtime.logs(made, 10);
+            runtime.start(container);
+            runtime.await(container);
+            return runtime.logs(container, 10);
         } finally {
-            runtime.remove(made);
+            runtime.remove(container);
         }
     }
 
@@ -211,7 +211,7 @@ class DockerMountsTest {
 
     private static List<String> volumes() throws Exception {
         try (EngineConnection connection = new EngineConnection(engine.address())) {
-            return connection.call("volumes", SOON,
+            return connection.call("volumes", TIMEOUT,
                     docker -> docker.listVolumesCmd().exec().getVolumes().stream().map(volume -> volume.getName())
                             .toList());
         }

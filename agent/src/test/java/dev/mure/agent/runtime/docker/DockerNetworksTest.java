@@ -17,21 +17,21 @@ class DockerNetworksTest {
 
     @ParameterizedTest
     @CsvSource({"1.41,false", "1.47,false", "1.48,true", "1.52,true"})
-    void enginesThatCloseBridgesAreToldNotTo(String version, boolean told) {
+    void disablesBridgeProtectionOnNewerEngines(String version, boolean unprotected) {
         assertThat(DockerNetworks.options(NETWORK, ApiVersion.negotiate(version)))
                 .containsEntry("com.docker.network.driver.mtu", "1420")
                 .satisfies(options -> assertThat(
                         "nat-unprotected".equals(options.get("com.docker.network.bridge.gateway_mode_ipv4")))
-                        .isEqualTo(told));
+                        .isEqualTo(unprotected));
     }
 
     @Test
-    void anEngineWithoutAVersionIsAnOldOne() {
+    void treatsAnEngineWithoutAVersionAsOld() {
         assertThat(DockerNetworks.options(NETWORK, Optional.empty())).hasSize(2);
     }
 
     @Test
-    void containersOfAnotherMachineAreOutOfReach() throws InterruptedException {
+    void aRemoteEngineCannotHostOverlayNetworks() throws InterruptedException {
         try (DockerNetworks remote = new DockerNetworks("tcp://192.0.2.1:2375")) {
             assertThat(remote.findProblem()).contains("its container engine may be on another machine");
         }

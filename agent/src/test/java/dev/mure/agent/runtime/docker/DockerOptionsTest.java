@@ -48,7 +48,7 @@ class DockerOptionsTest {
             container { capability_drop: 'ALL' }                     | while read k v; do test $k = CapEff: && echo $v; done </proc/self/status | 0000000000000000
             container { capability_drop: 'ALL' capability_add: 'CAP_NET_ADMIN' } | while read k v; do test $k = CapEff: && echo $v; done </proc/self/status | 0000000000001000
             """)
-    void isSeenInside(String spec, String script, String lines) throws Exception {
+    void optionIsVisibleInsideTheContainer(String spec, String script, String lines) throws Exception {
         ContainerRef container = runtime.prepare(SCOPE, request(script, spec)).container();
         runtime.start(container);
         var _ = runtime.await(container);
@@ -58,12 +58,12 @@ class DockerOptionsTest {
 
     /** Checks only the engine's configuration, because the kernels of test hosts do not enforce all of these limits. */
     @Test
-    void whatTheKernelCountsIsToldToTheEngine() throws Exception {
-        String made = inspect("""
+    void passesResourceLimitsToTheEngine() throws Exception {
+        String hostConfig = inspect("""
                 resources { limits { memory_bytes: 67108864 pids: 50 } reservations { memory_bytes: 134217728 }
                   swap_bytes: 1048576 }""",
                 "{{.HostConfig.PidsLimit}} {{.HostConfig.MemorySwap}} {{.HostConfig.MemoryReservation}}");
-        assertThat(made).isEqualTo("50 68157440 67108864");
+        assertThat(hostConfig).isEqualTo("50 68157440 67108864");
         assertThat(inspect("resources { limits { memory_bytes: 67108864 } swap_bytes: -1 }",
                 "{{.HostConfig.MemorySwap}}")).isEqualTo("-1");
     }
@@ -73,16 +73,16 @@ class DockerOptionsTest {
      * engine.
      */
     @Test
-    void theTasksLogDriverHoldsAndItsLogsStayWithinBounds() throws Exception {
-        assertThat(log("log_driver { options { key: 'labels' value: 'a' } }"))
+    void usesTheLogDriverOfTheTaskAndLimitsLogSize() throws Exception {
+        assertThat(logConfig("log_driver { options { key: 'labels' value: 'a' } }"))
                 .isEqualTo("json-file map[labels:a max-file:2 max-size:16777216]");
-        assertThat(log("log_driver { name: 'json-file' options { key: 'max-size' value: '1m' } }"))
+        assertThat(logConfig("log_driver { name: 'json-file' options { key: 'max-size' value: '1m' } }"))
                 .isEqualTo("json-file map[max-file:2 max-size:1m]");
-        assertThat(log("log_driver { name: 'none' }")).isEqualTo("none map[]");
-        assertThat(log("")).isEqualTo("json-file map[max-file:2 max-size:16777216]");
+        assertThat(logConfig("log_driver { name: 'none' }")).isEqualTo("none map[]");
+        assertThat(logConfig("")).isEqualTo("json-file map[max-file:2 max-size:16777216]");
     }
 
-    private static String log(String spec) throws Exception {
+    private static String logConfig(String spec) throws Exception {
         return inspect(spec, "{{.HostConfig.LogConfig.Type}} {{.HostConfig.LogConfig.Config}}");
     }
 

@@ -35,20 +35,20 @@ class DockerPortsTest {
 
     @Test
     void portsArePublishedWhileTheTaskRuns() throws Exception {
-        List<PortConfig> wanted = List.of(port(PortConfig.Protocol.TCP, 80, freePort()),
+        List<PortConfig> requested = List.of(port(PortConfig.Protocol.TCP, 80, freePort()),
                 port(PortConfig.Protocol.TCP, 80, freePort()), port(PortConfig.Protocol.UDP, 53, freePort()));
-        ExistingContainer prepared = runtime.prepare(scope, request(wanted));
+        ExistingContainer prepared = runtime.prepare(scope, request(requested));
         assertThat(prepared.ports()).isEmpty();
 
         ExistingContainer started = runtime.start(prepared.container());
 
-        assertThat(started.ports()).containsExactlyInAnyOrderElementsOf(wanted);
+        assertThat(started.ports()).containsExactlyInAnyOrderElementsOf(requested);
         assertThat(runtime.listContainers(scope)).containsExactly(started);
         runtime.remove(prepared.container());
     }
 
     @Test
-    void thePortThatTheEngineChoseIsReported() throws Exception {
+    void reportsThePortThatTheEngineChose() throws Exception {
         ExistingContainer prepared = runtime.prepare(scope, request(List.of(port(PortConfig.Protocol.TCP, 80, 0))));
         assertThat(runtime.start(prepared.container()).ports()).singleElement().satisfies(port -> {
             assertThat(port.getTargetPort()).isEqualTo(80);
@@ -60,7 +60,7 @@ class DockerPortsTest {
 
     /** The port does not have to be published. */
     @Test
-    void aContainerIsReachedAtItsOwnAddress() throws Exception {
+    void aContainerIsReachableAtItsOwnAddress() throws Exception {
         ContainerRef container = runtime.prepare(scope, request(List.of())).container();
         assertThat(runtime.endpoint(container, PortConfig.Protocol.TCP, 80)).isEmpty();
         runtime.start(container);
@@ -73,26 +73,26 @@ class DockerPortsTest {
     }
 
     @Test
-    void aPortThatAnotherContainerHasIsTroubleOfTheNode() throws Exception {
+    void aPortUsedByAnotherContainerIsAnInfrastructureFailure() throws Exception {
         List<PortConfig> ports = List.of(port(PortConfig.Protocol.TCP, 80, freePort()));
         runtime.start(runtime.prepare(scope, request(ports)).container());
         ExistingContainer second = runtime.prepare(scope, request(ports));
-        assertRefused(second, "port is already allocated");
+        assertStartFails(second, "port is already allocated");
     }
 
     @Test
-    void aPortThatAnotherProgramHasIsTroubleOfTheNode() throws Exception {
+    void aPortUsedByAnotherProcessIsAnInfrastructureFailure() throws Exception {
         try (ServerSocket other = new ServerSocket(0)) {
             ExistingContainer prepared = runtime.prepare(scope,
                     request(List.of(port(PortConfig.Protocol.TCP, 80, other.getLocalPort()))));
-            assertRefused(prepared, "address already in use");
+            assertStartFails(prepared, "address already in use");
         }
     }
 
-    private void assertRefused(ExistingContainer prepared, String why) throws Exception {
+    private void assertStartFails(ExistingContainer prepared, String reason) throws Exception {
         assertThatExceptionOfType(ContainerRuntimeException.class).isThrownBy(() -> runtime.start(prepared.container()))
                 .withMessageStartingWith("starting container failed: ")
-                .withMessageContaining(why)
+                .withMessageContaining(reason)
                 .extracting(ContainerRuntimeException::kind)
                 .isEqualTo(ContainerRuntimeException.Kind.INFRASTRUCTURE);
         assertThat(runtime.find(scope, prepared.container().taskId())).get()

@@ -78,8 +78,8 @@ class DockerRuntimeTest extends ContainerRuntimeContract {
     }
 
     @Override
-    protected String imageWithCheck() {
-        return PrivateEngine.CHECKED_IMAGE;
+    protected String imageWithHealthCheck() {
+        return PrivateEngine.IMAGE_WITH_HEALTH_CHECK;
     }
 
     @Override
@@ -92,17 +92,17 @@ class DockerRuntimeTest extends ContainerRuntimeContract {
         return registry.image("nothing");
     }
 
-    private static DockerRuntime impatient() {
+    private static DockerRuntime runtimeWithoutPullRetries() {
         return new DockerRuntime(engine.address(), DockerLogins.NONE, DockerFiles.NONE, PulledImages.inMemory(),
                 new SharedPulls.RetryPolicy(Duration.ofMillis(10), Duration.ofMillis(10), Duration.ZERO));
     }
 
     @Test
-    void anUnreachableRegistryIsTroubleThatMayPass() {
+    void anUnreachableRegistryIsATransientRegistryFailure() {
         ContainerSpec spec = ContainerSpec.newBuilder().setImage("localhost:1/web:1").build();
-        try (DockerRuntime own = impatient()) {
+        try (DockerRuntime dedicated = runtimeWithoutPullRetries()) {
             assertThatExceptionOfType(ContainerRuntimeException.class)
-                    .isThrownBy(() -> own.prepare(scope, request(spec)))
+                    .isThrownBy(() -> dedicated.prepare(scope, request(spec)))
                     .withMessageStartingWith("registry localhost:1 is out of reach (")
                     .extracting(ContainerRuntimeException::kind)
                     .isEqualTo(ContainerRuntimeException.Kind.REGISTRY);
@@ -110,24 +110,24 @@ class DockerRuntimeTest extends ContainerRuntimeContract {
     }
 
     @Test
-    void aBusyRegistryIsWaitedForOnceForAllTasks() throws Exception {
+    void tasksShareOnePullWhileTheRegistryIsBusy() throws Exception {
         registry.push("team/wanted", "wanted");
-        registry.busy(true);
-        List<String> told = new CopyOnWriteArrayList<>();
+        registry.setBusy(true);
+        List<String> problems = new CopyOnWriteArrayList<>();
         ContainerSpec spec = ContainerSpec.newBuilder().setImage(registry.image("team/wanted")).build();
-        try (DockerRuntime own = new DockerRuntime(engine.address(), DockerLogins.NONE, DockerFiles.NONE,
+        try (DockerRuntime dedicated = new DockerRuntime(engine.address(), DockerLogins.NONE, DockerFiles.NONE,
                 PulledImages.inMemory(),
                 new SharedPulls.RetryPolicy(Duration.ofMillis(10), Duration.ofMillis(200), Duration.ofHours(1)));
                 var threads = Executors.newVirtualThreadPerTaskExecutor()) {
             List<Future<ExistingContainer>> tasks = Stream.generate(() -> request(spec)).limit(3)
-                    .map(request -> threads.submit(() -> own.prepare(scope, request, told::add)))
+                    .map(request -> threads.submit(() -> dedicated.prepare(scope, request, problems::add)))
                     .toList();
-            await().atMost(SOON).until(() -> told.stream().filter(text -> text.contains(" is busy (toomanyrequests: "))
+            await().atMost(TIMEOUT).until(() -> problems.stream().filter(problem -> problem.contains(" is busy (toomanyrequests: "))
                     .count() > 2);
-            registry.busy(false);
-            assertThat(tasks).allSatisfy(task -> assertThat(task).succeedsWithin(SOON));
+            registry.setBusy(false);
+            assertThat(tasks).allSatisfy(task -> assertThat(task).succeedsWithin(TIMEOUT));
         } finally {
-            registry.busy(false);
+            registry.setBusy(false);
         }
     }
 
@@ -145,14 +145,14 @@ class DockerRuntimeTest extends ContainerRuntimeContract {
                     return true;
                 }
             });
-            registry.awaitSlowAsked();
+            registry.awaitSlowRequest();
             puller.get().interrupt();
-            assertThat(interrupted).succeedsWithin(SOON).isEqualTo(true);
+            assertThat(interrupted).succeedsWithin(TIMEOUT).isEqualTo(true);
         }
     }
 
     @Test
-    void aPullWithoutProgressIsGivenUp() throws Exception {
+    void abortsAPullWithoutProgress() throws Exception {
         try (EngineConnection connection = new EngineConnection(engine.address())) {
             ImagePuller puller = new ImagePuller(connection, Duration.ofMillis(300));
             assertThatExceptionOfType(ContainerRuntimeException.class)
@@ -165,9 +165,9 @@ class DockerRuntimeTest extends ContainerRuntimeContract {
     }
 
     @Test
-    void anEngineThatIsNotThereIsUnreachable() {
-        try (DockerRuntime nobody = new DockerRuntime("unix:///nonexistent/docker.sock")) {
-            assertThatExceptionOfType(ContainerRuntimeException.class).isThrownBy(nobody::describe)
+    void aMissingEngineIsUnreachable() {
+        try (DockerRuntime unreachable = new DockerRuntime("unix:///nonexistent/docker.sock")) {
+            assertThatExceptionOfType(ContainerRuntimeException.class).isThrownBy(unreachable::describe)
                     .withMessageContaining("unix:///nonexistent/docker.sock")
                     .extracting(ContainerRuntimeException::kind)
                     .isEqualTo(ContainerRuntimeException.Kind.UNREACHABLE);
@@ -184,10 +184,10 @@ class DockerRuntimeTest extends ContainerRuntimeContract {
         ContainerRequest request = request("exit 0", spec);
         ExistingContainer prepared = runtime.prepare(scope, request);
         try (EngineConnection connection = new EngineConnection(engine.address())) {
-            var found = connection.call("inspect", SOON,
+            var inspection = connection.call("inspect", TIMEOUT,
                     docker -> docker.inspectContainerCmd(prepared.container().id()).exec());
-            assertThat(found.getName()).isEqualTo("/web." + request.slot() + "." + request.taskId());
-            assertThat(found.getConfig().getLabels()).containsEntry("team", "a")
+            assertThat(inspection.getName()).isEqualTo("/web." + request.slot() + "." + request.taskId());
+            assertThat(inspection.getConfig().getLabels()).containsEntry("team", "a")
                     .containsEntry("dev.mure.cluster", scope.clusterId())
                     .containsEntry("dev.mure.node", "node-1")
                     .containsEntry("dev.mure.task", request.taskId())
@@ -197,42 +197,42 @@ class DockerRuntimeTest extends ContainerRuntimeContract {
                     .containsEntry("dev.mure.slot", Integer.toString(request.slot()))
                     .containsEntry("com.docker.swarm.service.name", "web")
                     .containsEntry("com.docker.swarm.task.name", request.name());
-            assertThat(found.getConfig().getHostName()).isEqualTo("box");
-            assertThat(found.getConfig().getUser()).isEqualTo("0:0");
+            assertThat(inspection.getConfig().getHostName()).isEqualTo("box");
+            assertThat(inspection.getConfig().getUser()).isEqualTo("0:0");
         }
     }
 
     @Test
-    void aNameThatSomebodyElseTookIsTheEnginesTrouble() throws Exception {
+    void aContainerNameConflictIsAnInfrastructureFailure() throws Exception {
         ContainerRequest request = request("exit 0", ContainerSpec.newBuilder());
         NodeScope other = new NodeScope(scope.clusterId(), "node-2");
-        ExistingContainer theirs = runtime.prepare(other, request);
+        ExistingContainer conflicting = runtime.prepare(other, request);
         try {
             assertThatExceptionOfType(ContainerRuntimeException.class).isThrownBy(() -> runtime.prepare(scope, request))
                     .withMessageContaining("already in use")
                     .extracting(ContainerRuntimeException::kind)
                     .isEqualTo(ContainerRuntimeException.Kind.INFRASTRUCTURE);
         } finally {
-            runtime.remove(theirs.container());
+            runtime.remove(conflicting.container());
         }
     }
 
     /** The exit code is 0, as on completion, so a service that restarts only on failure would lose the task. */
     @Test
-    void whatSomebodyElseStoppedIsNotDone() throws Exception {
+    void anExternallyStoppedContainerIsLostNotCompleted() throws Exception {
         ContainerRef container = start("trap 'exit 0' TERM; echo ready; while :; do sleep 0.1; done");
         awaitOutput(container, "ready");
         try (EngineConnection connection = new EngineConnection(engine.address());
                 var threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            Future<ContainerState> end = threads.submit(() -> runtime.await(container));
-            connection.run("restart", SOON, docker -> docker.restartContainerCmd(container.id()).exec());
-            assertThat(end).succeedsWithin(SOON)
+            Future<ContainerState> exit = threads.submit(() -> runtime.await(container));
+            connection.run("restart", TIMEOUT, docker -> docker.restartContainerCmd(container.id()).exec());
+            assertThat(exit).succeedsWithin(TIMEOUT)
                     .isEqualTo(new ContainerState.Lost("its container was stopped outside Mure"));
         }
     }
 
     @Test
-    void whatWasPrunedBeforeItsStartNeverRan() throws Exception {
+    void startingAPrunedContainerFailsWithNoSuchContainer() throws Exception {
         ContainerRef container = prepare("exit 0").container();
         String _ = engine.docker("container", "prune", "--force");
         assertThatExceptionOfType(ContainerRuntimeException.class).isThrownBy(() -> runtime.start(container))
@@ -241,16 +241,16 @@ class DockerRuntimeTest extends ContainerRuntimeContract {
     }
 
     @Test
-    void aRestartBySomebodyElseIsNoticed() throws Exception {
+    void detectsAnExternalRestart() throws Exception {
         ContainerRef container = start("exit 0");
         assertThat(runtime.await(container)).isEqualTo(new ContainerState.Exited(0, ""));
         try (EngineConnection connection = new EngineConnection(engine.address());
                 var threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            ContainerRef running = start(UNTIL_TOLD);
-            runtime.stop(running, LONG_GRACE);
+            ContainerRef running = start(RUN_UNTIL_STOPPED);
+            runtime.stop(running, LONG_GRACE_PERIOD);
             Future<Boolean> restarted = threads.submit(() -> runtime.awaitRestart(running));
-            connection.run("restart", SOON, docker -> docker.restartContainerCmd(running.id()).exec());
-            assertThat(restarted).succeedsWithin(SOON).isEqualTo(true);
+            connection.run("restart", TIMEOUT, docker -> docker.restartContainerCmd(running.id()).exec());
+            assertThat(restarted).succeedsWithin(TIMEOUT).isEqualTo(true);
             assertThat(stateOf(running)).isInstanceOf(ContainerState.Running.class);
         }
         runtime.remove(container);
@@ -259,27 +259,27 @@ class DockerRuntimeTest extends ContainerRuntimeContract {
 
     @Test
     @Tag("long-1")
-    void manyContainersAreWaitedForAtOnce() throws Exception {
+    void waitsForManyContainersConcurrently() throws Exception {
         int count = 30;
         List<ContainerRef> containers = new java.util.ArrayList<>();
         for (int i = 0; i < count; i++) {
             containers.add(prepare("trap 'exit 1' TERM; while :; do sleep 1; done").container());
         }
         try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            List<Future<ContainerState>> ends = containers.stream().map(container -> threads.submit(() -> {
+            List<Future<ContainerState>> exits = containers.stream().map(container -> threads.submit(() -> {
                 runtime.start(container);
                 return runtime.await(container);
             })).toList();
             for (ContainerRef container : containers) {
-                org.awaitility.Awaitility.await().atMost(SOON)
+                org.awaitility.Awaitility.await().atMost(TIMEOUT)
                         .until(() -> stateOf(container) instanceof ContainerState.Running);
                 var _ = threads.submit(() -> {
                     runtime.stop(container, Duration.ZERO);
                     return true;
                 });
             }
-            for (Future<ContainerState> end : ends) {
-                assertThat(end).succeedsWithin(Duration.ofSeconds(60)).isInstanceOf(ContainerState.Exited.class);
+            for (Future<ContainerState> exit : exits) {
+                assertThat(exit).succeedsWithin(Duration.ofSeconds(60)).isInstanceOf(ContainerState.Exited.class);
             }
         }
     }
@@ -293,11 +293,11 @@ class DockerRuntimeTest extends ContainerRuntimeContract {
                                 .setMemoryBytes(32 << 20))));
         ExistingContainer prepared = runtime.prepare(scope, request);
         try (EngineConnection connection = new EngineConnection(engine.address())) {
-            HostConfig host = connection.call("inspect", SOON,
+            HostConfig hostConfig = connection.call("inspect", TIMEOUT,
                     docker -> docker.inspectContainerCmd(prepared.container().id()).exec().getHostConfig());
-            assertThat(host.getNanoCPUs()).isEqualTo(500_000_000);
-            assertThat(host.getMemory()).isEqualTo(64 << 20);
-            assertThat(host.getMemoryReservation()).isEqualTo(32 << 20);
+            assertThat(hostConfig.getNanoCPUs()).isEqualTo(500_000_000);
+            assertThat(hostConfig.getMemory()).isEqualTo(64 << 20);
+            assertThat(hostConfig.getMemoryReservation()).isEqualTo(32 << 20);
         }
     }
 
@@ -306,7 +306,7 @@ class DockerRuntimeTest extends ContainerRuntimeContract {
      * logs.
      */
     @Test
-    void aTaskHasTheTerminalGroupsAndRootFilesystemThatItAsksFor() throws Exception {
+    void appliesTerminalGroupsAndReadOnlyRootFilesystem() throws Exception {
         ContainerSpec.Builder spec =
                 ContainerSpec.newBuilder().setTty(true).addGroups("4711").setReadOnly(true).setInit(true);
         String script = """
@@ -323,7 +323,7 @@ class DockerRuntimeTest extends ContainerRuntimeContract {
     }
 
     @Test
-    void aTalkativeContainerDoesNotFillTheDisk() throws Exception {
+    void limitsTheLogSizeByDefault() throws Exception {
         for (int i = 0; i < 2; i++) {
             ExistingContainer prepared = prepare("exit 0");
             assertThat(logConfig(engine, prepared)).containsEntry("max-size", "16777216").containsEntry("max-file",
@@ -333,21 +333,21 @@ class DockerRuntimeTest extends ContainerRuntimeContract {
     }
 
     @Test
-    void whatTheEngineSaysOfLogsHolds() throws Exception {
-        PrivateEngine own = PrivateEngine.startOrSkip("--log-opt", "max-size=1m");
-        try (DockerRuntime other = new DockerRuntime(own.address())) {
+    void keepsTheLogOptionsOfTheEngine() throws Exception {
+        PrivateEngine dedicated = PrivateEngine.startOrSkip("--log-opt", "max-size=1m");
+        try (DockerRuntime other = new DockerRuntime(dedicated.address())) {
             for (int i = 0; i < 2; i++) {
                 ExistingContainer prepared = other.prepare(scope, request("exit 0", ContainerSpec.newBuilder()));
-                assertThat(logConfig(own, prepared)).containsExactly(entry("max-size", "1m"));
+                assertThat(logConfig(dedicated, prepared)).containsExactly(entry("max-size", "1m"));
             }
         } finally {
-            own.stop();
+            dedicated.stop();
         }
     }
 
-    private static Map<String, String> logConfig(PrivateEngine engine, ExistingContainer held) throws Exception {
+    private static Map<String, String> logConfig(PrivateEngine engine, ExistingContainer existing) throws Exception {
         try (EngineConnection connection = new EngineConnection(engine.address())) {
-            return connection.call("inspect", SOON, docker -> docker.inspectContainerCmd(held.container().id()).exec()
+            return connection.call("inspect", TIMEOUT, docker -> docker.inspectContainerCmd(existing.container().id()).exec()
                     .getHostConfig().getLogConfig().getConfig());
         }
     }
@@ -357,20 +357,20 @@ class DockerRuntimeTest extends ContainerRuntimeContract {
             x=aaaaaaaa; while :; do x=$x$x; done           | 137 | out of memory
             (x=aaaaaaaa; while :; do x=$x$x; done); exit 5 | 5   | one of its processes was killed for lack of memory
             """)
-    void whatIsKilledForItsMemorySaysSo(String script, int code, String cause) throws Exception {
+    void reportsAnOutOfMemoryKill(String script, int code, String cause) throws Exception {
         ContainerRequest request = withTask(
                 request(script, ContainerSpec.newBuilder()),
                 task -> task.setResources(Resources.newBuilder()
                         .setLimits(ResourceAmounts.newBuilder().setMemoryBytes(16 << 20))));
         ContainerRef container = runtime.prepare(scope, request).container();
         runtime.start(container);
-        ContainerState end = new ContainerState.Exited(code, cause);
-        assertThat(runtime.await(container)).isEqualTo(end);
-        assertThat(stateOf(container)).isEqualTo(end);
+        ContainerState exit = new ContainerState.Exited(code, cause);
+        assertThat(runtime.await(container)).isEqualTo(exit);
+        assertThat(stateOf(container)).isEqualTo(exit);
     }
 
     @Test
-    void aLimitThatTheMachineCanNotGiveIsForAnotherNode() {
+    void aLimitBeyondTheHostCapacityIsAnInfrastructureFailure() {
         ContainerRequest request = withTask(request("exit 0", ContainerSpec.newBuilder()),
                 task -> task.setResources(Resources.newBuilder()
                         .setLimits(ResourceAmounts.newBuilder().setNanoCpus(100_000_000_000_000L))));
@@ -380,7 +380,7 @@ class DockerRuntimeTest extends ContainerRuntimeContract {
     }
 
     @Test
-    void anUnknownUserIsTheApplicationsFault() throws Exception {
+    void anUnknownUserIsAnApplicationFailure() throws Exception {
         ContainerRef container =
                 runtime.prepare(scope, request("exit 0", ContainerSpec.newBuilder().setUser("nobody-here")))
                         .container();
@@ -392,17 +392,17 @@ class DockerRuntimeTest extends ContainerRuntimeContract {
 
     /** The engine reports a paused container as unhealthy, because it cannot run the check. */
     @Test
-    void aPausedContainerIsNotTakenForUnhealthy() throws Exception {
+    void aPausedContainerIsNotUnhealthy() throws Exception {
         ContainerRef container = startHealthy();
         assertThat(runtime.awaitHealth(container, new ContainerHealth.Starting()))
                 .contains(new ContainerHealth.Healthy());
         try (EngineConnection connection = new EngineConnection(engine.address())) {
-            connection.run("pause", SOON, docker -> docker.pauseContainerCmd(container.id()).exec());
-            assertThat(runtime.find(scope, container.taskId())).get().satisfies(held -> {
-                assertThat(held.state()).isInstanceOf(ContainerState.Running.class);
-                assertThat(held.health()).isNotInstanceOf(ContainerHealth.Unhealthy.class);
+            connection.run("pause", TIMEOUT, docker -> docker.pauseContainerCmd(container.id()).exec());
+            assertThat(runtime.find(scope, container.taskId())).get().satisfies(existing -> {
+                assertThat(existing.state()).isInstanceOf(ContainerState.Running.class);
+                assertThat(existing.health()).isNotInstanceOf(ContainerHealth.Unhealthy.class);
             });
-            connection.run("unpause", SOON, docker -> docker.unpauseContainerCmd(container.id()).exec());
+            connection.run("unpause", TIMEOUT, docker -> docker.unpauseContainerCmd(container.id()).exec());
         }
     }
 
@@ -413,13 +413,13 @@ class DockerRuntimeTest extends ContainerRuntimeContract {
                         // A long interval avoids pausing during the next check: the engine does not respond about a
                         // container while it starts a check in it.
                         .setInterval(com.google.protobuf.Duration.newBuilder().setSeconds(1)));
-        ContainerRef container = runtime.prepare(scope, request(UNTIL_TOLD, spec)).container();
+        ContainerRef container = runtime.prepare(scope, request(RUN_UNTIL_STOPPED, spec)).container();
         runtime.start(container);
         return container;
     }
 
     @Test
-    void aPulledImageIsKnownByItsDigest() throws Exception {
+    void reportsTheDigestOfAPulledImage() throws Exception {
         String digest = registry.push("team/web", "first");
         ContainerRequest request = request(ContainerSpec.newBuilder().setImage(registry.image("team/web")).build());
         ExistingContainer prepared = runtime.prepare(scope, request);
@@ -428,21 +428,21 @@ class DockerRuntimeTest extends ContainerRuntimeContract {
     }
 
     @Test
-    void anImageThatCameFromNoRegistryHasNoDigest() throws Exception {
+    void aLocalImageHasNoDigest() throws Exception {
         assertThat(prepare("exit 0").imageDigest()).isEmpty();
     }
 
     @Test
-    void aDigestNamesTheImageWhateverTheTagSays() throws Exception {
+    void aDigestPinsTheImageEvenIfTheTagMoves() throws Exception {
         String first = registry.push("team/moved", "first");
         runtime.prepare(scope, request(ContainerSpec.newBuilder().setImage(registry.image("team/moved")).build()));
         String second = registry.push("team/moved", "second");
-        int asked = registry.asked();
+        int requestsBefore = registry.requestCount();
 
         ExistingContainer local = runtime.prepare(scope, pinned("team/moved", first));
         assertThat(local.imageDigest()).contains(first);
         assertThat(labelOf(local)).isEqualTo("first");
-        assertThat(registry.asked()).isEqualTo(asked);
+        assertThat(registry.requestCount()).isEqualTo(requestsBefore);
 
         ExistingContainer pulled = runtime.prepare(scope, pinned("team/moved", second));
         assertThat(labelOf(pulled)).isEqualTo("second");
@@ -452,7 +452,7 @@ class DockerRuntimeTest extends ContainerRuntimeContract {
     }
 
     @Test
-    void aDigestThatNobodyHasIsTheImagesFault() {
+    void anUnknownDigestIsAnImageFailure() {
         assertThatExceptionOfType(ContainerRuntimeException.class)
                 .isThrownBy(() -> runtime.prepare(scope, pinned("team/none", "sha256:" + "0".repeat(64))))
                 .withMessageContaining("team/none:1@sha256:000")
@@ -461,21 +461,21 @@ class DockerRuntimeTest extends ContainerRuntimeContract {
     }
 
     private ContainerRequest pinned(String repository, String digest) {
-        ContainerRequest plain = request(ContainerSpec.newBuilder().setImage(registry.image(repository)).build());
-        return new ContainerRequest(plain.taskId(), plain.serviceId(), plain.serviceName(), plain.revision(),
-                plain.slot(), plain.task(), Optional.of(digest));
+        ContainerRequest base = request(ContainerSpec.newBuilder().setImage(registry.image(repository)).build());
+        return new ContainerRequest(base.taskId(), base.serviceId(), base.serviceName(), base.revision(),
+                base.slot(), base.task(), Optional.of(digest));
     }
 
-    private static String labelOf(ExistingContainer held) throws Exception {
+    private static String labelOf(ExistingContainer existing) throws Exception {
         try (EngineConnection connection = new EngineConnection(engine.address())) {
-            return connection.call("inspect", SOON, docker -> Objects.requireNonNull(
-                    docker.inspectContainerCmd(held.container().id()).exec().getConfig().getLabels())
+            return connection.call("inspect", TIMEOUT, docker -> Objects.requireNonNull(
+                    docker.inspectContainerCmd(existing.container().id()).exec().getConfig().getLabels())
                     .getOrDefault("label", ""));
         }
     }
 
-    private static ContainerRequest withTask(ContainerRequest plain, UnaryOperator<TaskSpec.Builder> change) {
-        return new ContainerRequest(plain.taskId(), plain.serviceId(), plain.serviceName(), plain.revision(),
-                plain.slot(), change.apply(plain.task().toBuilder()).build(), plain.imageDigest());
+    private static ContainerRequest withTask(ContainerRequest base, UnaryOperator<TaskSpec.Builder> change) {
+        return new ContainerRequest(base.taskId(), base.serviceId(), base.serviceName(), base.revision(),
+                base.slot(), change.apply(base.task().toBuilder()).build(), base.imageDigest());
     }
 }

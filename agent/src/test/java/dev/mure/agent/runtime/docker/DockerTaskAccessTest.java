@@ -52,22 +52,22 @@ class DockerTaskAccessTest extends TaskAccessContract {
 
     /** The first lines of the log have later timestamps than all the others. */
     @Test
-    void aClockThatWasSetBackHidesNoLine() throws Exception {
-        ContainerRef container = ended("for i in 1 2 3 4 5; do echo $i; done");
+    void returnsAllLinesAfterTheClockWasSetBack() throws Exception {
+        ContainerRef container = runToCompletion("for i in 1 2 3 4 5; do echo $i; done");
         Path file = logFile(container);
-        List<String> written = new ArrayList<>(Files.readAllLines(file));
+        List<String> fileLines = new ArrayList<>(Files.readAllLines(file));
         for (int i = 0; i < 2; i++) {
-            written.set(i, written.get(i).replaceFirst("\"time\":\"\\d+", "\"time\":\"9000"));
+            fileLines.set(i, fileLines.get(i).replaceFirst("\"time\":\"\\d+", "\"time\":\"9000"));
         }
-        Files.write(file, written);
+        Files.write(file, fileLines);
 
         List<LogLine> all = read(container, LogRange.newBuilder().setFollow(true).build());
         assertThat(texts(all)).containsExactly("1\n", "2\n", "3\n", "4\n", "5\n");
         assertThat(read(container, LogRange.newBuilder().setTail(3).build())).isEqualTo(all.subList(2, 5));
         for (int i = 0; i < all.size(); i++) {
-            LogPosition place =
+            LogPosition position =
                     LogPosition.newBuilder().setAt(all.get(i).getAt()).setNumber(all.get(i).getNumber()).build();
-            assertThat(read(container, LogPart.newBuilder().setAfter(place).build()))
+            assertThat(read(container, LogPart.newBuilder().setAfter(position).build()))
                     .isEqualTo(all.subList(i + 1, all.size()));
         }
     }
@@ -75,18 +75,18 @@ class DockerTaskAccessTest extends TaskAccessContract {
     /** A power failure leaves zero bytes in the file. Not every engine returns the line that directly follows them. */
     @ParameterizedTest
     @CsvSource({"false,9,1 2 3 5 6 7 8 9", "true,9,1 2 3 5 6 7 8 9", "false,2,8 9", "true,2,8 9"})
-    void whatStandsBehindADamagedPartIsRead(boolean follow, int tail, String wanted) throws Exception {
-        ContainerRef container = ended("for i in 1 2 3 4 5 6 7 8 9; do echo $i; done");
+    void readsPastACorruptPartOfTheLog(boolean follow, int tail, String expected) throws Exception {
+        ContainerRef container = runToCompletion("for i in 1 2 3 4 5 6 7 8 9; do echo $i; done");
         Path file = logFile(container);
-        List<String> written = new ArrayList<>(Files.readAllLines(file));
-        written.set(3, "\0".repeat(4096) + written.get(3));
-        Files.write(file, written);
+        List<String> fileLines = new ArrayList<>(Files.readAllLines(file));
+        fileLines.set(3, "\0".repeat(4096) + fileLines.get(3));
+        Files.write(file, fileLines);
 
         List<LogLine> lines = new ArrayList<>();
         assertThatExceptionOfType(ContainerRuntimeException.class).isThrownBy(() -> runtime.access().readLog(container,
                 LogPart.newBuilder().setRange(LogRange.newBuilder().setFollow(follow).setTail(tail)).build(),
                 part -> lines.addAll(part.getLinesList()))).withMessageContaining("damaged");
-        assertThat(String.join("", texts(lines)).strip().replace('\n', ' ').replace(" 4 ", " ")).isEqualTo(wanted);
+        assertThat(String.join("", texts(lines)).strip().replace('\n', ' ').replace(" 4 ", " ")).isEqualTo(expected);
     }
 
     private static Path logFile(ContainerRef container) throws Exception {

@@ -18,24 +18,24 @@ class EngineCapabilitiesTest {
     private static final Optional<ApiVersion> NEWEST = Optional.of(ApiVersion.MAX_SUPPORTED);
 
     @Test
-    void tellsWhatIsRefusedFromWhatIsPassedOver() {
+    void distinguishesUnsupportedFromIgnoredFields() {
         assertThat(EngineCapabilities.of(new Info().withCpuCfsQuota(false).withMemoryLimit(false), NEWEST)).isEqualTo(
                 new SpecSupport(List.of("resources.limits.nano_cpus"), List.of("resources.limits.memory_bytes")));
-        SpecSupport everything = new SpecSupport(List.of(), List.of());
+        SpecSupport fullSupport = new SpecSupport(List.of(), List.of());
         assertThat(EngineCapabilities.of(new Info().withCpuCfsQuota(true).withMemoryLimit(true), NEWEST))
-                .isEqualTo(everything);
-        assertThat(EngineCapabilities.of(new Info(), NEWEST)).isEqualTo(everything);
+                .isEqualTo(fullSupport);
+        assertThat(EngineCapabilities.of(new Info(), NEWEST)).isEqualTo(fullSupport);
     }
 
     @Test
-    void saysThatSwappinessIsNoWordOfTheSecondVersionOfControlGroups() {
+    void reportsSwappinessAsIgnoredWithCgroupV2() {
         assertThat(EngineCapabilities.of(new Info().withCGroupVersion("1"), NEWEST).ignored()).isEmpty();
         assertThat(EngineCapabilities.of(new Info().withCGroupVersion("2"), NEWEST).ignored())
                 .containsExactly("resources.memory_swappiness");
     }
 
     @Test
-    void noticesASwarmOfDockers() {
+    void detectsAnActiveDockerSwarm() {
         assertThat(EngineCapabilities.isInDockerSwarm(new Info())).isFalse();
         assertThat(EngineCapabilities.isInDockerSwarm(inSwarm(LocalNodeState.INACTIVE))).isFalse();
         assertThat(EngineCapabilities.isInDockerSwarm(inSwarm(LocalNodeState.ACTIVE))).isTrue();
@@ -48,7 +48,7 @@ class EngineCapabilitiesTest {
     /** An engine that is too old silently mounts the whole volume instead of the subpath. */
     @ParameterizedTest
     @CsvSource({"1.41, 4", "1.42, 3", "1.44, 1", "1.45, 0", "1.50, 0", "'', 4"})
-    void refusesWhatAnOlderEngineWouldPassOver(String version, int fields) {
+    void rejectsFieldsThatAnOlderEngineWouldIgnore(String version, int fields) {
         assertThat(EngineCapabilities.of(new Info(), ApiVersion.negotiate(version)).unsupported())
                 .hasSize(fields)
                 .allMatch(field -> field.startsWith("container.mounts."));

@@ -14,15 +14,15 @@ import org.junit.jupiter.api.io.TempDir;
 class EngineDataDirectoriesTest {
 
     @TempDir
-    Path machine;
+    Path hostRoot;
     private Path docker;
     private Path containerd;
 
     @BeforeEach
-    void makeDirectories() throws Exception {
-        docker = Files.createDirectory(machine.resolve("docker"));
-        containerd = Files.createDirectory(machine.resolve("containerd"));
-        Files.writeString(machine.resolve("containerd.toml"), """
+    void createDirectories() throws Exception {
+        docker = Files.createDirectory(hostRoot.resolve("docker"));
+        containerd = Files.createDirectory(hostRoot.resolve("containerd"));
+        Files.writeString(hostRoot.resolve("containerd.toml"), """
                 disabled_plugins = ["io.containerd.grpc.v1.cri"]
                 root = "%s"
                 state = "/run/containerd"
@@ -30,13 +30,13 @@ class EngineDataDirectoriesTest {
     }
 
     @Test
-    void anEngineWithItsOwnImageStoreHasAllBelowItsRoot() throws Exception {
+    void theClassicImageStoreIsUnderTheEngineRoot() throws Exception {
         assertThat(EngineDataDirectories.directories(engine("[\"Backing Filesystem\", \"extfs\"]")))
                 .containsExactly(docker);
     }
 
     @Test
-    void containerdsImageStoreMayBeOnAnotherDisk() throws Exception {
+    void theContainerdImageStoreMayBeOnAnotherDisk() throws Exception {
         assertThat(EngineDataDirectories.directories(engine("[\"driver-type\", \"io.containerd.snapshotter.v1\"]")))
                 .containsExactly(docker, containerd);
     }
@@ -44,6 +44,6 @@ class EngineDataDirectoriesTest {
     private Info engine(String driverStatus) throws Exception {
         return DockerClientConfig.getDefaultObjectMapper().readValue("""
                 {"DockerRootDir": "%s", "DriverStatus": [%s], "Containerd": {"Address": "%s/containerd.sock"}}
-                """.formatted(docker, driverStatus, machine), Info.class);
+                """.formatted(docker, driverStatus, hostRoot), Info.class);
     }
 }

@@ -28,13 +28,13 @@ class EngineFuzzTest {
     }
 
     @Test
-    void framesOfLogs() {
+    void logFrames() {
         Fuzz.allowing(IOException.class).fuzzBytes(List.of(frame(1, 5, "hello"), frame(2, 3, "é\n"), new byte[0]),
                 bytes -> LogFrameDecoder.lines(new ByteArrayInputStream(bytes)));
     }
 
     @Test
-    void aFrameThatIsLongerThanItsTextOrAnyTextGivesWhatIsThere() throws IOException {
+    void aFrameWithAnExcessiveLengthYieldsTheAvailableText() throws IOException {
         assertThat(LogFrameDecoder.lines(new ByteArrayInputStream(frame(1, Integer.MAX_VALUE, "hello\nyou"))))
                 .containsExactly("hello", "you");
         assertThat(LogFrameDecoder.lines(new ByteArrayInputStream(frame(1, -1, "hello")))).containsExactly("hello");
@@ -42,28 +42,28 @@ class EngineFuzzTest {
 
     @Test
     void events() {
-        List<String> good =
+        List<String> seeds =
                 List.of("{\"status\":\"health_status: healthy\",\"Actor\":{\"ID\":\"abc\",\"Attributes\":{}}}",
                         "{\"Actor\":{\"ID\":[\"abc\"]}}", "{\"Actor\":{\"ID\":null}}", "[]");
-        Fuzz.allowing().fuzzStrings(good, ContainerEvents::containerId);
-        assertThat(ContainerEvents.containerId(good.getFirst())).isEqualTo("abc");
-        good.subList(1, good.size()).forEach(event -> assertThat(ContainerEvents.containerId(event)).isEmpty());
+        Fuzz.allowing().fuzzStrings(seeds, ContainerEvents::containerId);
+        assertThat(ContainerEvents.containerId(seeds.getFirst())).isEqualTo("abc");
+        seeds.subList(1, seeds.size()).forEach(event -> assertThat(ContainerEvents.containerId(event)).isEmpty());
     }
 
     @Test
-    void progressOfAPull() {
-        List<String> good = List.of("{\"status\":\"Pulling\"}\n{\"status\":\"Done\"}",
+    void pullProgress() {
+        List<String> seeds = List.of("{\"status\":\"Pulling\"}\n{\"status\":\"Done\"}",
                 "{\"error\":\"no such image\",\"errorDetail\":{\"message\":\"x\"}}", "{\"error\":{\"message\":\"x\"}}",
                 "{\"error\":null}");
-        Fuzz.allowing(IOException.class).fuzzStrings(good,
+        Fuzz.allowing(IOException.class).fuzzStrings(seeds,
                 text -> ImagePuller.lastError(new StringReader(text), new AtomicLong()));
     }
 
     @Test
     void errors() {
-        List<String> good = List.of("{\"message\":\"no such container\"}", "Status 404: {\"message\":\"x\"}",
+        List<String> seeds = List.of("{\"message\":\"no such container\"}", "Status 404: {\"message\":\"x\"}",
                 "{\"message\":[]}", "{\"message\":null}", "");
-        Fuzz.allowing().fuzzStrings(good, text -> EngineConnection.parseError(404, text));
+        Fuzz.allowing().fuzzStrings(seeds, text -> EngineConnection.parseError(404, text));
     }
 
     @Test

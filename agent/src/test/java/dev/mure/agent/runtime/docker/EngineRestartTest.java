@@ -35,10 +35,10 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Tag("long-3")
 class EngineRestartTest {
 
-    private static final String UNTIL_TOLD = "trap 'exit 0' TERM; while :; do sleep 0.1; done";
-    private static final Duration SOON = Duration.ofSeconds(60);
-    private static final Duration NOTICED = Duration.ofSeconds(20);
-    private static final ContainerState WITH_ENGINE =
+    private static final String RUN_UNTIL_STOPPED = "trap 'exit 0' TERM; while :; do sleep 0.1; done";
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
+    private static final Duration DETECTION_TIMEOUT = Duration.ofSeconds(20);
+    private static final ContainerState LOST_WITH_ENGINE =
             new ContainerState.Lost("ended when the container engine was restarted");
 
     @RegisterExtension
@@ -51,47 +51,47 @@ class EngineRestartTest {
      * On SIGTERM a server may exit with 0, 143 or any other code; none of them indicates its own failure or success.
      */
     @Test
-    void whatTheEngineStoppedDidNotEndByItself() throws Exception {
-        ContainerRef completes = start(UNTIL_TOLD);
-        ContainerRef fails = start("trap 'exit 143' TERM; while :; do sleep 0.1; done");
-        ContainerRef endedBefore = start("exit 3");
-        assertThat(runtime.await(endedBefore)).isEqualTo(new ContainerState.Exited(3, ""));
+    void containersStoppedByAnEngineRestartAreLost() throws Exception {
+        ContainerRef exitsWithZero = start(RUN_UNTIL_STOPPED);
+        ContainerRef exitsWithError = start("trap 'exit 143' TERM; while :; do sleep 0.1; done");
+        ContainerRef exitedBefore = start("exit 3");
+        assertThat(runtime.await(exitedBefore)).isEqualTo(new ContainerState.Exited(3, ""));
         try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            List<Future<ContainerState>> ends = List.of(threads.submit(() -> end(completes)),
-                    threads.submit(() -> end(fails)));
+            List<Future<ContainerState>> exits = List.of(threads.submit(() -> awaitExit(exitsWithZero)),
+                    threads.submit(() -> awaitExit(exitsWithError)));
 
             DOCKER.engine().restart();
 
-            assertThat(ends).allSatisfy(end -> assertThat(end).succeedsWithin(SOON).isEqualTo(WITH_ENGINE));
+            assertThat(exits).allSatisfy(exit -> assertThat(exit).succeedsWithin(TIMEOUT).isEqualTo(LOST_WITH_ENGINE));
         }
     }
 
     @Test
-    void aRestartedAgentKnowsWhatTheEngineStoppedOrLost() throws Exception {
-        ContainerRef stopped = start(UNTIL_TOLD);
+    void aRestartedAgentDetectsContainersLostWithTheEngine() throws Exception {
+        ContainerRef stopped = start(RUN_UNTIL_STOPPED);
         DOCKER.engine().restart();
         ContainerRef lost = start("while :; do sleep 0.1; done");
         DOCKER.engine().crashAndRestart();
-        ContainerRef ended = start("exit 0");
-        await().atMost(SOON).ignoreExceptionsInstanceOf(ContainerRuntimeException.class).untilAsserted(
-                () -> assertThat(runtime.await(ended)).isEqualTo(new ContainerState.Exited(0, "")));
+        ContainerRef exited = start("exit 0");
+        await().atMost(TIMEOUT).ignoreExceptionsInstanceOf(ContainerRuntimeException.class).untilAsserted(
+                () -> assertThat(runtime.await(exited)).isEqualTo(new ContainerState.Exited(0, "")));
 
-        try (DockerRuntime next = new DockerRuntime(DOCKER.engine().address())) {
-            assertThat(next.listContainers(scope)).extracting(ExistingContainer::container, ExistingContainer::state)
-                    .containsExactlyInAnyOrder(org.assertj.core.api.Assertions.tuple(stopped, WITH_ENGINE),
-                            org.assertj.core.api.Assertions.tuple(lost, WITH_ENGINE),
-                            org.assertj.core.api.Assertions.tuple(ended, new ContainerState.Exited(0, "")));
+        try (DockerRuntime restarted = new DockerRuntime(DOCKER.engine().address())) {
+            assertThat(restarted.listContainers(scope)).extracting(ExistingContainer::container, ExistingContainer::state)
+                    .containsExactlyInAnyOrder(org.assertj.core.api.Assertions.tuple(stopped, LOST_WITH_ENGINE),
+                            org.assertj.core.api.Assertions.tuple(lost, LOST_WITH_ENGINE),
+                            org.assertj.core.api.Assertions.tuple(exited, new ContainerState.Exited(0, "")));
         }
     }
 
     @Test
-    void anEngineThatCrashedIsFoundAgain() throws Exception {
-        ContainerRef running = start(UNTIL_TOLD);
+    void reconnectsAfterAnEngineCrash() throws Exception {
+        ContainerRef running = start(RUN_UNTIL_STOPPED);
         ContainerRef prepared = runtime.prepare(scope, request("exit 6", ContainerSpec.newBuilder())).container();
         try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            Future<ContainerState> end = threads.submit(() -> runtime.await(running));
+            Future<ContainerState> exit = threads.submit(() -> runtime.await(running));
             DOCKER.engine().crashAndRestart();
-            assertThat(end).failsWithin(NOTICED).withThrowableThat().havingCause().isInstanceOfSatisfying(
+            assertThat(exit).failsWithin(DETECTION_TIMEOUT).withThrowableThat().havingCause().isInstanceOfSatisfying(
                     ContainerRuntimeException.class,
                     failure -> assertThat(failure.kind()).isEqualTo(ContainerRuntimeException.Kind.UNREACHABLE));
         }
@@ -105,7 +105,7 @@ class EngineRestartTest {
     }
 
     @Test
-    void healthIsToldAgainAfterTheEngineCrashed() throws Exception {
+    void reportsHealthAgainAfterAnEngineCrash() throws Exception {
         assertThat(runtime.awaitHealth(startHealthy(), new ContainerHealth.Starting()))
                 .contains(new ContainerHealth.Healthy());
         DOCKER.engine().crashAndRestart();
@@ -113,7 +113,7 @@ class EngineRestartTest {
         try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
             assertThat(
                     threads.submit(() -> eventually(() -> runtime.awaitHealth(second, new ContainerHealth.Starting()))))
-                    .succeedsWithin(NOTICED)
+                    .succeedsWithin(DETECTION_TIMEOUT)
                     .isEqualTo(Optional.of(new ContainerHealth.Healthy()));
         }
     }
@@ -123,8 +123,8 @@ class EngineRestartTest {
      * recovers.
      */
     @Test
-    void anEngineThatHangsMakesNoProgramUnhealthy() throws Exception {
-        ContainerRef container = start(request(UNTIL_TOLD, ContainerSpec.newBuilder()
+    void aHangingEngineDoesNotMakeATaskUnhealthy() throws Exception {
+        ContainerRef container = start(request(RUN_UNTIL_STOPPED, ContainerSpec.newBuilder()
                 .setHealth(HealthConfig.newBuilder()
                         .addAllTest(List.of("CMD-SHELL", "[ ! -e /sick ]"))
                         .setInterval(com.google.protobuf.Duration.newBuilder().setSeconds(2))
@@ -134,39 +134,39 @@ class EngineRestartTest {
                 .contains(new ContainerHealth.Healthy());
         DOCKER.engine().hang();
         try {
-            await().atMost(SOON).until(() -> isSaidToBe("unhealthy", container));
+            await().atMost(TIMEOUT).until(() -> engineReports("unhealthy", container));
         } finally {
-            DOCKER.engine().goOn();
+            DOCKER.engine().resume();
         }
         try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
-            Future<Optional<ContainerHealth>> news =
+            Future<Optional<ContainerHealth>> healthChange =
                     threads.submit(
                             () -> eventually(() -> runtime.awaitHealth(container, new ContainerHealth.Healthy())));
             assertThat(runtime.find(scope, container.taskId())).get()
                     .extracting(ExistingContainer::health).isNotInstanceOf(ContainerHealth.Unhealthy.class);
-            await().atMost(SOON).until(() -> isSaidToBe("healthy", container));
-            assertThat(news).isNotDone();
+            await().atMost(TIMEOUT).until(() -> engineReports("healthy", container));
+            assertThat(healthChange).isNotDone();
 
             DOCKER.engine().docker("exec", container.id(), "sh", "-c", ">/sick");
 
-            assertThat(news).succeedsWithin(SOON).isEqualTo(Optional.of(new ContainerHealth.Unhealthy("")));
+            assertThat(healthChange).succeedsWithin(TIMEOUT).isEqualTo(Optional.of(new ContainerHealth.Unhealthy("")));
         }
     }
 
-    private static boolean isSaidToBe(String health, ContainerRef container) throws Exception {
+    private static boolean engineReports(String health, ContainerRef container) throws Exception {
         return DOCKER.engine().docker("inspect", "--format", "{{.State.Health.Status}}", container.id()).strip()
                 .equals(health);
     }
 
     private ContainerRef startHealthy() {
-        return start(request(UNTIL_TOLD, ContainerSpec.newBuilder()
+        return start(request(RUN_UNTIL_STOPPED, ContainerSpec.newBuilder()
                 .setHealth(HealthConfig.newBuilder()
                         .addAllTest(List.of("CMD-SHELL", "exit 0"))
                         .setInterval(com.google.protobuf.Duration.newBuilder().setNanos(100_000_000)))));
     }
 
     /** Waits for the exit and retries on engine errors, as task supervision does. */
-    private ContainerState end(ContainerRef container) {
+    private ContainerState awaitExit(ContainerRef container) {
         return eventually(() -> runtime.await(container));
     }
 
@@ -190,6 +190,6 @@ class EngineRestartTest {
 
     /** Retries the call, because each connection from before a restart fails once. */
     private static <T> T eventually(Callable<T> call) {
-        return await().atMost(SOON).ignoreExceptionsInstanceOf(ContainerRuntimeException.class).until(call, _ -> true);
+        return await().atMost(TIMEOUT).ignoreExceptionsInstanceOf(ContainerRuntimeException.class).until(call, _ -> true);
     }
 }

@@ -29,17 +29,17 @@ final class FakeRegistry implements AutoCloseable {
     private static final byte[] NO_TLS =
             "HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
 
-    private static final byte[] TOO_MANY = answer("429 Too Many Requests",
+    private static final byte[] TOO_MANY_REQUESTS = response("429 Too Many Requests",
             "{\"errors\":[{\"code\":\"TOOMANYREQUESTS\",\"message\":\"slow down\"}]}");
 
-    private static final Content NOTHING = new Content("application/json", ByteString.EMPTY);
-    private static final Content UNKNOWN = new Content("application/json", ByteString.copyFromUtf8(
+    private static final Content EMPTY = new Content("application/json", ByteString.EMPTY);
+    private static final Content MANIFEST_UNKNOWN = new Content("application/json", ByteString.copyFromUtf8(
             "{\"errors\":[{\"code\":\"MANIFEST_UNKNOWN\",\"message\":\"manifest unknown\"}]}"));
 
     private final ServerSocket server;
     private final CountDownLatch closed = new CountDownLatch(1);
-    private final CountDownLatch slowAsked = new CountDownLatch(1);
-    private final AtomicInteger asked = new AtomicInteger();
+    private final CountDownLatch slowRequested = new CountDownLatch(1);
+    private final AtomicInteger requestCount = new AtomicInteger();
     /** Keyed by the path below `/v2/`. */
     private final Map<String, Content> contents = new ConcurrentHashMap<>();
 
@@ -60,8 +60,8 @@ final class FakeRegistry implements AutoCloseable {
     }
 
     /** Waits until a request for a slow repository has arrived. */
-    void awaitSlowAsked() throws InterruptedException {
-        slowAsked.await();
+    void awaitSlowRequest() throws InterruptedException {
+        slowRequested.await();
     }
 
     /**
@@ -85,26 +85,26 @@ final class FakeRegistry implements AutoCloseable {
                         .getBytes(StandardCharsets.UTF_8);
         contents.put(repository + "/blobs/" + digest(layer), blob(layer));
         contents.put(repository + "/blobs/" + digest(config), blob(config));
-        Content described = new Content("application/vnd.docker.distribution.manifest.v2+json",
+        Content manifestContent = new Content("application/vnd.docker.distribution.manifest.v2+json",
                 ByteString.copyFrom(manifest));
-        contents.put(repository + "/manifests/1", described);
-        contents.put(repository + "/manifests/" + digest(manifest), described);
+        contents.put(repository + "/manifests/1", manifestContent);
+        contents.put(repository + "/manifests/" + digest(manifest), manifestContent);
         return digest(manifest);
     }
 
-    private static byte[] answer(String status, String json) {
+    private static byte[] response(String status, String json) {
         return ("HTTP/1.1 " + status + "\r\nContent-Type: application/json\r\nConnection: close\r\nContent-Length: "
                 + json.length() + "\r\n\r\n" + json).getBytes(StandardCharsets.US_ASCII);
     }
 
     /** Sets whether all requests are rejected with status 429. */
-    void busy(boolean is) {
-        busy = is;
+    void setBusy(boolean value) {
+        busy = value;
     }
 
     /** Returns the number of requests so far. */
-    int asked() {
-        return asked.get();
+    int requestCount() {
+        return requestCount.get();
     }
 
     @Override
@@ -126,24 +126,24 @@ final class FakeRegistry implements AutoCloseable {
 
     private void serve(Socket connection) {
         try (connection) {
-            BufferedReader lines = new BufferedReader(
+            BufferedReader reader = new BufferedReader(
                     new InputStreamReader(connection.getInputStream(), StandardCharsets.ISO_8859_1));
-            lines.mark(1);
-            if (lines.read() == TLS_HANDSHAKE) {
+            reader.mark(1);
+            if (reader.read() == TLS_HANDSHAKE) {
                 connection.getOutputStream().write(NO_TLS);
                 return;
             }
-            lines.reset();
-            String request = lines.readLine();
+            reader.reset();
+            String request = reader.readLine();
             if (request == null) {
                 return;
             }
-            asked.incrementAndGet();
+            requestCount.incrementAndGet();
             if (request.contains("/slow/")) {
-                slowAsked.countDown();
+                slowRequested.countDown();
                 closed.await();
             }
-            connection.getOutputStream().write(busy ? TOO_MANY : answer(request));
+            connection.getOutputStream().write(busy ? TOO_MANY_REQUESTS : response(request));
         } catch (IOException e) {
             // The engine closed the connection.
         } catch (InterruptedException e) {
@@ -151,22 +151,22 @@ final class FakeRegistry implements AutoCloseable {
         }
     }
 
-    private byte[] answer(String request) throws IOException {
-        String[] words = request.split(" ", -1);
-        String path = words[1].substring("/v2/".length());
+    private byte[] response(String request) throws IOException {
+        String[] parts = request.split(" ", -1);
+        String path = parts[1].substring("/v2/".length());
         boolean ping = path.isEmpty();
-        Content content = contents.getOrDefault(path, ping ? NOTHING : UNKNOWN);
+        Content content = contents.getOrDefault(path, ping ? EMPTY : MANIFEST_UNKNOWN);
         byte[] bytes = content.bytes().toByteArray();
-        ByteArrayOutputStream answer = new ByteArrayOutputStream();
-        String head = "HTTP/1.1 " + (content.equals(UNKNOWN) ? "404 Not Found" : "200 OK") + "\r\nContent-Type: "
+        ByteArrayOutputStream response = new ByteArrayOutputStream();
+        String head = "HTTP/1.1 " + (content.equals(MANIFEST_UNKNOWN) ? "404 Not Found" : "200 OK") + "\r\nContent-Type: "
                 + content.type()
                 + "\r\nDocker-Content-Digest: " + digest(bytes) + "\r\nConnection: close\r\nContent-Length: "
                 + bytes.length + "\r\n\r\n";
-        answer.writeBytes(head.getBytes(StandardCharsets.UTF_8));
-        if (!words[0].equals("HEAD")) {
-            answer.writeBytes(bytes);
+        response.writeBytes(head.getBytes(StandardCharsets.UTF_8));
+        if (!parts[0].equals("HEAD")) {
+            response.writeBytes(bytes);
         }
-        return answer.toByteArray();
+        return response.toByteArray();
     }
 
     private static Content blob(byte[] bytes) {
@@ -174,11 +174,11 @@ final class FakeRegistry implements AutoCloseable {
     }
 
     private static byte[] gzip(byte[] bytes) throws IOException {
-        ByteArrayOutputStream packed = new ByteArrayOutputStream();
-        try (GZIPOutputStream gzip = new GZIPOutputStream(packed)) {
+        ByteArrayOutputStream compressed = new ByteArrayOutputStream();
+        try (GZIPOutputStream gzip = new GZIPOutputStream(compressed)) {
             gzip.write(bytes);
         }
-        return packed.toByteArray();
+        return compressed.toByteArray();
     }
 
     private static String digest(byte[] bytes) {

@@ -26,7 +26,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Timeout(60)
 class MirroredImagesTest {
 
-    private static final Duration SOON = Duration.ofSeconds(20);
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
     private static final Optional<StoredLogin> LOGIN = Optional.of(new StoredLogin("me", "pass", ""));
 
     private final List<String> logins = new CopyOnWriteArrayList<>();
@@ -44,11 +44,11 @@ class MirroredImagesTest {
             exchange.getResponseHeaders().add("Api-Version", version);
             exchange.getResponseHeaders().add("Content-Type", "application/json");
             boolean known = path.endsWith("/_ping") || path.endsWith("/info");
-            byte[] answer = (known
+            byte[] response = (known
                     ? "{\"RegistryConfig\": {\"Mirrors\": [" + mirrors + "]}}"
                     : "{\"message\": \"manifest unknown: manifest unknown\"}").getBytes(StandardCharsets.UTF_8);
-            exchange.sendResponseHeaders(known ? 200 : 404, answer.length);
-            exchange.getResponseBody().write(answer);
+            exchange.sendResponseHeaders(known ? 200 : 404, response.length);
+            exchange.getResponseBody().write(response);
             exchange.close();
         });
         engine.start();
@@ -73,21 +73,21 @@ class MirroredImagesTest {
             1.43 | "http://127.0.0.1:1/" | 127.0.0.1:1/web:1 | IMAGE          | No such image: 127.0.0.1:1/web:1
             1.44 | "http://127.0.0.1:1/" | web:1             | IMAGE          | No such image: web:1
             """)
-    void whatAMirrorLacksMayBePulledAllTheSame(String engineVersion, String engineMirrors, String image,
-            ContainerRuntimeException.Kind kind, String words) {
+    void aTagMissingFromAMirrorIsNotAnImageFailureOnOlderEngines(String engineVersion, String engineMirrors, String image,
+            ContainerRuntimeException.Kind kind, String messagePrefix) {
         version = engineVersion;
         mirrors = engineMirrors;
         assertThatExceptionOfType(ContainerRuntimeException.class)
-                .isThrownBy(() -> runtime.resolveDigest(image, LOGIN, SOON))
-                .withMessageStartingWith(words).extracting(ContainerRuntimeException::kind).isEqualTo(kind);
+                .isThrownBy(() -> runtime.resolveDigest(image, LOGIN, TIMEOUT))
+                .withMessageStartingWith(messagePrefix).extracting(ContainerRuntimeException::kind).isEqualTo(kind);
     }
 
     /** Engines with the containerd image store use a login only for the registry that the login names. */
     @Test
-    void aLoginNamesItsRegistryAsEnginesKnowIt() {
+    void aLoginUsesTheRegistryAddressThatEnginesExpect() {
         version = "1.43";
         assertThatExceptionOfType(ContainerRuntimeException.class)
-                .isThrownBy(() -> runtime.resolveDigest("web:1", LOGIN, SOON));
+                .isThrownBy(() -> runtime.resolveDigest("web:1", LOGIN, TIMEOUT));
         assertThat(new String(Base64.getUrlDecoder().decode(logins.getFirst()), StandardCharsets.UTF_8))
                 .contains("\"serveraddress\":\"https://index.docker.io/v1/\"");
     }

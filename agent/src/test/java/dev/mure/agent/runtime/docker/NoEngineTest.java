@@ -13,13 +13,13 @@ import org.junit.jupiter.api.Test;
 class NoEngineTest {
 
     @Test
-    void aManagerIsNotTakenForAnEngine() throws Exception {
+    void rejectsAManagerAsAnEngine() throws Exception {
         HttpServer manager = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         manager.createContext("/", exchange -> {
-            byte[] answer = "{\"Platform\":{\"Name\":\"Mure\"},\"Version\":\"1\"}".getBytes(StandardCharsets.UTF_8);
+            byte[] response = "{\"Platform\":{\"Name\":\"Mure\"},\"Version\":\"1\"}".getBytes(StandardCharsets.UTF_8);
             exchange.getResponseHeaders().add("Content-Type", "application/json");
-            exchange.sendResponseHeaders(200, answer.length);
-            exchange.getResponseBody().write(answer);
+            exchange.sendResponseHeaders(200, response.length);
+            exchange.getResponseBody().write(response);
             exchange.close();
         });
         manager.start();

@@ -19,9 +19,9 @@ final class PasswordRegistry implements AutoCloseable {
     static final String USER = "me";
     /** Chosen so that the auth header contains a plus or a slash unless it uses URL-safe Base64. */
     static final String PASSWORD = "a>>>b???c>>>d???~~~";
-    private static final String HASH = "$2y$05$abcdefghijklmnopqrstuuNVXGaLYLQAVAYUR4orGBE6nEpOm8RSm";
+    private static final String PASSWORD_HASH = "$2y$05$abcdefghijklmnopqrstuuNVXGaLYLQAVAYUR4orGBE6nEpOm8RSm";
 
-    private static final String PROGRAM = "/usr/bin/docker-registry";
+    private static final String EXECUTABLE = "/usr/bin/docker-registry";
 
     private final Path directory;
     private final int port;
@@ -32,12 +32,12 @@ final class PasswordRegistry implements AutoCloseable {
      * {@code -Dmure.docker=required}.
      */
     static PasswordRegistry startOrSkip() throws IOException {
-        if (!Files.isExecutable(Path.of(PROGRAM))) {
-            String why = PROGRAM + " is not installed";
+        if (!Files.isExecutable(Path.of(EXECUTABLE))) {
+            String message = EXECUTABLE + " is not installed";
             if (System.getProperty("mure.docker", "auto").equals("required")) {
-                fail(why);
+                fail(message);
             }
-            Assumptions.abort(why);
+            Assumptions.abort(message);
         }
         return new PasswordRegistry();
     }
@@ -45,7 +45,7 @@ final class PasswordRegistry implements AutoCloseable {
     private PasswordRegistry() throws IOException {
         directory = Files.createTempDirectory("mure-registry");
         port = freePort();
-        Files.writeString(directory.resolve("users"), USER + ":" + HASH + "\n");
+        Files.writeString(directory.resolve("users"), USER + ":" + PASSWORD_HASH + "\n");
         Path config = Files.writeString(directory.resolve("config.yml"), """
                 version: 0.1
                 log: {level: error, accesslog: {disabled: true}}
@@ -53,10 +53,10 @@ final class PasswordRegistry implements AutoCloseable {
                 http: {addr: "127.0.0.1:%2$d"}
                 auth: {htpasswd: {realm: test, path: %1$s/users}}
                 """.formatted(directory, port));
-        process = new ProcessBuilder(PROGRAM, "serve", config.toString()).redirectErrorStream(true)
+        process = new ProcessBuilder(EXECUTABLE, "serve", config.toString()).redirectErrorStream(true)
                 .redirectOutput(directory.resolve("log").toFile())
                 .start();
-        await().until(this::answers);
+        await().until(this::isListening);
     }
 
     private static int freePort() throws IOException {
@@ -65,7 +65,7 @@ final class PasswordRegistry implements AutoCloseable {
         }
     }
 
-    private boolean answers() throws IOException {
+    private boolean isListening() throws IOException {
         if (!process.isAlive()) {
             throw new IllegalStateException("docker-registry ended: " + Files.readString(directory.resolve("log")));
         }

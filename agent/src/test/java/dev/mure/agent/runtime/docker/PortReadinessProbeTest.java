@@ -14,9 +14,9 @@ import org.junit.jupiter.api.io.TempDir;
 class PortReadinessProbeTest {
 
     private static final Instant STARTED = Instant.parse("2026-11-23T10:00:00Z");
-    private static final String HEAD =
+    private static final String HEADER =
             "  sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid\n";
-    private static final String ENGINES_NAMES =
+    private static final String ENGINE_DNS =
             "   0: 0B00007F:9C41 00000000:0000 0A 00000000:00000000 00:00000000     0\n";
     private static final String SERVER = "   1: 00000000:18EB 00000000:0000 0A 00000000:00000000 00:00000000     0\n";
     private static final String CLIENT = "   1: 0200A8C0:A0F2 0300A8C0:18EB 01 00000000:00000000 00:00000000     0\n";
@@ -29,16 +29,16 @@ class PortReadinessProbeTest {
     private Path proc;
 
     @Test
-    void aServerIsAwaitedUntilItListensWhereOthersReachIt() throws Exception {
-        assertThat(isAwaited(HEAD + ENGINES_NAMES, HEAD)).isTrue();
-        assertThat(isAwaited(HEAD + ENGINES_NAMES + CLIENT, HEAD + LOOPBACK_6)).isTrue();
-        assertThat(isAwaited(HEAD + ENGINES_NAMES + SERVER, HEAD)).isFalse();
-        assertThat(isAwaited(HEAD, HEAD + SERVER_6)).isFalse();
+    void waitsUntilTheServerListensOnANonLoopbackAddress() throws Exception {
+        assertThat(isAwaited(HEADER + ENGINE_DNS, HEADER)).isTrue();
+        assertThat(isAwaited(HEADER + ENGINE_DNS + CLIENT, HEADER + LOOPBACK_6)).isTrue();
+        assertThat(isAwaited(HEADER + ENGINE_DNS + SERVER, HEADER)).isFalse();
+        assertThat(isAwaited(HEADER, HEADER + SERVER_6)).isFalse();
     }
 
     @Test
-    void nobodyWaitsForEverOrWithoutNeed() throws Exception {
-        sockets(HEAD, HEAD);
+    void waitsOnlyWhenNeededAndOnlyUntilTheTimeout() throws Exception {
+        writeSocketTables(HEADER, HEADER);
         assertThat(isAwaited(container("shop", "{\"80/tcp\": {}}", ""), STARTED.plusSeconds(9))).isTrue();
         assertThat(isAwaited(container("shop", "{\"80/tcp\": {}}", ""), STARTED.plusSeconds(11))).isFalse();
         assertThat(isAwaited(container("bridge", "{\"80/tcp\": {}}", ""), STARTED)).isFalse();
@@ -50,13 +50,13 @@ class PortReadinessProbeTest {
     }
 
     @Test
-    void anEngineWhoseProcessesCantBeSeenIsBelieved() throws Exception {
+    void doesNotWaitIfTheContainerProcessIsNotVisible() throws Exception {
         assertThat(isAwaited(container("shop", "{\"80/tcp\": {}}", ""), STARTED)).isFalse();
     }
 
     @Test
-    void aPortThatIsExposedOnlyByPublishingItDoesNotHoldTheTask() throws Exception {
-        sockets(HEAD, HEAD);
+    void doesNotWaitForAPortExposedOnlyByPublishing() throws Exception {
+        writeSocketTables(HEADER, HEADER);
         InspectContainerResponse published = DockerClientConfig.getDefaultObjectMapper().readValue("""
                 {"State": {"Status": "running", "Pid": 7, "StartedAt": "%s"}, "Image": "sha256:1",
                  "NetworkSettings": {"Networks": {"shop": {}}},
@@ -72,7 +72,7 @@ class PortReadinessProbeTest {
     }
 
     private boolean isAwaited(String tcp, String tcp6) throws Exception {
-        sockets(tcp, tcp6);
+        writeSocketTables(tcp, tcp6);
         return isAwaited(container("shop", "{\"80/tcp\": {}}", ""), STARTED);
     }
 
@@ -80,7 +80,7 @@ class PortReadinessProbeTest {
         return new PortReadinessProbe(proc, _ -> null).isAwaitingListen(container, now);
     }
 
-    private void sockets(String tcp, String tcp6) throws Exception {
+    private void writeSocketTables(String tcp, String tcp6) throws Exception {
         Path net = Files.createDirectories(proc.resolve("7/net"));
         Files.writeString(net.resolve("tcp"), tcp);
         Files.writeString(net.resolve("tcp6"), tcp6);

@@ -28,10 +28,10 @@ final class PrivateEngine {
      */
     static final String IMAGE = "mure-test/shell:1";
     /** Like {@link #IMAGE}, with the health check of {@link ContainerRuntimeContract}. */
-    static final String CHECKED_IMAGE = "mure-test/checked:1";
+    static final String IMAGE_WITH_HEALTH_CHECK = "mure-test/checked:1";
 
     private static final String IP = "ip";
-    private static final Duration START_LIMIT = Duration.ofSeconds(60);
+    private static final Duration START_TIMEOUT = Duration.ofSeconds(60);
 
     private static final String NO_BRIDGE = "none";
 
@@ -74,13 +74,13 @@ final class PrivateEngine {
     }
 
     private static void skipIfImpossible() {
-        Optional<String> obstacle = obstacle();
-        if (obstacle.isPresent()) {
-            String why = "needs a private dockerd: " + obstacle.get();
+        Optional<String> problem = missingPrerequisite();
+        if (problem.isPresent()) {
+            String message = "needs a private dockerd: " + problem.get();
             if (System.getProperty("mure.docker", "auto").equals("required")) {
-                fail(why);
+                fail(message);
             }
-            Assumptions.abort(why);
+            Assumptions.abort(message);
         }
     }
 
@@ -91,7 +91,7 @@ final class PrivateEngine {
             engine.importImage();
             return engine;
         } catch (Exception | Error e) {
-            engine.halt();
+            engine.stopAndDelete();
             throw e;
         }
     }
@@ -101,9 +101,9 @@ final class PrivateEngine {
     }
 
     /** Runs the Docker CLI against this engine and returns its output. */
-    String docker(String... words) throws IOException, InterruptedException {
+    String docker(String... args) throws IOException, InterruptedException {
         List<String> command = new ArrayList<>(List.of("docker", "-H", address()));
-        command.addAll(List.of(words));
+        command.addAll(List.of(args));
         return run(command);
     }
 
@@ -127,23 +127,23 @@ final class PrivateEngine {
 
     /** Suspends containerd, so that it does not respond until {@link #resume}. */
     void hang() throws IOException, InterruptedException {
-        run(List.of("kill", "-STOP", Long.toString(containerd())));
+        run(List.of("kill", "-STOP", Long.toString(containerdPid())));
     }
 
-    void goOn() throws IOException, InterruptedException {
-        run(List.of("kill", "-CONT", Long.toString(containerd())));
+    void resume() throws IOException, InterruptedException {
+        run(List.of("kill", "-CONT", Long.toString(containerdPid())));
     }
 
-    private long containerd() throws IOException {
+    private long containerdPid() throws IOException {
         return Long.parseLong(Files.readString(directory.resolve("exec/containerd/containerd.pid")).strip());
     }
 
     /** Kills the engine to simulate a crash, and restarts it on the same data. */
     void crashAndRestart() throws Exception {
-        long containerd = containerd();
+        long containerdPid = containerdPid();
         daemon.destroyForcibly().waitFor();
         // Wait for containerd to die with its parent, so that the new engine does not consider it alive.
-        await().atMost(START_LIMIT).until(() -> ProcessHandle.of(containerd).filter(ProcessHandle::isAlive).isEmpty());
+        await().atMost(START_TIMEOUT).until(() -> ProcessHandle.of(containerdPid).filter(ProcessHandle::isAlive).isEmpty());
         daemon = launch();
         awaitReady();
     }
@@ -151,7 +151,7 @@ final class PrivateEngine {
     /** Stops the engine gracefully and starts it again, as a service manager does. */
     void restart() throws IOException, InterruptedException {
         daemon.destroy();
-        if (!daemon.waitFor(START_LIMIT.toSeconds(), TimeUnit.SECONDS)) {
+        if (!daemon.waitFor(START_TIMEOUT.toSeconds(), TimeUnit.SECONDS)) {
             throw new IOException("dockerd does not end");
         }
         daemon = launch();
@@ -159,13 +159,13 @@ final class PrivateEngine {
     }
 
     void stop() throws IOException, InterruptedException {
-        halt();
+        stopAndDelete();
         if (!bridge.equals(NO_BRIDGE)) {
             run(List.of(IP, "link", "delete", bridge));
         }
     }
 
-    private void halt() throws IOException, InterruptedException {
+    private void stopAndDelete() throws IOException, InterruptedException {
         daemon.destroy();
         if (!daemon.waitFor(30, TimeUnit.SECONDS)) {
             daemon.destroyForcibly().waitFor();
@@ -178,17 +178,17 @@ final class PrivateEngine {
         }
     }
 
-    private static Optional<String> obstacle() {
+    private static Optional<String> missingPrerequisite() {
         if (!System.getProperty("user.name").equals("root")) {
             return Optional.of("not root");
         }
         return Stream.of("dockerd", "docker", "tar", "ldd", IP)
-                .filter(program -> find(program).isEmpty())
+                .filter(program -> findExecutable(program).isEmpty())
                 .findFirst()
                 .map(missing -> missing + " is not installed");
     }
 
-    private static Optional<Path> find(String program) {
+    private static Optional<Path> findExecutable(String program) {
         return Stream
                 .concat(Stream.of(System.getenv("PATH").split(File.pathSeparator, -1)), Stream.of("/usr/sbin", "/sbin"))
                 .map(path -> Path.of(path, program))
@@ -198,7 +198,7 @@ final class PrivateEngine {
 
     private Process launch() throws IOException {
         Files.deleteIfExists(directory.resolve("pid"));
-        List<String> command = new ArrayList<>(List.of(find("dockerd").orElseThrow().toString(), "-H", address(),
+        List<String> command = new ArrayList<>(List.of(findExecutable("dockerd").orElseThrow().toString(), "-H", address(),
                 "--data-root", directory.resolve("data").toString(), "--exec-root",
                 directory.resolve("exec").toString(),
                 "--pidfile", directory.resolve("pid").toString(), "--bridge", bridge, "--iptables=false",
@@ -211,7 +211,7 @@ final class PrivateEngine {
 
     private void awaitReady() {
         try (DockerRuntime probe = new DockerRuntime(address())) {
-            await().atMost(START_LIMIT).pollInterval(Duration.ofMillis(50)).until(() -> {
+            await().atMost(START_TIMEOUT).pollInterval(Duration.ofMillis(50)).until(() -> {
                 if (!daemon.isAlive()) {
                     throw new IllegalStateException("dockerd ended: " + Files.readString(directory.resolve("log")));
                 }
@@ -238,11 +238,11 @@ final class PrivateEngine {
     private void importImage() throws IOException, InterruptedException {
         Path root = Files.createDirectories(directory.resolve("image"));
         for (String program : List.of("sh", "sleep", "stty")) {
-            Path file = find(program).orElseThrow().toRealPath();
+            Path file = findExecutable(program).orElseThrow().toRealPath();
             copy(file, root.resolve("bin").resolve(program));
-            for (String word : run(List.of("ldd", file.toString())).split("\\s+", -1)) {
-                if (word.startsWith("/")) {
-                    copy(Path.of(word).toRealPath(), root.resolve(word.substring(1)));
+            for (String token : run(List.of("ldd", file.toString())).split("\\s+", -1)) {
+                if (token.startsWith("/")) {
+                    copy(Path.of(token).toRealPath(), root.resolve(token.substring(1)));
                 }
             }
         }
@@ -250,8 +250,8 @@ final class PrivateEngine {
         run(List.of("tar", "-C", root.toString(), "-cf", archive.toString(), "."));
         run(List.of("docker", "-H", address(), "import", "-c", "ENV PATH=/bin", archive.toString(), IMAGE));
         run(List.of("docker", "-H", address(), "import", "-c", "ENV PATH=/bin", "-c",
-                "HEALTHCHECK --interval=100ms --retries=2 CMD " + ContainerRuntimeContract.CHECK, archive.toString(),
-                CHECKED_IMAGE));
+                "HEALTHCHECK --interval=100ms --retries=2 CMD " + ContainerRuntimeContract.HEALTH_CHECK, archive.toString(),
+                IMAGE_WITH_HEALTH_CHECK));
     }
 
     private static void copy(Path from, Path to) throws IOException {

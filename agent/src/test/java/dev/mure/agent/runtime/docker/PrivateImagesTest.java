@@ -46,13 +46,13 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("long-2")
 class PrivateImagesTest {
 
-    private static final Duration LIMIT = Duration.ofSeconds(20);
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
     private static final StoredLogin LOGIN = new StoredLogin(PasswordRegistry.USER, PasswordRegistry.PASSWORD, "");
-    private static final String OWN = Architecture.normalize(Platform.architecture());
-    private static final StoredLogin WRONG = new StoredLogin(PasswordRegistry.USER, "wrong", "");
+    private static final String HOST_ARCHITECTURE = Architecture.normalize(Platform.architecture());
+    private static final StoredLogin WRONG_LOGIN = new StoredLogin(PasswordRegistry.USER, "wrong", "");
 
     @TempDir
-    private static Path user;
+    private static Path dockerConfig;
     private static PrivateEngine engine;
     private static PasswordRegistry registry;
     private static DockerRuntime runtime;
@@ -64,7 +64,7 @@ class PrivateImagesTest {
         engine = PrivateEngine.startOrSkip();
         registry = PasswordRegistry.startOrSkip();
         runtime = new DockerRuntime(engine.address());
-        engine.docker("--config", user.toString(), "login", "-u", PasswordRegistry.USER, "-p",
+        engine.docker("--config", dockerConfig.toString(), "login", "-u", PasswordRegistry.USER, "-p",
                 PasswordRegistry.PASSWORD,
                 registry.name());
     }
@@ -83,22 +83,22 @@ class PrivateImagesTest {
     }
 
     @BeforeEach
-    void name() {
+    void chooseRepository() {
         repository = registry.name() + "/team/" + UUID.randomUUID();
     }
 
     /** Points the tag `1` to a new image that exists only in the registry, and returns its digest. */
     private String push(String label) throws Exception {
         engine.importImage(repository + ":1", label);
-        engine.docker("--config", user.toString(), "push", repository + ":1");
+        engine.docker("--config", dockerConfig.toString(), "push", repository + ":1");
         String digest = engine.docker("inspect", "-f", "{{index .RepoDigests 0}}", repository + ":1").strip();
         engine.docker("rmi", repository + ":1");
         return ImageName.parse(digest).digest().orElseThrow();
     }
 
-    private ExistingContainer prepare(DockerRuntime on, Optional<String> digest, Optional<StoredLogin> login)
+    private ExistingContainer prepare(DockerRuntime target, Optional<String> digest, Optional<StoredLogin> login)
             throws Exception {
-        return on.prepare(new NodeScope("cluster", "node"), new ContainerRequest("task" + UUID.randomUUID(), "service",
+        return target.prepare(new NodeScope("cluster", "node"), new ContainerRequest("task" + UUID.randomUUID(), "service",
                 "web", 1, 1,
                 TaskSpec.newBuilder()
                         .setContainer(ContainerSpec.newBuilder().setImage(repository + ":1").addArgs("true"))
@@ -107,7 +107,7 @@ class PrivateImagesTest {
     }
 
     @Test
-    void theLoginOfTheServiceGetsTheImage() throws Exception {
+    void pullsWithTheLoginOfTheService() throws Exception {
         String json = "{\"username\":\"me\",\"password\":\"" + PasswordRegistry.PASSWORD + "\"";
         assertThat(Base64.getEncoder().encodeToString(json.getBytes(StandardCharsets.UTF_8))).containsPattern("[+/]");
         String digest = push("first");
@@ -115,46 +115,46 @@ class PrivateImagesTest {
     }
 
     @Test
-    void withoutOneTheNodesOwnLoginDoes() throws Exception {
+    void fallsBackToTheLoginOfTheNode() throws Exception {
         String digest = push("first");
-        try (DockerRuntime own =
-                new DockerRuntime(engine.address(), DockerLogins.of(Map.of("DOCKER_CONFIG", user.toString())),
+        try (DockerRuntime withNodeLogins =
+                new DockerRuntime(engine.address(), DockerLogins.of(Map.of("DOCKER_CONFIG", dockerConfig.toString())),
                         DockerFiles.NONE,
                         PulledImages.inMemory())) {
-            assertThat(prepare(own, Optional.empty(), Optional.empty()).imageDigest()).contains(digest);
+            assertThat(prepare(withNodeLogins, Optional.empty(), Optional.empty()).imageDigest()).contains(digest);
         }
     }
 
     @Test
-    void saysWhereALoginIsMissing(@TempDir Path broken) throws Exception {
+    void reportsAMissingLogin(@TempDir Path brokenConfig) throws Exception {
         push("first");
         String hint = "run 'docker login " + registry.name() + "', then 'mure service update --with-registry-auth'";
         assertFails(runtime, Optional.empty(), "no login for registry " + registry.name() + ", which requires one for "
                 + repository + ":1: " + hint);
-        Files.writeString(broken.resolve("config.json"), "{");
-        try (DockerRuntime own =
-                new DockerRuntime(engine.address(), DockerLogins.of(Map.of("DOCKER_CONFIG", broken.toString())),
+        Files.writeString(brokenConfig.resolve("config.json"), "{");
+        try (DockerRuntime withNodeLogins =
+                new DockerRuntime(engine.address(), DockerLogins.of(Map.of("DOCKER_CONFIG", brokenConfig.toString())),
                         DockerFiles.NONE,
                         PulledImages.inMemory())) {
-            assertFails(own, Optional.empty(), hint + " (" + broken.resolve("config.json") + ": it is not a valid Docker config file");
+            assertFails(withNodeLogins, Optional.empty(), hint + " (" + brokenConfig.resolve("config.json") + ": it is not a valid Docker config file");
         }
     }
 
     @Test
-    void saysWhoseLoginIsRefused() throws Exception {
+    void reportsWhichLoginWasRejected() throws Exception {
         push("first");
-        assertFails(runtime, Optional.of(WRONG), "registry " + registry.name() + " refuses " + repository
+        assertFails(runtime, Optional.of(WRONG_LOGIN), "registry " + registry.name() + " refuses " + repository
                 + ":1 to the login of me (");
     }
 
     @Test
-    void saysWhereATagIsMissing() {
+    void reportsAMissingTag() {
         assertFails(runtime, Optional.of(LOGIN), "No such image: " + repository + ":1 (pull failed: ");
     }
 
-    private void assertFails(DockerRuntime on, Optional<StoredLogin> login, String message) {
+    private void assertFails(DockerRuntime target, Optional<StoredLogin> login, String message) {
         assertThatExceptionOfType(ContainerRuntimeException.class)
-                .isThrownBy(() -> prepare(on, Optional.empty(), login))
+                .isThrownBy(() -> prepare(target, Optional.empty(), login))
                 .satisfies(failure -> assertThat(failure.reason()).contains(message)
                         .doesNotContain(PasswordRegistry.PASSWORD, "\n"))
                 .extracting(ContainerRuntimeException::kind)
@@ -162,12 +162,12 @@ class PrivateImagesTest {
     }
 
     @Test
-    void aRevisionsImageThatWasTidiedUpIsPulledAgain() throws Exception {
+    void pullsARemovedImageOfARevisionAgain() throws Exception {
         String first = push("first");
-        ExistingContainer before = prepare(runtime, Optional.of(first), Optional.of(LOGIN));
+        ExistingContainer earlier = prepare(runtime, Optional.of(first), Optional.of(LOGIN));
         String second = push("second");
         assertThat(prepare(runtime, Optional.of(second), Optional.of(LOGIN)).imageDigest()).contains(second);
-        runtime.remove(before.container());
+        runtime.remove(earlier.container());
         engine.docker("rmi", repository + "@" + first);
         assertThat(engine.docker("images", "--digests")).doesNotContain(first);
 
@@ -176,14 +176,14 @@ class PrivateImagesTest {
 
     /** Only images that this node pulled and that no container uses are removed; tags added by others remain. */
     @Test
-    void removesImagesThatItPulled(@TempDir Path state) throws Exception {
-        String others = repository + "/others:1";
-        engine.importImage(others, "others");
+    void removesOnlyUnusedImagesThatItPulled(@TempDir Path state) throws Exception {
+        String foreignImage = repository + "/others:1";
+        engine.importImage(foreignImage, "others");
         String first = push("first");
         ContainerRef container;
-        try (DockerRuntime before = new DockerRuntime(engine.address(), DockerLogins.NONE, DockerFiles.NONE,
+        try (DockerRuntime earlier = new DockerRuntime(engine.address(), DockerLogins.NONE, DockerFiles.NONE,
                 state.resolve("pulled"), Optional.empty())) {
-            container = prepare(before, Optional.empty(), Optional.of(LOGIN)).container();
+            container = prepare(earlier, Optional.empty(), Optional.of(LOGIN)).container();
         }
         String byTag = repository + ":1@" + first;
         String second = push("second");
@@ -194,7 +194,7 @@ class PrivateImagesTest {
             ImageStore images = later.images();
             assertThat(images.pulled()).containsExactly(byTag, byDigest);
             assertThat(images.remove(byTag)).isFalse();
-            assertThat(images.remove(others)).isFalse();
+            assertThat(images.remove(foreignImage)).isFalse();
             assertThat(images.remove(byDigest)).isTrue();
             engine.docker("tag", engine.docker("inspect", "-f", "{{.Image}}", container.id()).strip(),
                     repository + "/mine:1");
@@ -203,55 +203,55 @@ class PrivateImagesTest {
             assertThat(images.pulled()).isEmpty();
             assertThat(engine.docker("images", "--format", "{{.Repository}}:{{.Tag}}").lines()
                     .filter(line -> line.startsWith(repository)))
-                    .containsExactlyInAnyOrder(others, repository + "/mine:1");
+                    .containsExactlyInAnyOrder(foreignImage, repository + "/mine:1");
         }
         assertThat(Files.readString(state.resolve("pulled"))).isEmpty();
     }
 
     @Test
-    void aTagIsLookedUpInItsRegistry() throws Exception {
+    void resolvesATagAtItsRegistry() throws Exception {
         String first = push("first");
-        assertThat(lookUp(Optional.of(LOGIN))).contains(first);
+        assertThat(resolveDigest(Optional.of(LOGIN))).contains(first);
         prepare(runtime, Optional.empty(), Optional.of(LOGIN));
         String second = push("second");
         assertThat(second).isNotEqualTo(first);
-        assertThat(lookUp(Optional.of(LOGIN))).contains(second);
+        assertThat(resolveDigest(Optional.of(LOGIN))).contains(second);
     }
 
     @Test
-    void anImageThatCameFromNoRegistryGoesByItsName() throws Exception {
+    void doesNotResolveALocalImageToADigest() throws Exception {
         push("theirs");
         engine.importImage(repository + ":1", "ours");
-        assertThat(lookUp(Optional.of(LOGIN))).isEmpty();
+        assertThat(resolveDigest(Optional.of(LOGIN))).isEmpty();
     }
 
     @Test
-    void describesAnImageThatOnlyTheRegistryHasWithoutPullingIt() throws Exception {
+    void describesARemoteImageWithoutPullingIt() throws Exception {
         pushFor("arm64", "1");
         assertThat(describePushed()).isEqualTo(details("/arm64", "arm64"));
         assertThat(engine.docker("images", "-q", repository)).isEmpty();
     }
 
     @Test
-    void anIndexHasAllItsPlatformsEvenWhereTheEngineHasACopy() throws Exception {
-        pushIndex("s390x", OWN);
-        assertThat(describePushed().getVolumesList()).containsExactly('/' + OWN);
-        engine.docker("--config", user.toString(), "pull", repository + ":1");
+    void listsAllPlatformsOfAnIndexDespiteALocalCopy() throws Exception {
+        pushIndex("s390x", HOST_ARCHITECTURE);
+        assertThat(describePushed().getVolumesList()).containsExactly('/' + HOST_ARCHITECTURE);
+        engine.docker("--config", dockerConfig.toString(), "pull", repository + ":1");
         try (DockerRuntime uncached = new DockerRuntime(engine.address())) {
-            String pinned = repository + ":1@" + lookUp(Optional.of(LOGIN)).orElseThrow();
-            assertThat(uncached.describeImage(pinned, Optional.of(LOGIN), LIMIT).orElseThrow().getPlatformsList())
-                    .extracting(ImagePlatform::getArchitecture).containsExactlyInAnyOrder("s390x", OWN);
+            String pinned = repository + ":1@" + resolveDigest(Optional.of(LOGIN)).orElseThrow();
+            assertThat(uncached.describeImage(pinned, Optional.of(LOGIN), TIMEOUT).orElseThrow().getPlatformsList())
+                    .extracting(ImagePlatform::getArchitecture).containsExactlyInAnyOrder("s390x", HOST_ARCHITECTURE);
         }
     }
 
     @Test
-    void describesAnImageThatWasLoadedByHand() throws Exception {
-        assertThat(runtime.describeImage(repository + ":1", Optional.empty(), LIMIT)).isEmpty();
+    void describesAManuallyLoadedImage() throws Exception {
+        assertThat(runtime.describeImage(repository + ":1", Optional.empty(), TIMEOUT)).isEmpty();
         engine.loadImage(repository + ":1", "s390x", "/data");
-        assertThat(runtime.describeImage(repository + ":1", Optional.empty(), LIMIT))
+        assertThat(runtime.describeImage(repository + ":1", Optional.empty(), TIMEOUT))
                 .contains(details("/data", "s390x"));
         ExistingContainer container = prepare(runtime, Optional.empty(), Optional.empty());
-        assertThat(runtime.describeImageOf(container.container(), LIMIT)).contains(details("/data", "s390x"));
+        assertThat(runtime.describeImageOf(container.container(), TIMEOUT)).contains(details("/data", "s390x"));
     }
 
     @Test
@@ -260,7 +260,7 @@ class PrivateImagesTest {
         RegistryAccess access =
                 new RegistryAccess(ImageName.parse(repository + ":1"), Optional.of(LOGIN), true, "");
         try (EngineConnection connection = new EngineConnection(engine.address())) {
-            ImagePuller puller = new ImagePuller(connection, LIMIT, new Emulators(binfmt));
+            ImagePuller puller = new ImagePuller(connection, TIMEOUT, new Emulators(binfmt));
             assertThatExceptionOfType(ContainerRuntimeException.class).isThrownBy(() -> puller.pull(access, _ -> {}))
                     .withMessageContaining("no matching manifest");
             Files.writeString(binfmt.resolve("status"), "enabled\n");
@@ -274,22 +274,22 @@ class PrivateImagesTest {
     /** Pushes an image that declares a volume named after its architecture. */
     private void pushFor(String architecture, String tag) throws Exception {
         engine.loadImage(repository + ':' + tag, architecture, '/' + architecture);
-        engine.docker("--config", user.toString(), "push", repository + ':' + tag);
+        engine.docker("--config", dockerConfig.toString(), "push", repository + ':' + tag);
         engine.docker("rmi", repository + ':' + tag);
     }
 
     private void pushIndex(String... architectures) throws Exception {
         for (String architecture : architectures) {
             pushFor(architecture, architecture);
-            engine.docker("--config", user.toString(), "manifest", "create", "--insecure", "--amend",
+            engine.docker("--config", dockerConfig.toString(), "manifest", "create", "--insecure", "--amend",
                     repository + ":1", repository + ':' + architecture);
         }
-        engine.docker("--config", user.toString(), "manifest", "push", "--insecure", repository + ":1");
+        engine.docker("--config", dockerConfig.toString(), "manifest", "push", "--insecure", repository + ":1");
     }
 
     private ImageDetails describePushed() throws Exception {
-        return runtime.describeImage(repository + ":1@" + lookUp(Optional.of(LOGIN)).orElseThrow(),
-                Optional.of(LOGIN), LIMIT).orElseThrow();
+        return runtime.describeImage(repository + ":1@" + resolveDigest(Optional.of(LOGIN)).orElseThrow(),
+                Optional.of(LOGIN), TIMEOUT).orElseThrow();
     }
 
     private static ImageDetails details(String volume, String architecture) {
@@ -297,27 +297,27 @@ class PrivateImagesTest {
                 .addPlatforms(ImagePlatform.newBuilder().setOs("linux").setArchitecture(architecture)).build();
     }
 
-    private Optional<String> lookUp(Optional<StoredLogin> login) throws Exception {
-        return runtime.resolveDigest(repository + ":1", login, LIMIT);
+    private Optional<String> resolveDigest(Optional<StoredLogin> login) throws Exception {
+        return runtime.resolveDigest(repository + ":1", login, TIMEOUT);
     }
 
     /** Without a login the failure is node-specific, because another node may have its own login. */
     @Test
-    void saysWhetherAnotherNodeMayKnowMore() throws Exception {
-        assertThatExceptionOfType(ContainerRuntimeException.class).isThrownBy(() -> lookUp(Optional.of(LOGIN)))
+    void distinguishesImageFailuresFromNodeSpecificOnes() throws Exception {
+        assertThatExceptionOfType(ContainerRuntimeException.class).isThrownBy(() -> resolveDigest(Optional.of(LOGIN)))
                 .withMessageContaining("No such image: " + repository + ":1")
                 .extracting(ContainerRuntimeException::kind).isEqualTo(ContainerRuntimeException.Kind.IMAGE);
         push("first");
-        assertThatExceptionOfType(ContainerRuntimeException.class).isThrownBy(() -> lookUp(Optional.of(WRONG)))
+        assertThatExceptionOfType(ContainerRuntimeException.class).isThrownBy(() -> resolveDigest(Optional.of(WRONG_LOGIN)))
                 .withMessageContaining("refuses " + repository + ":1 to the login of me")
                 .extracting(ContainerRuntimeException::kind).isEqualTo(ContainerRuntimeException.Kind.IMAGE);
-        assertThatExceptionOfType(ContainerRuntimeException.class).isThrownBy(() -> lookUp(Optional.empty()))
+        assertThatExceptionOfType(ContainerRuntimeException.class).isThrownBy(() -> resolveDigest(Optional.empty()))
                 .withMessageContaining("no login for registry " + registry.name())
                 .extracting(ContainerRuntimeException::kind).isEqualTo(ContainerRuntimeException.Kind.INFRASTRUCTURE);
     }
 
     @Test
-    void aRegistryThatNeverAnswersIsNotWaitedForLong() throws Exception {
+    void timesOutOnAnUnresponsiveRegistry() throws Exception {
         try (ServerSocket silent = new ServerSocket(0, 10, InetAddress.getLoopbackAddress())) {
             String image = "127.0.0.1:" + silent.getLocalPort() + "/team/web:1";
             assertThatExceptionOfType(ContainerRuntimeException.class)

@@ -20,15 +20,15 @@ class RemappedRootTest {
         "name=userns,   /var/lib/docker/300000.300001, 300000:300001",
         "name=userns,   /var/lib/docker,               none",
         "name=rootless, /home/a/docker,                none"})
-    void isWhomTheEngineSays(String option, String directory, String root) {
+    void isDerivedFromTheEngineInfo(String option, String directory, String expected) {
         Info engine = new Info().withSecurityOptions(List.of("name=seccomp,profile=default", option))
                 .withDockerRootDir(directory);
         assertThat(RemappedRoot.of(engine).map(found -> found.uid() + ":" + found.gid()).orElse("none"))
-                .isEqualTo(root);
+                .isEqualTo(expected);
     }
 
     @Test
-    void itsUsersOwnTheFiles() {
+    void shiftsFileOwnersByTheRemappedIds() {
         Entry file = new Entry(ByteString.copyFromUtf8("x"), Optional.of(1000), Optional.of(0), 0400);
         assertThat(new RemappedRoot(300_000, 400_000).remapOwners(Map.of("secrets/a", file)).get("secrets/a"))
                 .returns(Optional.of(301_000), Entry::uid)

@@ -26,17 +26,17 @@ class EndpointPortsTest {
             80 443 | PORT=8080             | {80=8080, 443=20001}     | {PORT_80=8080, PORT_443=20001}
             80 443 | PORT=1 PORT_80=8080   | {80=8080, 443=20001}     | {PORT_443=20001}
             """)
-    void whatTheUserSaysStands(String targets, String environment, String own, String variables) {
-        AtomicInteger last = new AtomicInteger(20_000);
-        Map<String, String> asked = new LinkedHashMap<>();
-        words(environment).forEach(word -> asked.put(word.split("=", 2)[0], word.split("=", 2)[1]));
+    void userSetPortVariablesTakePrecedence(String targets, String environment, String expectedPorts, String expectedVariables) {
+        AtomicInteger lastPort = new AtomicInteger(20_000);
+        Map<String, String> userVariables = new LinkedHashMap<>();
+        split(environment).forEach(entry -> userVariables.put(entry.split("=", 2)[0], entry.split("=", 2)[1]));
         EndpointPorts chosen =
-                EndpointPorts.choose(words(targets).map(Integer::valueOf).toList(), asked, last::incrementAndGet);
-        assertThat(chosen.own()).hasToString(own);
-        assertThat(chosen.variables()).hasToString(variables);
+                EndpointPorts.choose(split(targets).map(Integer::valueOf).toList(), userVariables, lastPort::incrementAndGet);
+        assertThat(chosen.own()).hasToString(expectedPorts);
+        assertThat(chosen.variables()).hasToString(expectedVariables);
     }
 
-    private static Stream<String> words(String text) {
+    private static Stream<String> split(String text) {
         return text == null ? Stream.of() : List.of(text.split(" ", -1)).stream();
     }
 }

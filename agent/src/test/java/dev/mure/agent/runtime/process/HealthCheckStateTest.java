@@ -33,18 +33,18 @@ class HealthCheckStateTest {
             40- 50- 60- 70+,                healthy,   10
             40- 50- 60- 70+ 80-,            healthy,   10
             """)
-    void rule(String checks, String health, long pause) {
-        HealthCheckState progress = HealthCheckState.initial();
+    void followsDockerRules(String checks, String health, long nextDelay) {
+        HealthCheckState state = HealthCheckState.initial();
         long age = 0;
         for (String check : checks.isEmpty() ? new String[0] : checks.split(" ", -1)) {
             age = Long.parseLong(check.substring(0, check.length() - 1));
-            progress = progress.after(new HealthCheckResult(check.endsWith("+"), "at " + age), age, CHECK);
+            state = state.after(new HealthCheckResult(check.endsWith("+"), "at " + age), age, CHECK);
         }
-        assertThat(progress.health()).isEqualTo(switch (health) {
+        assertThat(state.health()).isEqualTo(switch (health) {
             case "starting" -> new ContainerHealth.Starting();
             case "healthy" -> new ContainerHealth.Healthy();
             default -> new ContainerHealth.Unhealthy("at " + age);
         });
-        assertThat(progress.delayNanos(age, CHECK)).isEqualTo(pause);
+        assertThat(state.delayNanos(age, CHECK)).isEqualTo(nextDelay);
     }
 }

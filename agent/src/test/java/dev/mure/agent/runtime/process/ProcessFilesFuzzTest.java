@@ -27,24 +27,24 @@ class ProcessFilesFuzzTest {
     private Path file;
 
     @BeforeEach
-    void makeAnImage() throws IOException {
+    void createImage() throws IOException {
         file = Files.createDirectories(images.resolve("web/1")).resolve("image.json");
     }
 
     @Test
     void imageConfigs() {
-        List<String> good = List.of("{\"Entrypoint\":[\"/bin/sh\",\"-c\"],\"Cmd\":[\"x\"],\"Env\":[\"A=1\"]}",
+        List<String> seeds = List.of("{\"Entrypoint\":[\"/bin/sh\",\"-c\"],\"Cmd\":[\"x\"],\"Env\":[\"A=1\"]}",
                 "{\"config\":{\"Cmd\":[\"x\"],\"WorkingDir\":\"/\",\"StopSignal\":\"SIGTERM\",\"Healthcheck\":{\"Test\":[\"CMD\",\"true\"],"
                         + "\"Interval\":1000000000,\"Retries\":3}}}",
                 "{\"Cmd\":[null]}", "{\"Healthcheck\":{\"Test\":[null,\"x\"]}}");
-        Fuzz.allowing(ContainerRuntimeException.class).fuzzStrings(good, Fuzz.runs() / 4, text -> {
+        Fuzz.allowing(ContainerRuntimeException.class).fuzzStrings(seeds, Fuzz.runs() / 4, text -> {
             Files.write(file, text.getBytes(StandardCharsets.UTF_8));
             ImageConfig.load(images, "web:1");
         });
     }
 
     @Test
-    void aWordThatIsNullIsABrokenImageAndNoCrash() throws IOException {
+    void rejectsANullArgumentAsAnInvalidImage() throws IOException {
         Files.writeString(file, "{\"Cmd\":[null]}");
         assertThatThrownBy(() -> ImageConfig.load(images, "web:1")).isInstanceOf(ContainerRuntimeException.class)
                 .hasMessageContaining("is not an OCI image config");
@@ -52,7 +52,7 @@ class ProcessFilesFuzzTest {
 
     /** No reference may resolve to a path outside the image directory. */
     @Test
-    void references() {
+    void imageReferences() {
         Fuzz.allowing(ContainerRuntimeException.class).fuzzStrings(
                 List.of("web:1", "team/web:1.2-x", "docker.io/library/web", "a.b/c_d"),
                 text -> {
@@ -62,7 +62,7 @@ class ProcessFilesFuzzTest {
     }
 
     @Test
-    void identitiesOfProcesses() {
+    void processIdentities() {
         Fuzz.allowing().fuzzStrings(List.of("123 456 c0ffee\n", "1 2 3"), ProcessIdentity::parse);
     }
 }

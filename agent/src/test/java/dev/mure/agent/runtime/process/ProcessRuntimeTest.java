@@ -42,15 +42,15 @@ class ProcessRuntimeTest extends ContainerRuntimeContract {
     Path directory;
 
     @BeforeEach
-    void makeImage() throws IOException {
+    void createImages() throws IOException {
         image("box/1", "{}");
-        image("checked/1", "{'config': {'Healthcheck': {'Test': ['CMD-SHELL', '" + CHECK.replace("\"", "\\'")
+        image("checked/1", "{'config': {'Healthcheck': {'Test': ['CMD-SHELL', '" + HEALTH_CHECK.replace("\"", "\\'")
                 + "'], 'Interval': 100000000, 'Retries': 2}}}");
     }
 
     @Override
     protected ContainerRuntime open(NodeScope node) throws IOException {
-        return new ProcessRuntime(directory.resolve("images"), stateOfNode(node), "1.2.3");
+        return new ProcessRuntime(directory.resolve("images"), stateDirectory(node), "1.2.3");
     }
 
     @Override
@@ -59,7 +59,7 @@ class ProcessRuntimeTest extends ContainerRuntimeContract {
     }
 
     @Override
-    protected String imageWithCheck() {
+    protected String imageWithHealthCheck() {
         return "checked:1";
     }
 
@@ -75,29 +75,29 @@ class ProcessRuntimeTest extends ContainerRuntimeContract {
 
     /** Simulates a host that joined as a new node after its data directory was wiped. */
     @Test
-    void aTaskOfAnotherNodeIsFoundAndEndedAlsoWithoutItsDirectory() throws Exception {
-        for (boolean emptied : new boolean[]{true, false}) {
+    void findsAndRemovesATaskOfAnotherNodeEvenWithoutItsDirectory() throws Exception {
+        for (boolean wiped : new boolean[]{true, false}) {
             NodeScope old = new NodeScope(scope.clusterId(), "old-" + UUID.randomUUID());
-            ContainerRuntime before = opened(old);
-            ContainerRef left =
-                    before.prepare(old, request("echo ready; " + UNTIL_TOLD, ContainerSpec.newBuilder())).container();
-            before.start(left);
-            await().atMost(SOON).until(() -> before.logs(left, 1).contains("ready"));
-            if (emptied) {
-                TaskDirectory.delete(stateOfNode(old));
+            ContainerRuntime oldRuntime = openTracked(old);
+            ContainerRef leftover =
+                    oldRuntime.prepare(old, request("echo ready; " + RUN_UNTIL_STOPPED, ContainerSpec.newBuilder())).container();
+            oldRuntime.start(leftover);
+            await().atMost(TIMEOUT).until(() -> oldRuntime.logs(leftover, 1).contains("ready"));
+            if (wiped) {
+                TaskDirectory.delete(stateDirectory(old));
             }
-            ContainerRuntime now = emptied ? runtime : opened(old);
-            NeighbourContainer found = now.listNeighbours(scope).stream()
+            ContainerRuntime newRuntime = wiped ? runtime : openTracked(old);
+            NeighbourContainer found = newRuntime.listNeighbours(scope).stream()
                     .filter(container -> container.nodeId().equals(old.nodeId())).findFirst().orElseThrow();
-            assertThat(found.container()).isEqualTo(left);
-            now.removeNeighbour(found);
-            assertThat(now.listNeighbours(scope)).doesNotContain(found);
+            assertThat(found.container()).isEqualTo(leftover);
+            newRuntime.removeNeighbour(found);
+            assertThat(newRuntime.listNeighbours(scope)).doesNotContain(found);
         }
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"../images/box:1", "box/../box:1", "box:..", "/box:1", "box:1/../1", "box//1", "Box:1", ""})
-    void aReferenceDoesNotLeadOutOfTheImagesDirectory(String reference) {
+    void rejectsAReferenceOutsideTheImageDirectory(String reference) {
         ContainerSpec spec = ContainerSpec.newBuilder().setImage(reference).build();
         assertThatExceptionOfType(ContainerRuntimeException.class)
                 .isThrownBy(() -> runtime.prepare(scope, request(spec)))
@@ -107,34 +107,34 @@ class ProcessRuntimeTest extends ContainerRuntimeContract {
 
     @ParameterizedTest
     @ValueSource(strings = {"web", "web:latest", "library/web", "docker.io/library/web:latest"})
-    void referencesAreNormalisedAsDockerDoes(String reference) throws Exception {
+    void normalizesReferencesLikeDocker(String reference) throws Exception {
         image("web/latest", "{'Cmd': ['/bin/echo', 'hello']}");
-        assertThat(output(ContainerSpec.newBuilder().setImage(reference).build())).containsExactly("hello");
+        assertThat(runAndGetOutput(ContainerSpec.newBuilder().setImage(reference).build())).containsExactly("hello");
     }
 
     @Test
-    void theImageSaysWhatIsNotSaidByTheSpec() throws Exception {
+    void theImageProvidesDefaultsForTheSpec() throws Exception {
         Path image = image("team/web/2",
                 "{'config': {'Entrypoint': ['./say'], 'Cmd': ['a'], 'Env': ['WHO=image', 'X=1'], 'WorkingDir': 'sub'}}");
         Files.createDirectories(image.resolve("sub"));
-        Path say = image.resolve("sub/say");
-        Files.writeString(say, "#!/bin/sh\necho \"$WHO $X $MURE_TASK_SLOT $MURE_SERVICE_NAME $*\"\n");
-        assertThat(say.toFile().setExecutable(true)).isTrue();
+        Path script = image.resolve("sub/say");
+        Files.writeString(script, "#!/bin/sh\necho \"$WHO $X $MURE_TASK_SLOT $MURE_SERVICE_NAME $*\"\n");
+        assertThat(script.toFile().setExecutable(true)).isTrue();
 
         ContainerSpec.Builder spec = ContainerSpec.newBuilder().setImage("team/web:2");
-        assertThat(output(spec.build())).containsExactly("image 1 1 web a");
-        assertThat(output(spec.addEnv("WHO=spec").addArgs("b").build())).containsExactly("spec 1 2 web b");
+        assertThat(runAndGetOutput(spec.build())).containsExactly("image 1 1 web a");
+        assertThat(runAndGetOutput(spec.addEnv("WHO=spec").addArgs("b").build())).containsExactly("spec 1 2 web b");
     }
 
     @Test
-    void anImageMayBeSavedWithAMark() throws Exception {
+    void readsAnImageConfigWithAByteOrderMark() throws Exception {
         Path file = image("web/3", "").resolve("image.json");
         Files.writeString(file, "\uFEFF{\"Cmd\": [\"/bin/echo\", \"hello\"]}", StandardCharsets.UTF_16LE);
-        assertThat(output(ContainerSpec.newBuilder().setImage("web:3").build())).containsExactly("hello");
+        assertThat(runAndGetOutput(ContainerSpec.newBuilder().setImage("web:3").build())).containsExactly("hello");
     }
 
     @Test
-    void aBrokenImageIsTheImagesFault() throws Exception {
+    void aMalformedImageIsAnImageFailure() throws Exception {
         image("bad/1", "[]");
         assertThatExceptionOfType(ContainerRuntimeException.class)
                 .isThrownBy(() -> runtime.prepare(scope, request(ContainerSpec.newBuilder().setImage("bad:1").build())))
@@ -149,14 +149,14 @@ class ProcessRuntimeTest extends ContainerRuntimeContract {
             ContainerRequest request = request("exec sleep 1000", ContainerSpec.newBuilder().setStopSignal(signal));
             ContainerRef container = runtime.prepare(scope, request).container();
             runtime.start(container);
-            runtime.stop(container, LONG_GRACE);
+            runtime.stop(container, LONG_GRACE_PERIOD);
             assertThat(stateOf(container)).isInstanceOfSatisfying(ContainerState.Exited.class,
-                    end -> assertThat(end.code()).isIn(130, 131));
+                    exit -> assertThat(exit.code()).isIn(130, 131));
         }
     }
 
     @Test
-    void aTasksPathIsItsOwn() throws Exception {
+    void aTaskCanOverrideItsPath() throws Exception {
         ContainerRequest request = request("echo $PATH", ContainerSpec.newBuilder().addEnv("PATH=/nowhere"));
         ContainerRef container = runtime.prepare(scope, request).container();
         runtime.start(container);
@@ -165,38 +165,38 @@ class ProcessRuntimeTest extends ContainerRuntimeContract {
     }
 
     @Test
-    void aProgramMayHaveAnEqualsSignInItsPath() throws Exception {
+    void anExecutablePathMayContainAnEqualsSign() throws Exception {
         Path program = Files.createDirectories(directory.resolve("a=b")).resolve("run");
         Files.writeString(program, "#!/bin/sh\necho \"$0 $1\"\n");
         assertThat(program.toFile().setExecutable(true)).isTrue();
-        assertThat(output(ContainerSpec.newBuilder().setImage(image()).addCommand(program.toString()).addArgs("c=d")
+        assertThat(runAndGetOutput(ContainerSpec.newBuilder().setImage(image()).addCommand(program.toString()).addArgs("c=d")
                 .build())).containsExactly(program + " c=d");
     }
 
     @Test
-    void aTaskEndsWithEverythingThatItStarted() throws Exception {
+    void killsChildProcessesWhenTheTaskExits() throws Exception {
         ContainerRef container = start("sleep 1000 & echo $!; exit 0");
         runtime.await(container);
-        long left = Long.parseLong(runtime.logs(container, 1).getFirst());
-        await().atMost(SOON).until(() -> ProcFiles.startTicks(left).isEmpty());
+        long leftover = Long.parseLong(runtime.logs(container, 1).getFirst());
+        await().atMost(TIMEOUT).until(() -> ProcFiles.startTicks(leftover).isEmpty());
     }
 
     @Test
-    void aKilledShimIsAnEndOfUnknownKindAndItsTaskIsKilled() throws Exception {
-        ContainerRef container = start("echo $$; " + UNTIL_TOLD);
-        await().atMost(SOON).until(() -> !runtime.logs(container, 1).isEmpty());
+    void aTaskWhoseShimWasKilledIsLostAndKilled() throws Exception {
+        ContainerRef container = start("echo $$; " + RUN_UNTIL_STOPPED);
+        await().atMost(TIMEOUT).until(() -> !runtime.logs(container, 1).isEmpty());
         long command = Long.parseLong(runtime.logs(container, 1).getFirst());
 
         Signals.sendToProcess("KILL", identity(container).pid());
 
         assertThat(runtime.await(container)).isInstanceOfSatisfying(ContainerState.Lost.class,
                 lost -> assertThat(lost.reason()).contains("shim was killed"));
-        await().atMost(SOON).until(() -> ProcFiles.startTicks(command).isEmpty());
+        await().atMost(TIMEOUT).until(() -> ProcFiles.startTicks(command).isEmpty());
     }
 
     @Test
-    void aProcessThatGotTheNumberOfATaskIsLeftAlone() throws Exception {
-        ContainerRef container = prepare(UNTIL_TOLD).container();
+    void doesNotSignalAProcessThatReusedTheTaskPid() throws Exception {
+        ContainerRef container = prepare(RUN_UNTIL_STOPPED).container();
         Process other = new ProcessBuilder("setsid", "sleep", "1000").start();
         try {
             // Simulate files left by a task that exited long ago and whose pid was reused.
@@ -206,7 +206,7 @@ class ProcessRuntimeTest extends ContainerRuntimeContract {
             Files.writeString(file(container, "command"), identity);
 
             assertThat(stateOf(container)).isInstanceOf(ContainerState.Lost.class);
-            runtime.stop(container, LONG_GRACE);
+            runtime.stop(container, LONG_GRACE_PERIOD);
             runtime.remove(container);
             assertThat(other.waitFor(200, TimeUnit.MILLISECONDS)).isFalse();
         } finally {
@@ -215,8 +215,8 @@ class ProcessRuntimeTest extends ContainerRuntimeContract {
     }
 
     @Test
-    void aRestartOfTheMachineEndsATask() throws Exception {
-        ContainerRef container = prepare(UNTIL_TOLD).container();
+    void aTaskIsLostAfterAReboot() throws Exception {
+        ContainerRef container = prepare(RUN_UNTIL_STOPPED).container();
         Files.writeString(file(container, "identity"), ProcessHandle.current().pid() + " 1 another-boot\n");
         assertThat(runtime.await(container)).isEqualTo(new ContainerState.Lost("ended when the machine was restarted"));
     }
@@ -224,27 +224,27 @@ class ProcessRuntimeTest extends ContainerRuntimeContract {
     /** A power failure or a full disk leaves recently written files empty or filled with zeros. */
     @ParameterizedTest
     @ValueSource(strings = {"exit", "identity", "command", "plan.json", "unhealthy"})
-    void aFileThatWasLostWithThePowerCostsOneTaskAndNotTheNode(String lost) throws Exception {
-        ContainerRef ended = start("exit 0");
-        runtime.await(ended);
-        ContainerRef other = start(UNTIL_TOLD);
-        for (byte[] left : List.of(new byte[0], new byte[3], new byte[]{(byte) 0xff, '\n'})) {
-            Files.write(file(ended, lost), left);
+    void aCorruptStateFileAffectsOnlyItsTask(String lost) throws Exception {
+        ContainerRef exited = start("exit 0");
+        runtime.await(exited);
+        ContainerRef other = start(RUN_UNTIL_STOPPED);
+        for (byte[] leftover : List.of(new byte[0], new byte[3], new byte[]{(byte) 0xff, '\n'})) {
+            Files.write(file(exited, lost), leftover);
             runtime.close();
 
-            runtime = opened(scope);
+            runtime = openTracked(scope);
 
             assertThat(runtime.listContainers(scope)).extracting(ExistingContainer::container)
-                    .containsExactlyInAnyOrder(ended, other);
-            assertThat(runtime.await(ended)).isInstanceOfAny(ContainerState.Exited.class, ContainerState.Lost.class);
+                    .containsExactlyInAnyOrder(exited, other);
+            assertThat(runtime.await(exited)).isInstanceOfAny(ContainerState.Exited.class, ContainerState.Lost.class);
         }
-        runtime.stop(ended, LONG_GRACE);
-        runtime.remove(ended);
+        runtime.stop(exited, LONG_GRACE_PERIOD);
+        runtime.remove(exited);
         assertThat(runtime.listContainers(scope)).extracting(ExistingContainer::container).containsExactly(other);
     }
 
     @Test
-    void anExitCodeThatWasLostIsUnknown() throws Exception {
+    void aTaskWithAnEmptyExitFileIsLost() throws Exception {
         ContainerRef container = start("exit 0");
         runtime.await(container);
         Files.write(file(container, "exit"), new byte[0]);
@@ -255,25 +255,25 @@ class ProcessRuntimeTest extends ContainerRuntimeContract {
 
     @Test
     void aPreparedTaskWithoutItsPlanIsLost() throws Exception {
-        ContainerRef container = prepare(UNTIL_TOLD).container();
+        ContainerRef container = prepare(RUN_UNTIL_STOPPED).container();
         Files.write(file(container, "plan.json"), new byte[0]);
         assertThat(stateOf(container)).isEqualTo(new ContainerState.Lost("its process configuration was lost"));
     }
 
     @Test
-    void ofTwoShimsOnlyOneRunsTheCommand() throws Exception {
-        ContainerRef container = start("echo once; " + UNTIL_TOLD);
+    void onlyOneOfTwoShimsRunsTheCommand() throws Exception {
+        ContainerRef container = start("echo once; " + RUN_UNTIL_STOPPED);
         awaitOutput(container, "once");
         // Simulate a shim that an agent launched just before it was killed.
-        Process second = new ProcessBuilder("setsid", "/bin/sh", stateOfNode(scope).resolve("shim.sh").toString(),
-                stateOfNode(scope).resolve(container.taskId()).toString(), "/bin/echo", "twice").start();
+        Process second = new ProcessBuilder("setsid", "/bin/sh", stateDirectory(scope).resolve("shim.sh").toString(),
+                stateDirectory(scope).resolve(container.taskId()).toString(), "/bin/echo", "twice").start();
         assertThat(second.waitFor()).isZero();
-        runtime.stop(container, LONG_GRACE);
+        runtime.stop(container, LONG_GRACE_PERIOD);
         assertThat(runtime.logs(container, 10)).containsOnlyOnce("once").doesNotContain("twice");
     }
 
     @Test
-    void longOutputIsCut() throws Exception {
+    void rotatesLongOutput() throws Exception {
         OutputLog output = new OutputLog(directory.resolve("output.log"));
         Files.write(output.file(), new byte[3 * (int) LogRetention.MAX_FILE_BYTES]);
         Files.writeString(output.file(), "last words", StandardOpenOption.APPEND);
@@ -285,7 +285,7 @@ class ProcessRuntimeTest extends ContainerRuntimeContract {
     }
 
     @Test
-    void anotherUserIsRefused() {
+    void rejectsAnotherUser() {
         ContainerSpec spec =
                 ContainerSpec.newBuilder().setImage(image()).addCommand("true").setUser("somebody").build();
         assertThatExceptionOfType(ContainerRuntimeException.class)
@@ -294,7 +294,7 @@ class ProcessRuntimeTest extends ContainerRuntimeContract {
     }
 
     @Test
-    void theCheckHasTheTasksEnvironmentAndDirectory() throws Exception {
+    void theHealthCheckUsesTheTaskEnvironmentAndDirectory() throws Exception {
         ContainerSpec.Builder spec = ContainerSpec.newBuilder()
                 .addEnv("GREETING=hello")
                 .setDir("/proc")
@@ -302,7 +302,7 @@ class ProcessRuntimeTest extends ContainerRuntimeContract {
                         .addAllTest(List.of("CMD", "sh", "-c", "echo $GREETING; pwd; echo $MURE_TASK_SLOT; exit 1"))
                         .setRetries(1)
                         .setInterval(com.google.protobuf.Duration.newBuilder().setNanos(50_000_000)));
-        ContainerRequest request = request(UNTIL_TOLD, spec);
+        ContainerRequest request = request(RUN_UNTIL_STOPPED, spec);
         ContainerRef container = runtime.prepare(scope, request).container();
         runtime.start(container);
         assertThat(runtime.awaitHealth(container, new ContainerHealth.Starting()))
@@ -310,23 +310,23 @@ class ProcessRuntimeTest extends ContainerRuntimeContract {
     }
 
     @Test
-    void aCheckWithoutAProgramHasFailed() throws Exception {
+    void aHealthCheckWithAMissingExecutableFails() throws Exception {
         ContainerSpec.Builder spec = ContainerSpec.newBuilder()
                 .setHealth(HealthConfig.newBuilder()
                         .addAllTest(List.of("CMD", "not-there"))
                         .setRetries(1)
                         .setInterval(com.google.protobuf.Duration.newBuilder().setNanos(50_000_000)));
-        ContainerRef container = runtime.prepare(scope, request(UNTIL_TOLD, spec)).container();
+        ContainerRef container = runtime.prepare(scope, request(RUN_UNTIL_STOPPED, spec)).container();
         runtime.start(container);
         assertThat(runtime.awaitHealth(container, new ContainerHealth.Starting()))
                 .contains(new ContainerHealth.Unhealthy("exec: \"not-there\": executable file not found in $PATH"));
     }
 
     @Test
-    void aCheckThatIsNoneIsTheApplicationsFault() {
+    void anInvalidHealthCheckIsAnApplicationFailure() {
         ContainerSpec.Builder spec = ContainerSpec.newBuilder().setHealth(HealthConfig.newBuilder().addTest("HTTP"));
         assertThatExceptionOfType(ContainerRuntimeException.class)
-                .isThrownBy(() -> runtime.prepare(scope, request(UNTIL_TOLD, spec)))
+                .isThrownBy(() -> runtime.prepare(scope, request(RUN_UNTIL_STOPPED, spec)))
                 .withMessage(
                         "Invalid health check [HTTP] (expected: NONE, CMD and a command, or CMD-SHELL and one line)")
                 .extracting(ContainerRuntimeException::kind)
@@ -341,22 +341,22 @@ class ProcessRuntimeTest extends ContainerRuntimeContract {
                 .setPublishedPort(5300)
                 .setMode(PortConfig.PublishMode.HOST)
                 .build();
-        ContainerRequest plain = request(UNTIL_TOLD, ContainerSpec.newBuilder());
-        ContainerRequest request = new ContainerRequest(plain.taskId(), plain.serviceId(), plain.serviceName(), 1, 1,
-                plain.task().toBuilder().addPorts(port).addPorts(PortConfig.newBuilder().setTargetPort(80)).build(),
+        ContainerRequest base = request(RUN_UNTIL_STOPPED, ContainerSpec.newBuilder());
+        ContainerRequest request = new ContainerRequest(base.taskId(), base.serviceId(), base.serviceName(), 1, 1,
+                base.task().toBuilder().addPorts(port).addPorts(PortConfig.newBuilder().setTargetPort(80)).build(),
                 Optional.empty());
         ExistingContainer prepared = runtime.prepare(scope, request);
         assertThat(prepared.ports()).isEmpty();
         assertThat(runtime.start(prepared.container()).ports()).containsExactly(port);
-        runtime.stop(prepared.container(), LONG_GRACE);
-        assertThat(runtime.find(scope, plain.taskId()).orElseThrow().ports()).isEmpty();
+        runtime.stop(prepared.container(), LONG_GRACE_PERIOD);
+        assertThat(runtime.find(scope, base.taskId()).orElseThrow().ports()).isEmpty();
     }
 
     @Test
-    void aTaskLearnsWhereItIsReachedAndKeepsThatPort() throws Exception {
-        ContainerRequest plain = request("echo at $PORT; " + UNTIL_TOLD, ContainerSpec.newBuilder());
-        ContainerRequest request = new ContainerRequest(plain.taskId(), plain.serviceId(), plain.serviceName(), 1, 1,
-                plain.task(), Optional.empty(), List.of(), Optional.empty(),
+    void aTaskGetsItsPortInAVariableAndKeepsIt() throws Exception {
+        ContainerRequest base = request("echo at $PORT; " + RUN_UNTIL_STOPPED, ContainerSpec.newBuilder());
+        ContainerRequest request = new ContainerRequest(base.taskId(), base.serviceId(), base.serviceName(), 1, 1,
+                base.task(), Optional.empty(), List.of(), Optional.empty(),
                 List.of(IngressPort.newBuilder().setTargetPort(80).build()), NetworkAttachments.NONE);
         ContainerRef container = runtime.prepare(scope, request).container();
         runtime.start(container);
@@ -364,23 +364,23 @@ class ProcessRuntimeTest extends ContainerRuntimeContract {
         assertThat(endpoint.getAddress().isLoopbackAddress()).isTrue();
         awaitOutput(container, "at " + endpoint.getPort());
         assertThat(runtime.endpoint(container, PortConfig.Protocol.TCP, 81)).isEmpty();
-        assertThat(opened(scope).endpoint(container, PortConfig.Protocol.TCP, 80)).contains(endpoint);
+        assertThat(openTracked(scope).endpoint(container, PortConfig.Protocol.TCP, 80)).contains(endpoint);
     }
 
     @Test
-    void aTaskOfAnAgentThatKnewNoChecksIsAdopted() throws Exception {
-        ContainerRef container = start(UNTIL_TOLD);
+    void adoptsATaskFromAVersionWithoutHealthChecks() throws Exception {
+        ContainerRef container = start(RUN_UNTIL_STOPPED);
         Path plan = file(container, "plan.json");
         String old = Files.readString(plan).replaceAll(",\"health\":\\{[^}]*}", "").replaceAll(",\"ports\":\\[]", "");
         assertThat(old).doesNotContain("health", "ports");
         Files.writeString(plan, old);
-        assertThat(runtime.listContainers(scope)).singleElement().satisfies(held -> {
-            assertThat(held.health()).isEqualTo(new ContainerHealth.None());
-            assertThat(held.ports()).isEmpty();
+        assertThat(runtime.listContainers(scope)).singleElement().satisfies(existing -> {
+            assertThat(existing.health()).isEqualTo(new ContainerHealth.None());
+            assertThat(existing.ports()).isEmpty();
         });
     }
 
-    private List<String> output(ContainerSpec spec) throws Exception {
+    private List<String> runAndGetOutput(ContainerSpec spec) throws Exception {
         ContainerRequest request = request(spec);
         ContainerRef container = runtime.prepare(scope, request).container();
         runtime.start(container);
@@ -394,12 +394,12 @@ class ProcessRuntimeTest extends ContainerRuntimeContract {
         return image;
     }
 
-    private Path stateOfNode(NodeScope node) {
+    private Path stateDirectory(NodeScope node) {
         return directory.resolve(node.clusterId()).resolve(node.nodeId());
     }
 
     private Path file(ContainerRef container, String name) {
-        return stateOfNode(scope).resolve(container.taskId()).resolve(name);
+        return stateDirectory(scope).resolve(container.taskId()).resolve(name);
     }
 
     private ProcessIdentity identity(ContainerRef container) throws IOException {

@@ -36,11 +36,11 @@ class ProcessSecretsTest {
     Path directory;
 
     @Test
-    void aProcessFindsThemInMemoryAndNothingIsWrittenDown() throws Exception {
+    void filesReachTheProcessWithoutBeingWrittenToDisk() throws Exception {
         List<TaskFile> files = List.of(SampleFiles.secret("db", "db", "0", 0400, "planted-secret"),
                 SampleFiles.config("site", "etc/site", "planted-config"),
-                SampleFiles.variable("token", "TOKEN", "planted-token\n"));
-        TaskFileMounts memory =
+                SampleFiles.envSecret("token", "TOKEN", "planted-token\n"));
+        TaskFileMounts mounts =
                 TaskFileMounts.in(SharedMemoryDirectory.directory(UUID.randomUUID().toString()).orElseThrow());
         Files.createDirectories(directory.resolve("images/box/1"));
         Files.writeString(directory.resolve("images/box/1/image.json"), "{}");
@@ -51,23 +51,23 @@ class ProcessSecretsTest {
                         List.of("/bin/sh", "-c", script)))
                 .build(), Optional.empty(), files, Optional.empty(), List.of(), NetworkAttachments.NONE);
         try (ProcessRuntime runtime =
-                new ProcessRuntime(directory.resolve("images"), directory.resolve("tasks"), "1", Optional.of(memory))) {
+                new ProcessRuntime(directory.resolve("images"), directory.resolve("tasks"), "1", Optional.of(mounts))) {
             ContainerRef container = runtime.prepare(SCOPE, request).container();
             runtime.start(container, files, NetworkAttachments.NONE);
             runtime.await(container);
             assertThat(runtime.logs(container, 5)).containsExactly("found");
-            assertThat(memory.directoryOf("t1")).isDirectory();
+            assertThat(mounts.directoryOf("t1")).isDirectory();
             try (Stream<Path> written = Files.walk(directory)) {
                 assertThat(written.filter(Files::isRegularFile).toList()).isNotEmpty()
-                        .noneMatch(file -> holds(file, "planted-"));
+                        .noneMatch(file -> contains(file, "planted-"));
             }
             runtime.remove(container);
-            assertThat(memory.directoryOf("t1")).doesNotExist();
+            assertThat(mounts.directoryOf("t1")).doesNotExist();
         }
-        assertThat(memory.root()).doesNotExist();
+        assertThat(mounts.root()).doesNotExist();
     }
 
-    private static boolean holds(Path file, String text) {
+    private static boolean contains(Path file, String text) {
         try {
             return !file.endsWith("image.json")
                     && new String(Files.readAllBytes(file), StandardCharsets.ISO_8859_1)
@@ -77,19 +77,19 @@ class ProcessSecretsTest {
         }
     }
 
-    static Stream<Arguments> impossible() {
+    static Stream<Arguments> unsupportedFiles() {
         return Stream.of(
                 Arguments.of(List.of(SampleFiles.secret("db", "/etc/db", "0", 0400, "x")),
                         "secret db: target /etc/db is not possible for a plain process"),
                 Arguments.of(
                         List.of(SampleFiles.secret("db", "db", "0", 0400, "x"), SampleFiles.config("db", "db", "x")),
                         "config db: another file is called db"),
-                Arguments.of(List.of(SampleFiles.variable("db", "DB", "a\0b")), "secret db is not text"));
+                Arguments.of(List.of(SampleFiles.envSecret("db", "DB", "a\0b")), "secret db is not text"));
     }
 
     @ParameterizedTest
-    @MethodSource("impossible")
-    void refusesByNameWhatAProcessCantHave(List<TaskFile> files, String message) {
+    @MethodSource("unsupportedFiles")
+    void rejectsUnsupportedFilesByName(List<TaskFile> files, String message) {
         assertThatExceptionOfType(ContainerRuntimeException.class).isThrownBy(() -> ProcessSecrets.of(files))
                 .withMessageStartingWith(message);
     }

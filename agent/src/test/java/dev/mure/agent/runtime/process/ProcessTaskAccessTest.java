@@ -28,7 +28,7 @@ class ProcessTaskAccessTest extends TaskAccessContract {
     Path directory;
 
     @BeforeEach
-    void makeImage() throws IOException {
+    void createImage() throws IOException {
         Path image = Files.createDirectories(directory.resolve("images/box/1"));
         Files.writeString(image.resolve("image.json"), "{}");
     }
@@ -45,7 +45,7 @@ class ProcessTaskAccessTest extends TaskAccessContract {
 
     /** Otherwise a follower would receive lines twice after an agent restart. */
     @Test
-    void timesAreTheSameWhenALogIsOpenedAgain() throws IOException {
+    void timestampsAreStableWhenALogIsReopened() throws IOException {
         OutputLog output = new OutputLog(directory.resolve("output.log"));
         TaskLog log = TaskLog.open(output);
         for (int i = 0; i < 3; i++) {
@@ -64,7 +64,7 @@ class ProcessTaskAccessTest extends TaskAccessContract {
      * batches.
      */
     @Test
-    void eachLineMayHaveATimeOfItsOwn() throws IOException {
+    void eachLineMayHaveItsOwnTimestamp() throws IOException {
         OutputLog output = new OutputLog(directory.resolve("output.log"));
         TaskLog log = TaskLog.open(output);
         TaskLog.Reader reader = log.new Reader();
@@ -84,7 +84,7 @@ class ProcessTaskAccessTest extends TaskAccessContract {
 
     /** The file has the format of the first version that recorded timestamps. */
     @Test
-    void timesOfTheFirstBuildAreRead() throws IOException {
+    void readsTimestampsInTheOriginalFormat() throws IOException {
         OutputLog output = new OutputLog(directory.resolve("output.log"));
         write(output, "one\ntwo\nthree\n");
         Files.writeString(directory.resolve("output.times"), "0\n4 1797842834750309\n14 1797842835750309\n");
@@ -111,7 +111,7 @@ class ProcessTaskAccessTest extends TaskAccessContract {
     }
 
     @Test
-    void aReaderGoesOnWhereTheLogWasCut() throws IOException {
+    void aReaderContinuesAcrossALogRotation() throws IOException {
         OutputLog output = new OutputLog(directory.resolve("output.log"));
         TaskLog log = TaskLog.open(output);
         TaskLog.Reader reader = log.new Reader();
@@ -121,14 +121,14 @@ class ProcessTaskAccessTest extends TaskAccessContract {
         lines.add("after\n");
         write(output, line.repeat(count));
         log.poll();
-        List<String> heard = new ArrayList<>(texts(reader.next(1)));
+        List<String> received = new ArrayList<>(texts(reader.next(1)));
 
         log.rotate();
         write(output, "after\n");
         log.poll();
 
-        heard.addAll(texts(readAll(reader)));
-        assertThat(heard.equals(lines)).isTrue();
+        received.addAll(texts(readAll(reader)));
+        assertThat(received.equals(lines)).isTrue();
         assertThat(texts(readAll(TaskLog.open(output))).equals(lines.subList(10, lines.size()))).isTrue();
     }
 
@@ -142,8 +142,8 @@ class ProcessTaskAccessTest extends TaskAccessContract {
 
     private static List<LogLine> readAll(TaskLog.Reader reader) throws IOException {
         List<LogLine> all = new ArrayList<>();
-        for (List<LogLine> part = reader.next(1 << 16); !part.isEmpty(); part = reader.next(1 << 16)) {
-            all.addAll(part);
+        for (List<LogLine> batch = reader.next(1 << 16); !batch.isEmpty(); batch = reader.next(1 << 16)) {
+            all.addAll(batch);
         }
         return all;
     }

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 class FileDescriptorBudgetTest {
 
     @Test
-    void theLimitIsTheOneOfThisProcess() {
+    void readsTheSoftLimitOfThisProcess() {
         assertThat(FileDescriptorBudget.parse("""
                 Limit                     Soft Limit           Hard Limit           Units
                 Max processes             unlimited            unlimited            processes
@@ -21,15 +21,15 @@ class FileDescriptorBudgetTest {
     }
 
     @Test
-    void whatIsPassedOnLeavesFilesForTheAgentItself() {
+    void reservesFileDescriptorsForTheAgentItself() {
         for (int limit : new int[]{1024, 65_536, Integer.MAX_VALUE}) {
-            FileDescriptorBudget files = new FileDescriptorBudget(limit);
-            assertThat(2L * files.maxConnections() + files.maxFlows()).isBetween(limit / 2L, limit - limit / 10L);
+            FileDescriptorBudget budget = new FileDescriptorBudget(limit);
+            assertThat(2L * budget.maxConnections() + budget.maxFlows()).isBetween(limit / 2L, limit - limit / 10L);
         }
     }
 
     @Test
-    void theManualSaysHowManyConnectionsThePackagesAllow() throws IOException {
+    void theManualStatesTheConnectionLimitOfThePackagedUnit() throws IOException {
         String unit = Files.readString(Path.of("../packages/src/main/systemd/mure-agent.service"));
         int limit = unit.lines()
                 .filter(line -> line.startsWith("LimitNOFILE="))

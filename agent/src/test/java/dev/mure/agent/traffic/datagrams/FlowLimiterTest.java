@@ -18,67 +18,67 @@ class FlowLimiterTest {
     private final EmbeddedChannel channel = new EmbeddedChannel();
 
     /** An endpoint that records the datagrams and the close that it receives. */
-    private static final class Heard implements FlowEndpoint {
+    private static final class RecordingEndpoint implements FlowEndpoint {
 
-        private final List<String> heard = new ArrayList<>();
+        private final List<String> received = new ArrayList<>();
 
         @Override
         public void send(ByteBuf datagram) {
-            heard.add(datagram.toString(StandardCharsets.UTF_8));
+            received.add(datagram.toString(StandardCharsets.UTF_8));
             datagram.release();
         }
 
         @Override
         public void onPeerClosed() {
-            heard.add("(end)");
+            received.add("(end)");
         }
     }
 
-    private static ByteBuf text(String text) {
+    private static ByteBuf buffer(String text) {
         return Unpooled.copiedBuffer(text, StandardCharsets.UTF_8);
     }
 
     @Test
-    void whatComesBeforeTheTaskWaitsForIt() {
-        Heard client = new Heard();
-        Heard task = new Heard();
+    void buffersDatagramsUntilTheTaskIsConnected() {
+        RecordingEndpoint client = new RecordingEndpoint();
+        RecordingEndpoint task = new RecordingEndpoint();
         UdpFlow flow = new UdpFlow(channel.eventLoop(), new FlowLimiter(10, LONG), client,
-                () -> client.heard.add("(refused)"));
+                () -> client.received.add("(refused)"));
         for (int i = 0; i < 20; i++) {
-            flow.sendToTask(text("q" + i));
+            flow.sendToTask(buffer("q" + i));
         }
         flow.attachTask(task);
-        flow.sendToTask(text("last"));
-        flow.send(text("a"));
+        flow.sendToTask(buffer("last"));
+        flow.send(buffer("a"));
         flow.onPeerClosed();
         flow.close();
-        assertThat(task.heard).containsExactly("q0", "q1", "q2", "q3", "q4", "q5", "q6", "q7", "last", "(end)");
-        assertThat(client.heard).containsExactly("a", "(refused)", "(end)");
+        assertThat(task.received).containsExactly("q0", "q1", "q2", "q3", "q4", "q5", "q6", "q7", "last", "(end)");
+        assertThat(client.received).containsExactly("a", "(refused)", "(end)");
     }
 
     @Test
-    void whoeverIsSilentLongestMakesRoom() {
-        FlowLimiter flows = new FlowLimiter(2, LONG);
-        List<Heard> clients = new ArrayList<>();
+    void evictsTheLongestIdleFlow() {
+        FlowLimiter limiter = new FlowLimiter(2, LONG);
+        List<RecordingEndpoint> clients = new ArrayList<>();
         for (int i = 0; i < 3; i++) {
-            clients.add(new Heard());
-            UdpFlow flow = new UdpFlow(channel.eventLoop(), flows, clients.get(i), () -> {});
-            flow.sendToTask(text("early"));
+            clients.add(new RecordingEndpoint());
+            UdpFlow flow = new UdpFlow(channel.eventLoop(), limiter, clients.get(i), () -> {});
+            flow.sendToTask(buffer("early"));
         }
         channel.runPendingTasks();
-        assertThat(clients).extracting(client -> client.heard).containsExactly(List.of("(end)"), List.of(), List.of());
-        flows.closeIdle();
+        assertThat(clients).extracting(client -> client.received).containsExactly(List.of("(end)"), List.of(), List.of());
+        limiter.closeIdle();
         channel.runPendingTasks();
-        assertThat(clients.get(1).heard).isEmpty();
+        assertThat(clients.get(1).received).isEmpty();
     }
 
     @Test
-    void whereNobodySaysAnythingItEnds() {
-        FlowLimiter flows = new FlowLimiter(2, Duration.ZERO);
-        Heard client = new Heard();
-        assertThat(new UdpFlow(channel.eventLoop(), flows, client, () -> {})).isNotNull();
-        flows.closeIdle();
+    void closesAnIdleFlow() {
+        FlowLimiter limiter = new FlowLimiter(2, Duration.ZERO);
+        RecordingEndpoint client = new RecordingEndpoint();
+        assertThat(new UdpFlow(channel.eventLoop(), limiter, client, () -> {})).isNotNull();
+        limiter.closeIdle();
         channel.runPendingTasks();
-        assertThat(client.heard).containsExactly("(end)");
+        assertThat(client.received).containsExactly("(end)");
     }
 }

@@ -19,115 +19,115 @@ class LoadBalancerTest {
 
     private static final PublishedPort PORT = new PublishedPort(PortConfig.Protocol.TCP, "", 8080, false);
 
-    private final LoadBalancer signpost = new LoadBalancer("here");
+    private final LoadBalancer balancer = new LoadBalancer("here");
 
     @Test
-    void routesAreTakenWhenNobodyIsOnTheWayToATaskThatLeft() {
-        assertThat(follow("a", "b")).isDone();
-        Selection.Target first = to("a");
-        Selection.Target second = to("a");
-        Selection.Target staying = to("b");
+    void acknowledgesRoutesOnceNoConnectionToARemovedTaskIsInFlight() {
+        assertThat(applyRoutes("a", "b")).isDone();
+        Selection.Target first = selectTask("a");
+        Selection.Target second = selectTask("a");
+        Selection.Target staying = selectTask("b");
 
-        CompletableFuture<Void> taken = follow("b", "c");
-        CompletableFuture<Void> next = follow("b", "c", "d");
-        assertThat(taken).isNotDone();
-        signpost.onConnected(first);
-        assertThat(taken).isNotDone();
-        signpost.onFailed(second);
-        assertThat(taken).isDone();
+        CompletableFuture<Void> acknowledged = applyRoutes("b", "c");
+        CompletableFuture<Void> next = applyRoutes("b", "c", "d");
+        assertThat(acknowledged).isNotDone();
+        balancer.onConnected(first);
+        assertThat(acknowledged).isNotDone();
+        balancer.onFailed(second);
+        assertThat(acknowledged).isDone();
         assertThat(next).isDone();
-        signpost.onConnected(staying);
+        balancer.onConnected(staying);
     }
 
     /** Under load, a task that is back in the routes always has a connection in flight. */
     @Test
-    void aTaskThatCameBackHoldsUpNobody() {
-        assertThat(follow("a")).isDone();
-        to("a");
-        CompletableFuture<Void> taken = follow("b");
-        assertThat(taken).isNotDone();
-        assertThat(follow("a", "b")).isDone();
-        assertThat(taken).isDone();
+    void aTaskThatReturnsDoesNotDelayTheAcknowledgement() {
+        assertThat(applyRoutes("a")).isDone();
+        selectTask("a");
+        CompletableFuture<Void> acknowledged = applyRoutes("b");
+        assertThat(acknowledged).isNotDone();
+        assertThat(applyRoutes("a", "b")).isDone();
+        assertThat(acknowledged).isDone();
     }
 
     @Test
-    void aFailureIsNewsOnce() {
-        assertThat(follow("a")).isDone();
-        assertThat(signpost.onFailed(to("a"))).isTrue();
-        assertThat(signpost.onFailed(to("a"))).isFalse();
+    void reportsOnlyTheFirstFailureOfATask() {
+        assertThat(applyRoutes("a")).isDone();
+        assertThat(balancer.onFailed(selectTask("a"))).isTrue();
+        assertThat(balancer.onFailed(selectTask("a"))).isFalse();
     }
 
     @Test
-    void whereNobodyServesItDependsOnWhatIsExpected() {
-        assertThat(signpost.select(PORT, Set.of())).isEqualTo(new Selection.Unavailable());
-        assertThat(follow()).isDone();
-        assertThat(signpost.select(PORT, Set.of())).isEqualTo(new Selection.Wait());
-        assertThat(signpost.applyRoutes(table(Route.newBuilder()))).isDone();
-        assertThat(signpost.select(PORT, Set.of())).isEqualTo(new Selection.Unavailable());
+    void withoutTargetsWaitsOnlyIfTasksAreExpected() {
+        assertThat(balancer.select(PORT, Set.of())).isEqualTo(new Selection.Unavailable());
+        assertThat(applyRoutes()).isDone();
+        assertThat(balancer.select(PORT, Set.of())).isEqualTo(new Selection.Wait());
+        assertThat(balancer.applyRoutes(table(Route.newBuilder()))).isDone();
+        assertThat(balancer.select(PORT, Set.of())).isEqualTo(new Selection.Unavailable());
     }
 
     /** An agent of an older version has no tunnel server. */
     @Test
-    void tasksOfOtherNodesNeedADoor() {
-        assertThat(signpost.applyRoutes(table(Route.newBuilder().addTargets(target("a").setNodeId("there"))))).isDone();
-        assertThat(signpost.select(PORT, Set.of())).isEqualTo(new Selection.Unavailable());
-        assertThat(signpost.applyRoutes(table(Route.newBuilder()
+    void remoteTasksNeedATunnelAddress() {
+        assertThat(balancer.applyRoutes(table(Route.newBuilder().addTargets(target("a").setNodeId("there"))))).isDone();
+        assertThat(balancer.select(PORT, Set.of())).isEqualTo(new Selection.Unavailable());
+        assertThat(balancer.applyRoutes(table(Route.newBuilder()
                 .addTargets(target("a").setNodeId("there").setTrafficAddress("there:7372"))))).isDone();
-        assertThat(signpost.select(PORT, Set.of())).isInstanceOf(Selection.Target.class);
+        assertThat(balancer.select(PORT, Set.of())).isInstanceOf(Selection.Target.class);
     }
 
     /** An agent at feature level 4 accepts only TCP connections. */
     @Test
-    void datagramsGoOnlyToAgentsThatTakeThem() {
+    void sendsDatagramsOnlyToAgentsThatSupportThem() {
         PublishedPort dns = new PublishedPort(PortConfig.Protocol.UDP, "", 53, false);
         RouteTarget.Builder older = target("a").setNodeId("there").setTrafficAddress("there:7373");
         Route.Builder route = Route.newBuilder().addPorts(IngressPort.newBuilder()
                 .setProtocol(PortConfig.Protocol.UDP).setPublishedPort(53).setTargetPort(53));
-        assertThat(signpost.applyRoutes(table(route.clone().addTargets(older)))).isDone();
-        assertThat(signpost.select(dns, Set.of())).isEqualTo(new Selection.Unavailable());
-        assertThat(signpost.select(PORT, Set.of())).isInstanceOf(Selection.Target.class);
-        assertThat(signpost.applyRoutes(table(route.clone().addTargets(older.setDatagrams(true))))).isDone();
-        Selection.Target way = (Selection.Target) signpost.select(dns, Set.of());
-        assertThat(signpost.isStillValid(dns, way)).isTrue();
-        assertThat(signpost.applyRoutes(table(route.clone().addTargets(target("b"))))).isNotDone();
-        assertThat(signpost.isStillValid(dns, way)).isFalse();
+        assertThat(balancer.applyRoutes(table(route.clone().addTargets(older)))).isDone();
+        assertThat(balancer.select(dns, Set.of())).isEqualTo(new Selection.Unavailable());
+        assertThat(balancer.select(PORT, Set.of())).isInstanceOf(Selection.Target.class);
+        assertThat(balancer.applyRoutes(table(route.clone().addTargets(older.setDatagrams(true))))).isDone();
+        Selection.Target selection = (Selection.Target) balancer.select(dns, Set.of());
+        assertThat(balancer.isStillValid(dns, selection)).isTrue();
+        assertThat(balancer.applyRoutes(table(route.clone().addTargets(target("b"))))).isNotDone();
+        assertThat(balancer.isStillValid(dns, selection)).isFalse();
     }
 
     @Test
-    void datagramsThatWaitKeepNoConnectionOut() {
+    void waitingDatagramsDoNotCountAgainstWaitingConnections() {
         PublishedPort dns = new PublishedPort(PortConfig.Protocol.UDP, "", 53, false);
         for (int i = 0; i < 5_000; i++) {
-            assertThat(signpost.tryStartWaiting(dns)).isTrue();
+            assertThat(balancer.tryStartWaiting(dns)).isTrue();
         }
-        assertThat(signpost.tryStartWaiting(dns)).isFalse();
-        assertThat(signpost.tryStartWaiting(PORT)).isTrue();
-        signpost.stopWaiting(dns);
-        assertThat(signpost.tryStartWaiting(dns)).isTrue();
+        assertThat(balancer.tryStartWaiting(dns)).isFalse();
+        assertThat(balancer.tryStartWaiting(PORT)).isTrue();
+        balancer.stopWaiting(dns);
+        assertThat(balancer.tryStartWaiting(dns)).isTrue();
     }
 
     @Test
-    void nobodyWaitsWhereOnlyOtherNodesServe() {
-        assertThat(signpost.applyRoutes(table(Route.newBuilder().setTasksExpected(true)
+    void doesNotWaitIfOnlyUnreachableNodesHaveTasks() {
+        assertThat(balancer.applyRoutes(table(Route.newBuilder().setTasksExpected(true)
                 .addTargets(target("a").setNodeId("there"))))).isDone();
-        assertThat(signpost.select(PORT, Set.of())).isEqualTo(new Selection.Unavailable());
-        assertThat(follow("a")).isDone();
-        assertThat(signpost.select(PORT, Set.of("a"))).isEqualTo(new Selection.Wait());
+        assertThat(balancer.select(PORT, Set.of())).isEqualTo(new Selection.Unavailable());
+        assertThat(applyRoutes("a")).isDone();
+        assertThat(balancer.select(PORT, Set.of("a"))).isEqualTo(new Selection.Wait());
     }
 
-    private Selection.Target to(String taskId) {
+    private Selection.Target selectTask(String taskId) {
         while (true) {
-            Selection.Target way = (Selection.Target) signpost.select(PORT, Set.of());
-            if (way.target().getTaskId().equals(taskId)) {
-                return way;
+            Selection.Target selection = (Selection.Target) balancer.select(PORT, Set.of());
+            if (selection.target().getTaskId().equals(taskId)) {
+                return selection;
             }
-            signpost.onConnected(way);
+            balancer.onConnected(selection);
         }
     }
 
-    private CompletableFuture<Void> follow(String... taskIds) {
+    private CompletableFuture<Void> applyRoutes(String... taskIds) {
         Route.Builder route = Route.newBuilder().setTasksExpected(true);
         Arrays.stream(taskIds).map(LoadBalancerTest::target).forEach(route::addTargets);
-        return signpost.applyRoutes(table(route));
+        return balancer.applyRoutes(table(route));
     }
 
     private static RouteTarget.Builder target(String taskId) {

@@ -23,16 +23,16 @@ class TargetSelectorTest {
             abc | 1 | abc | -
             -   | 3 | -   | -
             """)
-    void theyTakeTurns(String targets, int turn, String tried, String chosen) {
+    void selectsRoundRobinAndDeprioritizesFailedTasks(String targets, int counter, String tried, String chosen) {
         assertThat(TargetSelector.select(
-                Arrays.stream(text(targets).split("", 0)).filter(id -> !id.isEmpty())
+                Arrays.stream(orEmpty(targets).split("", 0)).filter(id -> !id.isEmpty())
                         .map(id -> RouteTarget.newBuilder().setTaskId(id).build()).toList(),
-                turn, target -> !text(tried).contains(target.getTaskId()),
+                counter, target -> !orEmpty(tried).contains(target.getTaskId()),
                 target -> Character.isUpperCase(target.getTaskId().charAt(0))).map(RouteTarget::getTaskId).orElse(""))
-                .isEqualTo(text(chosen));
+                .isEqualTo(orEmpty(chosen));
     }
 
-    private static String text(String cell) {
+    private static String orEmpty(String cell) {
         return cell == null ? "" : cell;
     }
 }

@@ -20,13 +20,13 @@ class TransparentDialerTest {
         "127.0.0.1, 172.17.0.2, false",
         "203.0.113.7, 127.0.0.1, false",
         "2001:db8::7, 172.17.0.2, false"})
-    void onlyThoseWhoseAnswersPassTheAgentLendTheirAddress(String caller, String task, boolean lent) {
-        TransparentDialer addresses = new TransparentDialer(new LocalTaskDialer((_, _, _) -> {
+    void usesTheClientAddressOnlyIfResponsesPassThroughTheAgent(String client, String task, boolean expected) {
+        TransparentDialer dialer = new TransparentDialer(new LocalTaskDialer((_, _, _) -> {
             throw new AssertionError("nobody is called");
         }, (_, _, _) -> {
             throw new AssertionError("nobody is called");
         }, _ -> Set.of()), TransparentReturnPath.NONE, _ -> AddressRange.parse("172.17.0.1/16"));
-        assertThat(addresses.canUseClientAddress(InetAddress.ofLiteral(caller), InetAddress.ofLiteral(task)))
-                .isEqualTo(lent);
+        assertThat(dialer.canUseClientAddress(InetAddress.ofLiteral(client), InetAddress.ofLiteral(task)))
+                .isEqualTo(expected);
     }
 }

@@ -21,13 +21,13 @@ class TunnelAddressTest {
             10.0.0.2 | 7400 | 10.0.0.1:7500 | 10.0.0.1  | 10.0.0.1:7500  | false | 10.0.0.2:7400
             -        | -    | 10.0.0.3:7500 | 10.0.0.1  | 10.0.0.3:7500  | false | 10.0.0.1:7500
             """)
-    void whatIsNotSaidFollowsFromTheAddress(String host, Integer port, String listen, String own, String place,
-            boolean movable, String told) {
-        TunnelAddress found = TunnelAddress.of(new TunnelOptions(Optional.ofNullable(host), Optional.ofNullable(port),
-                Optional.ofNullable(listen).flatMap(NodeAddress::parse)), own, "127.0.0.1"::equals);
-        assertThat(new NodeAddress(found.host(), found.port())).hasToString(place);
-        assertThat(found.allowsOtherPort()).isEqualTo(movable);
-        assertThat(found.advertisedAddress(movable ? 40_000 : found.port())).isEqualTo(told);
+    void derivesUnsetOptionsFromTheNodeAddress(String host, Integer port, String listen, String localAddress, String bindAddress,
+            boolean movable, String advertised) {
+        TunnelAddress address = TunnelAddress.of(new TunnelOptions(Optional.ofNullable(host), Optional.ofNullable(port),
+                Optional.ofNullable(listen).flatMap(NodeAddress::parse)), localAddress, "127.0.0.1"::equals);
+        assertThat(new NodeAddress(address.host(), address.port())).hasToString(bindAddress);
+        assertThat(address.allowsOtherPort()).isEqualTo(movable);
+        assertThat(address.advertisedAddress(movable ? 40_000 : address.port())).isEqualTo(advertised);
     }
 
     @ParameterizedTest
@@ -39,8 +39,8 @@ class TunnelAddressTest {
             10.0.0.1 192.168.0.1        | 192.168.0.1 | 192.168.0.1
             10.0.0.1                    | 10.0.0.9  | 10.0.0.1
             """)
-    void anAddressIsKeptAsLongAsItIsGood(String own, String before, String chosen) {
-        assertThat(TunnelAddress.choose(List.of(own.split(" ", -1)), Optional.ofNullable(before), "127.0.0.1"::equals))
+    void keepsThePreviousAddressWhileItIsUsable(String localAddress, String previous, String chosen) {
+        assertThat(TunnelAddress.choose(List.of(localAddress.split(" ", -1)), Optional.ofNullable(previous), "127.0.0.1"::equals))
                 .contains(chosen);
     }
 }

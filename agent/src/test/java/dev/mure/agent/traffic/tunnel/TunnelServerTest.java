@@ -59,7 +59,7 @@ class TunnelServerTest {
     void startNode() throws Exception {
         node = cluster.node("node");
         server = TestServer.named("a");
-        task = node.runs("a", server.address());
+        task = node.addTask("a", server.address());
     }
 
     @AfterEach
@@ -75,38 +75,38 @@ class TunnelServerTest {
     }
 
     @Test
-    void otherPortsAreNotReached() {
-        assertThat(refusal(cluster.tls("other"), task, 22))
+    void rejectsAnUnpublishedPort() {
+        assertThat(rejectionReason(cluster.tls("other"), task, 22))
                 .isEqualTo("no task a with a published port 22 runs here");
     }
 
     @Test
-    void tasksOfOtherNodesAreNotReached() {
-        assertThat(refusal(cluster.tls("other"), task.toBuilder().setTaskId("b").build(), 80))
+    void rejectsATaskOfAnotherNode() {
+        assertThat(rejectionReason(cluster.tls("other"), task.toBuilder().setTaskId("b").build(), 80))
                 .isEqualTo("no task b with a published port 80 runs here");
     }
 
     @Test
-    void aNodeOfAnotherClusterIsNotLetIn() {
-        assertThat(refusal(new TestNodes().tls("other"), task, 80)).contains("not of this cluster");
+    void rejectsANodeOfAnotherCluster() {
+        assertThat(rejectionReason(new TestNodes().tls("other"), task, 80)).contains("not of this cluster");
     }
 
     @Test
-    void aRemovedNodeIsNotLetIn() {
+    void rejectsARemovedNode() {
         node.routes.accept(Routes.newBuilder().addRemovedNodeIds("other").build());
-        assertThat(refusal(cluster.tls("other"), task, 80)).isEqualTo("node other was removed from the cluster");
+        assertThat(rejectionReason(cluster.tls("other"), task, 80)).isEqualTo("node other was removed from the cluster");
         assertThat(connect(cluster.tls("third"), task, 80)).succeedsWithin(Duration.ofSeconds(10));
     }
 
     /** Another node may have taken over the address. */
     @Test
-    void aConnectionForOneNodeIsNotGivenToAnother() {
-        assertThat(refusal(cluster.tls("other"), task.toBuilder().setNodeId("gone").build(), 80))
+    void rejectsAServerWithAnUnexpectedNodeId() {
+        assertThat(rejectionReason(cluster.tls("other"), task.toBuilder().setNodeId("gone").build(), 80))
                 .isEqualTo("node node answers at " + task.getTrafficAddress());
     }
 
     @Test
-    void nobodyIsLetInWithoutACertificate() throws Exception {
+    void rejectsAClientWithoutACertificate() throws Exception {
         SSLContext context = SSLContext.getInstance(NodeTls.PROTOCOL);
         context.init(null,
                 new TrustManager[]{cluster.tls("x").trustManager(Set.of(NodeRole.values()))},
@@ -122,7 +122,7 @@ class TunnelServerTest {
     }
 
     @Test
-    void whoSpeaksNoTlsIsSentAway() throws Exception {
+    void closesAPlaintextConnection() throws Exception {
         NodeAddress address = NodeAddress.parse(task.getTrafficAddress()).orElseThrow();
         try (Socket socket = new Socket(address.host(), address.port())) {
             socket.getOutputStream().write("GET / HTTP/1.0\r\n\r\n".getBytes(StandardCharsets.UTF_8));
@@ -131,82 +131,82 @@ class TunnelServerTest {
     }
 
     @Test
-    void aDoorMayHaveAnIpv6Address() throws Exception {
+    void listensOnAnIpv6Address() throws Exception {
         assumeThat(LocalAddresses.of("lo").stream().anyMatch(Inet6Address.class::isInstance)).isTrue();
         NodeTls tls = cluster.tls("six");
         LocalTaskDialer tasks = new LocalTaskDialer((id, _, _) -> Optional.of(new ContainerRef(id, id)),
                 (_, _, _) -> Optional.of(server.address()), _ -> Set.of());
-        try (IngressProxy traffic =
+        try (IngressProxy proxy =
                 new IngressProxy("six", tls, tasks, new TunnelOptions(Optional.of("::1"), Optional.empty(),
                         Optional.empty()), List::of, TransparentReturnPath.NONE)) {
-            traffic.start();
-            assertThat(traffic.tunnelAddress()).startsWith("[::1]:");
-            RouteTarget target = task.toBuilder().setNodeId("six").setTrafficAddress(traffic.tunnelAddress()).build();
+            proxy.start();
+            assertThat(proxy.tunnelAddress()).startsWith("[::1]:");
+            RouteTarget target = task.toBuilder().setNodeId("six").setTrafficAddress(proxy.tunnelAddress()).build();
             assertThat(connect(cluster.tls("other"), target, 80)).succeedsWithin(Duration.ofSeconds(10));
         }
     }
 
     /** A TLS handshake per proxied connection would cost more CPU time than most of the proxied traffic. */
     @Test
-    void aConnectionServesOnePassageAfterTheOther() throws Exception {
-        TunnelDialer agents = new TunnelDialer(TunnelTls.client(cluster.tls("other")), _ -> false);
-        Channel first = connect(agents, task, 80).get();
-        assertThat(connect(agents, task, 80).get()).isNotSameAs(first);
+    void reusesATunnelForSuccessiveConnections() throws Exception {
+        TunnelDialer dialer = new TunnelDialer(TunnelTls.client(cluster.tls("other")), _ -> false);
+        Channel first = connect(dialer, task, 80).get();
+        assertThat(connect(dialer, task, 80).get()).isNotSameAs(first);
         loop.submit(() -> {
             var _ = first.writeAndFlush(HalfClose.END); // As the relay does; the task then closes its side too.
             first.config().setAutoRead(false);
             TunnelDialer.release(first);
         }).get();
-        await().untilAsserted(() -> assertThat(connect(agents, task, 80).get()).isSameAs(first));
+        await().untilAsserted(() -> assertThat(connect(dialer, task, 80).get()).isSameAs(first));
     }
 
     @Test
-    void anAgentThatEndsWaitsForWhoWasLetInBefore() throws Exception {
-        CompletableFuture<Void> end = new CompletableFuture<>();
-        node.search = () -> Thread.ofVirtual().start(() -> {
+    void shutdownWaitsForAdmittedConnections() throws Exception {
+        CompletableFuture<Void> shutdown = new CompletableFuture<>();
+        node.onTaskLookup = () -> Thread.ofVirtual().start(() -> {
             try {
-                node.traffic.stopAccepting(Duration.ofSeconds(50));
-                node.traffic.awaitDrained(Duration.ofSeconds(50));
-                end.complete(null);
+                node.proxy.stopAccepting(Duration.ofSeconds(50));
+                node.proxy.awaitDrained(Duration.ofSeconds(50));
+                shutdown.complete(null);
             } catch (InterruptedException e) {
-                end.completeExceptionally(e);
+                shutdown.completeExceptionally(e);
             }
         });
         Channel connection = connect(cluster.tls("other"), task, 80).get();
-        assertThat(end).isNotDone();
+        assertThat(shutdown).isNotDone();
         connection.close().await();
-        assertThat(end).succeedsWithin(Duration.ofSeconds(10));
+        assertThat(shutdown).succeedsWithin(Duration.ofSeconds(10));
     }
 
     /** The node's next agent takes over the tunnel port, and other agents must reconnect to it. */
     @Test
-    void anAgentThatEndsClosesWhatNobodyUses() throws Exception {
-        TunnelDialer agents = new TunnelDialer(TunnelTls.client(cluster.tls("other")), _ -> false);
-        Channel used = connect(agents, task, 80).get();
-        Channel idle = connect(agents, task, 80).get();
+    void shutdownClosesIdleTunnels() throws Exception {
+        TunnelDialer dialer = new TunnelDialer(TunnelTls.client(cluster.tls("other")), _ -> false);
+        Channel used = connect(dialer, task, 80).get();
+        Channel idle = connect(dialer, task, 80).get();
         loop.submit(() -> {
             var _ = idle.writeAndFlush(HalfClose.END);
             idle.config().setAutoRead(false);
             TunnelDialer.release(idle);
         }).get();
-        node.traffic.stopAccepting(Duration.ofSeconds(10));
+        node.proxy.stopAccepting(Duration.ofSeconds(10));
         assertThat(idle.closeFuture().await(10, TimeUnit.SECONDS)).isTrue();
         assertThat(used.isActive()).isTrue();
     }
 
     @Test
-    void whoKeepsSilentLongestMakesRoom() {
-        IdleTracker<EmbeddedChannel> silent = new IdleTracker<>(2);
+    void evictsTheLongestIdleConnection() {
+        IdleTracker<EmbeddedChannel> tracker = new IdleTracker<>(2);
         EmbeddedChannel first = new EmbeddedChannel();
         EmbeddedChannel second = new EmbeddedChannel();
-        assertThat(silent.touch(first)).isEmpty();
-        assertThat(silent.touch(second)).isEmpty();
-        assertThat(silent.touch(new EmbeddedChannel())).contains(first);
-        silent.remove(second);
-        assertThat(silent.touch(first)).isEmpty();
+        assertThat(tracker.touch(first)).isEmpty();
+        assertThat(tracker.touch(second)).isEmpty();
+        assertThat(tracker.touch(new EmbeddedChannel())).contains(first);
+        tracker.remove(second);
+        assertThat(tracker.touch(first)).isEmpty();
     }
 
-    private String refusal(NodeTls tls, RouteTarget target, int port) {
+    private String rejectionReason(NodeTls tls, RouteTarget target, int port) {
         try {
             return "let in: " + connect(tls, target, port).get();
         } catch (ExecutionException e) {
@@ -220,7 +220,7 @@ class TunnelServerTest {
         return connect(new TunnelDialer(TunnelTls.client(tls), _ -> false), target, port);
     }
 
-    private CompletableFuture<Channel> connect(TunnelDialer agents, RouteTarget target, int port) {
-        return CompletableFuture.runAsync(() -> {}, loop).thenCompose(_ -> agents.connect(loop, target, port));
+    private CompletableFuture<Channel> connect(TunnelDialer dialer, RouteTarget target, int port) {
+        return CompletableFuture.runAsync(() -> {}, loop).thenCompose(_ -> dialer.connect(loop, target, port));
     }
 }

@@ -55,8 +55,8 @@ class ServiceLogsTest extends TestWithManager {
     }
 
     @Test
-    void printsLinesBehindTheNamesOfTheirTasks() {
-        manager.answer("ReadLogs", StubHttpManager.stream(
+    void prefixesLinesWithTheTaskName() {
+        manager.respond("ReadLogs", StubHttpManager.stream(
                 List.of(FIRST, SECOND, line(FIRST, 1, "one\n"), line(SECOND, 2, "two\n")), "{}"));
 
         assertThat(mure("service", "logs", "redis")).isEqualTo(new CliRun(ExitCode.OK, """
@@ -73,8 +73,8 @@ class ServiceLogsTest extends TestWithManager {
     }
 
     @Test
-    void piecesOfOneLineStayTogether() {
-        manager.answer("ReadLogs", StubHttpManager.stream(List.of(FIRST, SECOND, line(FIRST, 1, "a long "),
+    void joinsChunksOfOneLine() {
+        manager.respond("ReadLogs", StubHttpManager.stream(List.of(FIRST, SECOND, line(FIRST, 1, "a long "),
                 line(FIRST, 1, "line\n"), line(FIRST, 2, "cut"), line(SECOND, 2, "off\n")), "{}"));
         assertThat(mure("service", "logs", "--no-task-ids", "redis").out()).isEqualTo("""
                 redis.5@h1     | a long line
@@ -85,26 +85,26 @@ class ServiceLogsTest extends TestWithManager {
     }
 
     @Test
-    void goesOnWhereAStreamBroke() throws Exception {
+    void resumesABrokenStream() throws Exception {
         ReadLogsResponse line = line(FIRST, 7, "one\n");
-        StubHttpManager.Answer first =
+        StubHttpManager.Response first =
                 StubHttpManager.stream(List.of(FIRST, line), "{\"error\":{\"code\":\"unavailable\"}}");
-        StubHttpManager.Answer rest = StubHttpManager.stream(List.of(), "{}");
-        AtomicBoolean asked = new AtomicBoolean();
-        manager.answer("ReadLogs", (out, in) -> (asked.getAndSet(true) ? rest : first).send(out, in));
+        StubHttpManager.Response rest = StubHttpManager.stream(List.of(), "{}");
+        AtomicBoolean called = new AtomicBoolean();
+        manager.respond("ReadLogs", (out, in) -> (called.getAndSet(true) ? rest : first).send(out, in));
 
         assertThat(mure("service", "logs", "-f", "--raw", "redis")).isEqualTo(new CliRun(ExitCode.OK, "one\n", ""));
 
         byte[] body = manager.bodies("ReadLogs").get(1);
-        LogPosition place = ReadLogsRequest.parseFrom(Arrays.copyOfRange(body, 5, body.length)).getReceived(0)
+        LogPosition position = ReadLogsRequest.parseFrom(Arrays.copyOfRange(body, 5, body.length)).getReceived(0)
                 .getPosition();
-        assertThat(place).isEqualTo(
+        assertThat(position).isEqualTo(
                 LogPosition.newBuilder().setAt(line.getLog().getLog().getLines(0).getAt()).setNumber(1).build());
     }
 
     @Test
-    void saysWhatIsMissing() {
-        manager.answer("ReadLogs", StubHttpManager.stream(List.of(FIRST,
+    void warnsOfUnavailableLogs() {
+        manager.respond("ReadLogs", StubHttpManager.stream(List.of(FIRST,
                 ReadLogsResponse.newBuilder().setTrouble("node h2 can't be reached").build(),
                 line(FIRST, 1, "one\n")), "{}"));
         assertThat(mure("service", "logs", "--raw", "redis"))
@@ -116,7 +116,7 @@ class ServiceLogsTest extends TestWithManager {
         "--tail many redis|invalid value \"many\" for --tail: expected a whole number, 0 or more",
         "--since yesterday redis|invalid value \"yesterday\" for --since: expected a time such as",
         "-f|missing argument: SERVICE"})
-    void badInputIsNamed(String arguments, String message) {
+    void rejectsInvalidInput(String arguments, String message) {
         CliRun run = mure(("service logs " + arguments).split(" "));
         assertThat(run.exitCode()).isEqualTo(ExitCode.WRONG_USAGE);
         assertThat(run.err()).startsWith("mure: " + message);

@@ -39,8 +39,8 @@ class ZshScriptTest extends TestWithManager {
         }
         Process zsh = new ProcessBuilder("/usr/bin/zsh", "-f", script.toString(), directory.toString(),
                 typed.replace("FOLDER", directory.toString())).redirectErrorStream(true).start();
-        String said = new String(zsh.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        String output = new String(zsh.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         assertThat(zsh.waitFor()).isZero();
-        assertThat(said.strip()).isEqualTo(completed.replace("FOLDER", directory.toString()));
+        assertThat(output.strip()).isEqualTo(completed.replace("FOLDER", directory.toString()));
     }
 }

@@ -30,18 +30,18 @@ class ContextTest {
     private Path bundle;
 
     @BeforeEach
-    void writeTheBundle() throws IOException {
+    void writeBundle() throws IOException {
         bundle = Files.writeString(directory.resolve("alice.pem"), KEY + CERTIFICATE + CA);
     }
 
     private CliRun mure(String... arguments) {
-        return with(Map.of(), arguments);
+        return mureWith(Map.of(), arguments);
     }
 
-    private CliRun with(Map<String, String> more, String... arguments) {
+    private CliRun mureWith(Map<String, String> extraVariables, String... arguments) {
         Map<String, String> variables = new HashMap<>(Map.of("MURE_CONFIG", directory.resolve("config").toString(),
                 "MURE_DATA_DIR", "/data"));
-        variables.putAll(more);
+        variables.putAll(extraVariables);
         return CliRun.of(variables, new FakeTime(), arguments);
     }
 
@@ -51,7 +51,7 @@ class ContextTest {
     }
 
     @Test
-    void createsChoosesAndRemoves() throws IOException {
+    void createsSelectsAndRemovesAContext() throws IOException {
         assertThat(create("prod"))
                 .isEqualTo(new CliRun(ExitCode.OK, "prod\n", "Successfully created context \"prod\"\n"));
         assertThat(mure("context", "ls").out().lines().map(String::stripTrailing)).containsExactly(
@@ -62,7 +62,7 @@ class ContextTest {
                 .isEqualTo(new CliRun(ExitCode.OK, "prod\n", "Current context is now \"prod\"\n"));
         assertThat(mure("context", "show").out()).isEqualTo("prod\n");
         assertThat(mure("--context", "default", "context", "show").out()).isEqualTo("default\n");
-        assertThat(with(Map.of("MURE_HOST", "unix:///x"), "context", "show").out()).isEqualTo("default\n");
+        assertThat(mureWith(Map.of("MURE_HOST", "unix:///x"), "context", "show").out()).isEqualTo("default\n");
         assertThat(mure("context", "ls", "--format", "{{.Name}} {{.Current}}").out())
                 .isEqualTo("default false\nprod true\n");
         Path file = directory.resolve("config/contexts/prod.json");
@@ -75,12 +75,12 @@ class ContextTest {
     }
 
     @Test
-    void takesKeyAndAuthorityFromFilesOfTheirOwn() throws IOException {
+    void readsKeyAndCaFromSeparateFiles() throws IOException {
         Path key = Files.writeString(directory.resolve("key"), KEY);
         Path certificate = Files.writeString(directory.resolve("cert"), CERTIFICATE);
-        Path authority = Files.writeString(directory.resolve("ca"), CA);
+        Path ca = Files.writeString(directory.resolve("ca"), CA);
         assertThat(mure("context", "create", "a", "--host", "tcp://m1:1", "--cert", certificate.toString(), "--key",
-                key.toString(), "--ca", authority.toString()).exitCode()).isEqualTo(ExitCode.OK);
+                key.toString(), "--ca", ca.toString()).exitCode()).isEqualTo(ExitCode.OK);
         create("b");
         assertThat(mure("context", "inspect", "--format", "{{.CA}}{{.Certificate}}", "a").out())
                 .isEqualTo(CA + CERTIFICATE + "\n");
@@ -90,7 +90,7 @@ class ContextTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"UTF-8", "UTF-16LE"})
-    void readsFilesAsEditorsSaveThem(String charset) throws IOException {
+    void readsFilesWithAByteOrderMarkAndCrlf(String charset) throws IOException {
         create("prod");
         String text = "\uFEFF" + mure("context", "export", "prod", "-").out().replace("\n", "\r\n");
         Path saved = Files.write(directory.resolve("saved"), text.getBytes(Charset.forName(charset)));
@@ -141,15 +141,15 @@ class ContextTest {
         "import a                                      | import takes NAME and FILE",
         "import a /no/such                             | can't read /no/such: no such file",
         "inspect nosuch                                | context \"nosuch\" not found"})
-    void saysWhatIsWrong(String arguments, String line) {
+    void rejectsInvalidInput(String arguments, String message) {
         CliRun run = mure(("context " + arguments).split(" +"));
-        assertThat(run.err()).startsWith("mure: " + line).hasLineCount(1);
+        assertThat(run.err()).startsWith("mure: " + message).hasLineCount(1);
         assertThat(run.exitCode()).isIn(ExitCode.FAILURE, ExitCode.WRONG_USAGE);
         assertThat(directory.resolve("config")).doesNotExist();
     }
 
     @Test
-    void saysThatAFileIsDamaged() throws IOException {
+    void reportsACorruptContextFile() throws IOException {
         create("prod");
         Files.writeString(directory.resolve("config/contexts/prod.json"), "{\"Name\":");
         assertThat(mure("--context", "prod", "service", "ls").err()).startsWith(
@@ -159,9 +159,9 @@ class ContextTest {
     }
 
     @Test
-    void warnsOfAVariableThatOverrides() {
+    void warnsIfAVariableOverridesTheContext() {
         create("prod");
-        assertThat(with(Map.of("MURE_HOST", "unix:///x"), "context", "use", "prod").err())
+        assertThat(mureWith(Map.of("MURE_HOST", "unix:///x"), "context", "use", "prod").err())
                 .startsWith("Warning: MURE_HOST environment variable overrides the active context.");
     }
 }

@@ -24,21 +24,21 @@ import org.junit.jupiter.params.provider.CsvSource;
 class DoctorCommandTest extends TestWithManager {
 
     @Test
-    void saysWhatIsMissingAndHowToGetIt() throws IOException {
-        HostSystem machine = new HostSystem(directory);
-        assertThat(machine.checkEngine(Path.of("/var/run/docker.sock")).message())
+    void reportsAMissingEngineAndMissingCgroups() throws IOException {
+        HostSystem host = new HostSystem(directory);
+        assertThat(host.checkEngine(Path.of("/var/run/docker.sock")).message())
                 .isEqualTo("there is no container engine at /var/run/docker.sock");
-        assertThat(machine.checkLimits().message()).isEqualTo("the kernel can't limit cpu and memory");
+        assertThat(host.checkLimits().message()).isEqualTo("the kernel can't limit cpu and memory");
 
-        Path groups = Files.createDirectories(directory.resolve("sys/fs/cgroup"));
-        Files.writeString(groups.resolve("cgroup.controllers"), "cpuset cpu io\n");
-        assertThat(machine.checkLimits().message()).isEqualTo("the kernel can't limit memory");
-        Files.createDirectory(groups.resolve("memory"));
-        assertThat(machine.checkLimits().isOk()).isTrue();
+        Path cgroups = Files.createDirectories(directory.resolve("sys/fs/cgroup"));
+        Files.writeString(cgroups.resolve("cgroup.controllers"), "cpuset cpu io\n");
+        assertThat(host.checkLimits().message()).isEqualTo("the kernel can't limit memory");
+        Files.createDirectory(cgroups.resolve("memory"));
+        assertThat(host.checkLimits().isOk()).isTrue();
     }
 
     @Test
-    void namesPackagesAsTheMachineHasThem() throws IOException {
+    void usesThePackageNamesOfTheDistribution() throws IOException {
         PackageManager packages = new PackageManager(directory);
         assertThat(packages.installCommand("docker.io")).isEqualTo("apt install docker.io");
         install("usr/bin/dnf");
@@ -49,7 +49,7 @@ class DoctorCommandTest extends TestWithManager {
     }
 
     @Test
-    void saysWhatNetworksNeed() throws IOException {
+    void reportsMissingNetworkPrerequisites() throws IOException {
         assertThat(NetworkChecks.check(directory)).isEqualTo(
                 new Diagnosis("networks", "service networks require ip, nft, wg, conntrack, wireguard-go",
                         "apt install iproute2 nftables wireguard-tools conntrack wireguard-go"));
@@ -77,9 +77,9 @@ class DoctorCommandTest extends TestWithManager {
     }
 
     @Test
-    void asksAnEngineWhoItIs() throws IOException {
-        try (StubHttpManager noEngine = StubHttpManager.onUnixSocket(directory.resolve("docker.sock"))) {
-            assertThat(noEngine.requests()).isEmpty();
+    void detectsASocketThatIsNotAnEngine() throws IOException {
+        try (StubHttpManager notAnEngine = StubHttpManager.onUnixSocket(directory.resolve("docker.sock"))) {
+            assertThat(notAnEngine.requests()).isEmpty();
             assertThat(new HostSystem(directory).checkEngine(Path.of("/docker.sock")).message())
                     .isEqualTo("the process listening at /docker.sock is not a container engine");
         }
@@ -87,19 +87,19 @@ class DoctorCommandTest extends TestWithManager {
 
     @ParameterizedTest
     @CsvSource({"20.10.24+dfsg1, false", "28.5.2, false", "dev, false", "29.0.0-rc.1, true", "100.1, true"})
-    void saysWhenAnEngineIsNewerThanAnyTested(String version, boolean newer) {
+    void notesAnEngineNewerThanAnyTested(String version, boolean newer) {
         Diagnosis diagnosis = HostSystem.checkEngineVersion(version, Path.of("/docker.sock"));
         assertThat(diagnosis.isOk()).isTrue();
         assertThat(diagnosis.message().contains("newer than any that this release was tested with")).isEqualTo(newer);
     }
 
     @Test
-    void triesToReachTheOtherNodes() throws IOException {
+    void checksThatOtherNodesAreReachable() throws IOException {
         try (ServerSocket other = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             String address = "127.0.0.1:" + other.getLocalPort();
             assertThat(HostSystem.checkReachable("n2", new NodeAddress("127.0.0.1", other.getLocalPort())).isOk())
                     .isTrue();
-            manager.answer("ListNodes", ListNodesResponse.newBuilder()
+            manager.respond("ListNodes", ListNodesResponse.newBuilder()
                     .addNodes(NodeView.newBuilder()
                             .setNode(Node.newBuilder().setName("n2")
                                     .setManager(ManagerRole.newBuilder().setGrpcAddress(address))))
@@ -109,7 +109,7 @@ class DoctorCommandTest extends TestWithManager {
     }
 
     @Test
-    void aWrongAddressIsNamed() {
+    void rejectsAnInvalidAddress() {
         CliRun run = mure("doctor", "a b");
         assertThat(run.exitCode()).isEqualTo(ExitCode.WRONG_USAGE);
         assertThat(run.err()).startsWith("mure: invalid value \"a b\" for MANAGER: expected HOST[:PORT]");

@@ -38,14 +38,14 @@ class EventsCommandTest extends TestWithManager {
                 .build();
     }
 
-    private WatchEventsRequest asked(int which) throws IOException {
-        byte[] body = manager.bodies("WatchEvents").get(which);
+    private WatchEventsRequest sentRequest(int index) throws IOException {
+        byte[] body = manager.bodies("WatchEvents").get(index);
         return WatchEventsRequest.parseFrom(Arrays.copyOfRange(body, 5, body.length));
     }
 
     @Test
-    void printsThemAsDockerDoes() {
-        manager.answer("WatchEvents",
+    void printsEventsLikeDocker() {
+        manager.respond("WatchEvents",
                 StubHttpManager.stream(List.of(WatchEventsResponse.getDefaultInstance(), scaled(7, "3")), "{}"));
         String time = DateTimeFormatter.ofPattern("yyyy-MM-dd'T'HH:mm:ss")
                 .format(Instant.ofEpochSecond(1_700_000_000L).atZone(ZoneId.systemDefault()));
@@ -62,28 +62,28 @@ class EventsCommandTest extends TestWithManager {
     }
 
     @Test
-    void goesOnWhereAStreamBroke() throws Exception {
-        List<StubHttpManager.Answer> answers = List.of(
+    void resumesABrokenStream() throws Exception {
+        List<StubHttpManager.Response> responses = List.of(
                 StubHttpManager.stream(List.of(WatchEventsResponse.newBuilder().setIndex(4).build()), ""),
                 StubHttpManager.stream(List.of(scaled(7, "3")), "{\"error\":{\"code\":\"unavailable\"}}"),
                 StubHttpManager.stream(List.of(scaled(9, "4")), "{}"));
         AtomicInteger next = new AtomicInteger();
-        manager.answer("WatchEvents", (out, in) -> answers.get(next.getAndIncrement()).send(out, in));
+        manager.respond("WatchEvents", (out, in) -> responses.get(next.getAndIncrement()).send(out, in));
 
         assertThat(mure("events", "--since", "1700000000", "--filter", "type=service", "--format",
                 "{{index .Actor.Attributes \"replicas.new\"}}")).isEqualTo(new CliRun(ExitCode.OK, "3\n4\n", ""));
 
-        assertThat(asked(0)).isEqualTo(WatchEventsRequest.newBuilder()
+        assertThat(sentRequest(0)).isEqualTo(WatchEventsRequest.newBuilder()
                 .setSince(Timestamp.newBuilder().setSeconds(1_700_000_000L))
                 .addFilters(Label.newBuilder().setKey("type").setValue("service"))
                 .build());
-        assertThat(asked(1).getAfterIndex()).isEqualTo(4);
-        assertThat(asked(2).getAfterIndex()).isEqualTo(7);
+        assertThat(sentRequest(1).getAfterIndex()).isEqualTo(4);
+        assertThat(sentRequest(2).getAfterIndex()).isEqualTo(7);
     }
 
     @Test
-    void saysWhyThereAreNone() {
-        manager.answer("WatchEvents", StubHttpManager.stream(List.of(),
+    void reportsWhyEventsAreUnavailable() {
+        manager.respond("WatchEvents", StubHttpManager.stream(List.of(),
                 "{\"error\":{\"code\":\"failed_precondition\",\"message\":\"events: needs a newer version on m2\"}}"));
         assertThat(mure("events"))
                 .isEqualTo(new CliRun(ExitCode.FAILURE, "", "mure: events: needs a newer version on m2\n"));
@@ -95,7 +95,7 @@ class EventsCommandTest extends TestWithManager {
         "--filter colour=red|unknown filter \"colour\" (valid filters: type, event, scope,",
         "--format {{.Colour}}|invalid template in --format: no field .Colour (there are: .Type, .Action,",
         "web|unexpected argument \"web\""})
-    void badInputIsNamed(String arguments, String message) {
+    void rejectsInvalidInput(String arguments, String message) {
         CliRun run = mure(("events " + arguments).split(" "));
         assertThat(run.exitCode()).isEqualTo(ExitCode.WRONG_USAGE);
         assertThat(run.err()).startsWith("mure: " + message);

@@ -49,13 +49,13 @@ class ExplainCommandTest extends TestWithManager {
             """;
     private static final String KEY = "-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----\n";
 
-    private void answer(List<Explanation> found, int leftOut) {
-        manager.answer("Explain", ExplainResponse.newBuilder().addAllExplanations(found).setLeftOut(leftOut).build());
+    private void stubExplanations(List<Explanation> explanations, int omitted) {
+        manager.respond("Explain", ExplainResponse.newBuilder().addAllExplanations(explanations).setLeftOut(omitted).build());
     }
 
     @Test
-    void tellsAllThatIsKnownOfATroubleAndWhatToDo() throws IOException {
-        answer(List.of(CRASH), 0);
+    void printsAllDetailsOfAProblemAndTheNextStep() throws IOException {
+        stubExplanations(List.of(CRASH), 0);
         assertThat(mure("explain", "web")).isEqualTo(new CliRun(ExitCode.OK, """
                 web.1, web.2: task: non-zero exit (1); crash loop: 3 restarts in a row
                   tried on n1 (3 times)
@@ -69,8 +69,8 @@ class ExplainCommandTest extends TestWithManager {
     }
 
     @Test
-    void staysOnOneScreen() {
-        answer(Collections.nCopies(12, CRASH), 5);
+    void fitsOnOneScreen() {
+        stubExplanations(Collections.nCopies(12, CRASH), 5);
         CliRun run = mure("explain");
         assertThat(run.out().lines()).hasSizeLessThan(30);
         assertThat(run.out()).doesNotContain("| no such option")
@@ -78,16 +78,16 @@ class ExplainCommandTest extends TestWithManager {
     }
 
     @Test
-    void saysInOneLineThatAllIsWell() {
-        answer(List.of(), 0);
+    void printsOneLineIfThereIsNoProblem() {
+        stubExplanations(List.of(), 0);
         assertThat(mure("explain")).isEqualTo(new CliRun(ExitCode.OK, "no problems found\n", ""));
         assertThat(mure("explain", "web", "n1").out()).isEqualTo("web, n1: no problems found\n");
         assertThat(mure("explain", "--format", "json").out()).isEqualTo("[]\n");
     }
 
     @Test
-    void givesTheSameAsData() {
-        answer(List.of(CRASH), 0);
+    void supportsJsonAndTemplateFormats() {
+        stubExplanations(List.of(CRASH), 0);
         assertThat(mure("explain", "--format", "json").out())
                 .startsWith("[{\"Subject\":\"task\",\"ID\":\"t1\",\"Name\":\"web.1\",")
                 .contains("\"LastOutput\":[\"no such option\"]", "\"Command\":\"mure service rollback web\"");
@@ -95,18 +95,18 @@ class ExplainCommandTest extends TestWithManager {
     }
 
     @Test
-    void whatIsNotThereAndWhoDoesNotAnswerIsToldAsByOtherCommands() {
-        manager.refuse("Explain", 404, "not_found", "no such service, node or task: wob");
+    void reportsNotFoundAndUnreachableLikeOtherCommands() {
+        manager.reject("Explain", 404, "not_found", "no such service, node or task: wob");
         assertThat(mure("explain", "wob"))
                 .isEqualTo(new CliRun(ExitCode.FAILURE, "", "mure: no such service, node or task: wob\n"));
-        Map<String, String> nobody = Map.of("MURE_HOST", "unix://" + directory.resolve("none.sock"));
-        CliRun explained = CliRun.of(nobody, new FakeTime(), "explain");
+        Map<String, String> unreachable = Map.of("MURE_HOST", "unix://" + directory.resolve("none.sock"));
+        CliRun explained = CliRun.of(unreachable, new FakeTime(), "explain");
         assertThat(explained.exitCode()).isEqualTo(ExitCode.UNREACHABLE);
-        assertThat(explained).isEqualTo(CliRun.of(nobody, new FakeTime(), "node", "ls"));
+        assertThat(explained).isEqualTo(CliRun.of(unreachable, new FakeTime(), "node", "ls"));
     }
 
     @Test
-    void aCertificateThatIsOverIsToldBeforeAnybodyIsAsked() throws IOException {
+    void reportsAnExpiredCertificateBeforeSendingARequest() throws IOException {
         Path certificate = Files.writeString(directory.resolve("ann.pem"), KEY + EXPIRED + EXPIRED);
         try (StubHttpManager other = StubHttpManager.onTcp()) {
             CliRun run = CliRun.of(

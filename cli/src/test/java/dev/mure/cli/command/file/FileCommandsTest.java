@@ -6,7 +6,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Timestamp;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.testing.CliRun;
-import dev.mure.cli.testing.ExitCodeName;
+import dev.mure.cli.testing.ExitCodeConverter;
 import dev.mure.cli.testing.SampleViews;
 import dev.mure.cli.testing.TestWithManager;
 import dev.mure.v1.CreateFileRequest;
@@ -33,11 +33,11 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class FileCommandsTest extends TestWithManager {
 
-    private static final byte[] NO_TEXT = {0, (byte) 0xFF, '\n', 13, (byte) 0xC3};
+    private static final byte[] BINARY = {0, (byte) 0xFF, '\n', 13, (byte) 0xC3};
 
     @BeforeEach
-    void answer() {
-        manager.answer("GetSwarmStatus", GetSwarmStatusResponse.getDefaultInstance());
+    void stubSwarmStatus() {
+        manager.respond("GetSwarmStatus", GetSwarmStatusResponse.getDefaultInstance());
     }
 
     private Path file(byte[] bytes) throws IOException {
@@ -45,14 +45,14 @@ class FileCommandsTest extends TestWithManager {
     }
 
     @Test
-    void createsFromAnyBytes() throws IOException {
-        manager.answer("CreateFile", CreateFileResponse.newBuilder().setId("f1").build());
+    void createsFromBinaryContent() throws IOException {
+        manager.respond("CreateFile", CreateFileResponse.newBuilder().setId("f1").build());
 
-        assertThat(mure("secret", "create", "-l", "team=a", "-l", "old", "db", file(NO_TEXT).toString()))
+        assertThat(mure("secret", "create", "-l", "team=a", "-l", "old", "db", file(BINARY).toString()))
                 .isEqualTo(new CliRun(ExitCode.OK, "f1\n", ""));
 
         CreateFileRequest sent = CreateFileRequest.parseFrom(manager.bodies("CreateFile").getFirst());
-        assertThat(sent.getData().toByteArray()).isEqualTo(NO_TEXT);
+        assertThat(sent.getData().toByteArray()).isEqualTo(BINARY);
         assertThat(sent.getKind()).isEqualTo(FileKind.FILE_KIND_SECRET);
         assertThat(sent.getName()).isEqualTo("db");
         assertThat(sent.getLabelsList()).extracting(Label::getKey).containsExactly("old", "team");
@@ -69,7 +69,7 @@ class FileCommandsTest extends TestWithManager {
         "secret create db /dev/zero   | FAILURE     | /dev/zero is too large: a secret has 1 to 512000 bytes",
         "secret update db /dev/null   | FAILURE     | /dev/null is empty: a secret has 1 to 512000 bytes",
         "secret create --driver x db x | WRONG_USAGE | --driver"})
-    void refusesBeforeAnythingIsSent(String line, @ConvertWith(ExitCodeName.class) ExitCode exitCode, String message) {
+    void rejectsInvalidInputBeforeSendingARequest(String line, @ConvertWith(ExitCodeConverter.class) ExitCode exitCode, String message) {
         CliRun run = mure(line.split(" "));
 
         assertThat(run.exitCode()).isEqualTo(exitCode);
@@ -81,8 +81,8 @@ class FileCommandsTest extends TestWithManager {
     @CsvSource({"secret create, hunter\\n, true", "secret update, hunter\\r\\n, true", "secret create, hunter, false",
         "secret create, BEGIN KEY\\nEND KEY\\n, false", "config create, port=1\\n, false"})
     void warnsOfANewlineAfterAOneLineSecret(String command, String content, boolean warned) throws IOException {
-        manager.answer("CreateFile", CreateFileResponse.getDefaultInstance())
-                .answer("UpdateFile", UpdateFileResponse.getDefaultInstance());
+        manager.respond("CreateFile", CreateFileResponse.getDefaultInstance())
+                .respond("UpdateFile", UpdateFileResponse.getDefaultInstance());
         Path file = Files.writeString(directory.resolve("content"), content.translateEscapes());
 
         CliRun run = mure((command + " db " + file).split(" "));
@@ -95,25 +95,25 @@ class FileCommandsTest extends TestWithManager {
     }
 
     @Test
-    void newContentNamesTheServicesThatGetIt() throws IOException {
-        manager.answer("UpdateFile", UpdateFileResponse.newBuilder().setId("f2")
+    void updatePrintsTheAffectedServices() throws IOException {
+        manager.respond("UpdateFile", UpdateFileResponse.newBuilder().setId("f2")
                 .addServices(UpdatedService.newBuilder().setId("s1").setName("api").setRevision(2))
                 .addServices(UpdatedService.newBuilder().setId("s2").setName("web").setRevision(3)).build());
 
-        assertThat(mure("config", "update", "--detach", "site", file(NO_TEXT).toString()))
+        assertThat(mure("config", "update", "--detach", "site", file(BINARY).toString()))
                 .isEqualTo(new CliRun(ExitCode.OK, "f2\napi\nweb\n", ""));
 
         UpdateFileRequest sent = UpdateFileRequest.parseFrom(manager.bodies("UpdateFile").getFirst());
         assertThat(sent.getFile()).isEqualTo("site");
-        assertThat(sent.getData().toByteArray()).isEqualTo(NO_TEXT);
+        assertThat(sent.getData().toByteArray()).isEqualTo(BINARY);
     }
 
     @Test
-    void labelsChangeWithOrWithoutContent() throws IOException {
-        manager.answer("UpdateFile", UpdateFileResponse.newBuilder().setId("f1").build());
+    void updatesLabelsWithOrWithoutContent() throws IOException {
+        manager.respond("UpdateFile", UpdateFileResponse.newBuilder().setId("f1").build());
         assertThat(mure("secret", "update", "--label-add", "team=a", "--label-rm", "old", "db"))
                 .isEqualTo(new CliRun(ExitCode.OK, "f1\n", ""));
-        assertThat(mure("secret", "update", "--label-add", "team=a", "db", file(NO_TEXT).toString()).out())
+        assertThat(mure("secret", "update", "--label-add", "team=a", "db", file(BINARY).toString()).out())
                 .isEqualTo("f1\n");
 
         List<UpdateFileRequest> sent = new ArrayList<>();
@@ -134,8 +134,8 @@ class FileCommandsTest extends TestWithManager {
     }
 
     @Test
-    void listsInDockersColumns() {
-        manager.answer("ListFiles", ListFilesResponse.newBuilder().addFiles(view("f1", "db"))
+    void listsWithDockerColumns() {
+        manager.respond("ListFiles", ListFilesResponse.newBuilder().addFiles(view("f1", "db"))
                 .addFiles(view("f2", "api").addLabels(Label.newBuilder().setKey("team").setValue("a"))).build());
 
         assertThat(mure("secret", "ls").out()).isEqualTo("""
@@ -151,8 +151,8 @@ class FileCommandsTest extends TestWithManager {
     }
 
     @Test
-    void showsWhatIsInAConfig() {
-        manager.answer("ListFiles", ListFilesResponse.newBuilder()
+    void showsTheContentOfAConfigButNotOfASecret() {
+        manager.respond("ListFiles", ListFilesResponse.newBuilder()
                 .addFiles(view("f1", "site").setData(ByteString.copyFromUtf8("a=1\n"))).build());
 
         assertThat(mure("config", "inspect", "--format", "{{.Spec.Name}} {{.Spec.Data}}", "site").out())
@@ -163,23 +163,23 @@ class FileCommandsTest extends TestWithManager {
     }
 
     @Test
-    void asksForATemplateAndShowsThatItIsOne() throws IOException {
-        manager.answer("CreateFile", CreateFileResponse.newBuilder().setId("f1").build());
-        assertThat(mure("config", "create", "--template-driver", "golang", "site", file(NO_TEXT).toString()).exitCode())
+    void sendsAndShowsTheTemplateDriver() throws IOException {
+        manager.respond("CreateFile", CreateFileResponse.newBuilder().setId("f1").build());
+        assertThat(mure("config", "create", "--template-driver", "golang", "site", file(BINARY).toString()).exitCode())
                 .isEqualTo(ExitCode.OK);
         assertThat(CreateFileRequest.parseFrom(manager.bodies("CreateFile").getFirst()).getTemplateDriver())
                 .isEqualTo("golang");
 
-        manager.answer("ListFiles", ListFilesResponse.newBuilder()
+        manager.respond("ListFiles", ListFilesResponse.newBuilder()
                 .addFiles(view("f1", "site").setTemplateDriver("golang")).build());
         assertThat(mure("secret", "inspect", "--format", "{{json .Spec.Templating}}", "site").out())
                 .isEqualTo("{\"Name\":\"golang\"}\n");
     }
 
     @Test
-    void goesOnAfterOneThatCantBeRemoved() {
-        manager.refuse("RemoveFile", 400, "failed_precondition", "secret 'a' is in use by the following service: web")
-                .answer("RemoveFile", RemoveFileResponse.getDefaultInstance());
+    void removeContinuesAfterAFailure() {
+        manager.reject("RemoveFile", 400, "failed_precondition", "secret 'a' is in use by the following service: web")
+                .respond("RemoveFile", RemoveFileResponse.getDefaultInstance());
 
         assertThat(mure("secret", "rm", "a", "b")).isEqualTo(new CliRun(ExitCode.FAILURE, "b\n",
                 "mure: secret 'a' is in use by the following service: web\n"));

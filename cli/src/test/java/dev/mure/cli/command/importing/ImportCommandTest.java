@@ -50,11 +50,11 @@ class ImportCommandTest extends TestWithManager {
         engine.close();
     }
 
-    private void says(String path, String json) {
-        engine.answer(path, (out, _) -> out.write(("HTTP/1.1 200 OK\r\n\r\n" + json).getBytes(StandardCharsets.UTF_8)));
+    private void stubEngine(String path, String json) {
+        engine.respond(path, (out, _) -> out.write(("HTTP/1.1 200 OK\r\n\r\n" + json).getBytes(StandardCharsets.UTF_8)));
     }
 
-    private CliRun move() {
+    private CliRun runImport() {
         return mure("import", "--from", engine.address(), "--timeout", "1s");
     }
 
@@ -67,41 +67,41 @@ class ImportCommandTest extends TestWithManager {
             {}                                 | locked   | is locked
             <p>It works</p>                    | active   | expected JSON
             """)
-    void refusesWhatIsNoManagerOfASwarm(String version, String state, String words) {
-        says("version", version);
-        says("info", "{\"Swarm\": {\"LocalNodeState\": \"" + state + "\"}}");
-        CliRun run = move();
+    void rejectsASourceThatIsNotASwarmManager(String version, String state, String message) {
+        stubEngine("version", version);
+        stubEngine("info", "{\"Swarm\": {\"LocalNodeState\": \"" + state + "\"}}");
+        CliRun run = runImport();
         assertThat(run.exitCode()).isEqualTo(ExitCode.FAILURE);
-        assertThat(run.err()).hasLineCount(1).contains(engine.address(), words);
+        assertThat(run.err()).hasLineCount(1).contains(engine.address(), message);
         assertThat(manager.requests()).isEmpty();
     }
 
     @Test
-    void needsASocket() {
+    void requiresAnExistingUnixSocket() {
         Path none = directory.resolve("none.sock");
         assertThat(mure("import", "--from", none.toString()).err()).contains("expected unix://PATH");
         assertThat(mure("import", "--from", "unix://" + none).err()).contains("no such socket");
     }
 
     /** Stubs the responses up to the point where Mure has prepared the service. */
-    private void prepared() {
-        says("version", "{}");
-        says("info", "{\"Swarm\": {\"LocalNodeState\": \"active\", \"ControlAvailable\": true}}");
-        says("nodes", "[{\"ID\": \"s1\", \"Status\": {\"State\": \"ready\"}}]");
-        says("services", "[" + DB + "]");
-        says("db", DB);
-        says("tasks", RUNNING);
-        says("configs", "[]");
-        says("secrets", "[]");
+    private void stubUntilPrepared() {
+        stubEngine("version", "{}");
+        stubEngine("info", "{\"Swarm\": {\"LocalNodeState\": \"active\", \"ControlAvailable\": true}}");
+        stubEngine("nodes", "[{\"ID\": \"s1\", \"Status\": {\"State\": \"ready\"}}]");
+        stubEngine("services", "[" + DB + "]");
+        stubEngine("db", DB);
+        stubEngine("tasks", RUNNING);
+        stubEngine("configs", "[]");
+        stubEngine("secrets", "[]");
         Stream.of("ListNetworks", "ListFiles", "PlanImport", "GetSwarmStatus", "CreateService", "RemoveService",
                 "AdvanceImport")
-                .forEach(method -> manager.answer(method, Empty.getDefaultInstance()));
-        manager.answer("ListNodes",
+                .forEach(method -> manager.respond(method, Empty.getDefaultInstance()));
+        manager.respond("ListNodes",
                 ListNodesResponse.newBuilder().addNodes(NodeView.newBuilder().setNode(Node.newBuilder()
                         .setId("m1").setName("h1").setState(NodeState.NODE_STATE_READY)
                         .setAvailability(Node.Availability.ACTIVE)
                         .setDescription(NodeDescription.newBuilder().setSwarmNodeId("s1")))).build());
-        manager.answer("ListImports", (out, in) -> {
+        manager.respond("ListImports", (out, in) -> {
             ListImportsResponse.Builder imports = ListImportsResponse.newBuilder();
             if (manager.bodies("CreateService").size() > manager.bodies("RemoveService").size()) {
                 imports.addImportsBuilder().setProgress(ImportView.Progress.GOOD).getArrivalBuilder()
@@ -112,12 +112,12 @@ class ImportCommandTest extends TestWithManager {
     }
 
     @Test
-    void goesOnWhenTheSwarmHasALeaderAgain() {
-        prepared();
-        engine.refuse(UPDATE, 500, "", "The swarm does not have a leader.");
-        says(UPDATE, "{}");
-        Stream.of(RUNNING, RUNNING, "[]").forEach(tasks -> says(TASKS, tasks));
-        assertThat(move().out()).endsWith("""
+    void retriesUntilTheSwarmHasALeader() {
+        stubUntilPrepared();
+        engine.reject(UPDATE, 500, "", "The swarm does not have a leader.");
+        stubEngine(UPDATE, "{}");
+        Stream.of(RUNNING, RUNNING, "[]").forEach(tasks -> stubEngine(TASKS, tasks));
+        assertThat(runImport().out()).endsWith("""
                 step 1 of 1: db
                   preparing containers in Mure
                   stopping in the swarm
@@ -127,22 +127,22 @@ class ImportCommandTest extends TestWithManager {
     }
 
     @Test
-    void startsNothingWhileATaskOfTheSwarmMayWrite() {
-        prepared();
-        says(UPDATE, "{}");
-        says(TASKS, RUNNING);
-        says(TASKS, RUNNING.replaceFirst("running", "remove"));
-        CliRun run = move();
+    void startsNothingWhileASwarmTaskMayStillWrite() {
+        stubUntilPrepared();
+        stubEngine(UPDATE, "{}");
+        stubEngine(TASKS, RUNNING);
+        stubEngine(TASKS, RUNNING.replaceFirst("running", "remove"));
+        CliRun run = runImport();
         assertThat(run.err()).contains("db: its tasks in the swarm have not stopped (after 1s");
         assertThat(run.exitCode()).isEqualTo(ExitCode.ROLLED_BACK);
         assertThat(manager.bodies("AdvanceImport")).isEmpty();
     }
 
     @Test
-    void stopsNothingThatWentToAnotherNodeSinceThePlan() {
-        prepared();
-        says(TASKS, RUNNING.replace("s1", "s2"));
-        assertThat(move().err()).contains("db: has changed in the swarm since it was planned");
+    void abortsIfATaskMovedToAnotherNodeSinceThePlan() {
+        stubUntilPrepared();
+        stubEngine(TASKS, RUNNING.replace("s1", "s2"));
+        assertThat(runImport().err()).contains("db: has changed in the swarm since it was planned");
         assertThat(engine.bodies(UPDATE)).isEmpty();
         assertThat(manager.bodies("RemoveService")).hasSize(1);
     }

@@ -39,7 +39,7 @@ class LabCommandsTest {
         "clock m1 +5ms|invalid value \"+5ms\" for the offset",
         "heal m1|'heal' takes no arguments"
     })
-    void tellsWrongUsageInOneLine(String arguments, String message) {
+    void reportsAUsageErrorInOneLine(String arguments, String message) {
         CliRun run = lab(arguments);
 
         assertThat(run.exitCode()).isEqualTo(ExitCode.WRONG_USAGE);
@@ -47,7 +47,7 @@ class LabCommandsTest {
     }
 
     @Test
-    void withoutALabOnlyToStopSucceeds() {
+    void onlyStopSucceedsWithoutALab() {
         assertThat(lab("clock m1 -1h")).isEqualTo(new CliRun(ExitCode.UNREACHABLE, "",
                 "mure: you have no lab '" + name + "': start it with 'mure lab start --name " + name + "'\n"));
         assertThat(lab("--json stop")).isEqualTo(new CliRun(ExitCode.OK, "{\"stopped\":false}\n", ""));
@@ -69,14 +69,14 @@ class LabCommandsTest {
         "load web|expected 'load PORT'",
         "load 65536|expected 'load PORT'"
     })
-    void aScriptIsReadWholeBeforeItsFirstStep(String line, String message) throws IOException {
+    void validatesTheWholeScriptBeforeItsFirstStep(String line, String message) throws IOException {
         Path script = Files.writeString(directory.resolve("script"), "# first\n5s kill leader\n" + line);
 
         assertThat(lab("run " + script).err()).startsWith("mure: " + script + ", line 3: " + message);
     }
 
     @Test
-    void aScriptMayComeFromAnyEditor() throws IOException {
+    void readsAScriptInUtf16WithCrlf() throws IOException {
         Path script =
                 Files.writeString(directory.resolve("script"),
                         "1m30s kill m1\r\n\r\nmure service ls --format 'a b'\r\n",
@@ -89,7 +89,7 @@ class LabCommandsTest {
     }
 
     @Test
-    void aScriptSaysLoadsPipesAndExpectsFailures() {
+    void parsesSayLoadPipesAndExpectedFailures() {
         List<Step> steps = LabScript.parse("script", """
                 3s say It's "all" | text
                 +2s load 8080
@@ -109,7 +109,7 @@ class LabCommandsTest {
     }
 
     @Test
-    void theDemoPrintsAScriptThatALabTakes() {
+    void theDemoPrintsAValidLabScript() {
         CliRun demo = CliRun.of(Map.of(), new FakeTime(), "demo", "--script");
 
         assertThat(demo.out()).doesNotContain("@");

@@ -19,12 +19,12 @@ class LoadGeneratorTest {
 
     @ParameterizedTest
     @CsvSource({"200, all were answered.", "302, all were answered.", "503, were not (HTTP/1.1 503)."})
-    void anAnswerCountsByItsStatus(int status, String summary) throws IOException {
+    void classifiesAResponseByItsStatus(int status, String summary) throws IOException {
         assertThat(load(Duration.ofMinutes(1), exchange -> exchange.sendResponseHeaders(status, -1))).endsWith(summary);
     }
 
     @Test
-    void anAnswerThatNeverEndsIsNone() throws IOException {
+    void anEndlessResponseCountsAsFailed() throws IOException {
         assertThat(load(Duration.ofMillis(200), exchange -> {
             exchange.sendResponseHeaders(200, 0);
             while (true) {
@@ -33,12 +33,12 @@ class LoadGeneratorTest {
         })).endsWith("were not (no complete response within 200ms).");
     }
 
-    private static String load(Duration limit, HttpHandler service) throws IOException {
+    private static String load(Duration timeout, HttpHandler service) throws IOException {
         HttpServer server =
                 HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0, "/", service);
         server.start();
         try {
-            return LoadGenerator.start(server.getAddress().getPort(), limit).stop();
+            return LoadGenerator.start(server.getAddress().getPort(), timeout).stop();
         } finally {
             server.stop(0);
         }

@@ -19,28 +19,28 @@ import org.junit.jupiter.api.Test;
 class EnvironmentReferenceTest {
 
     /** Variables that Mure sets for its tasks or its own processes. */
-    private static final Set<String> NOT_FOR_USERS_TO_SET = Set.of("MURE_NODE_ID", "MURE_SERVICE_NAME", "MURE_TASK_DIR",
+    private static final Set<String> INTERNAL_VARIABLES = Set.of("MURE_NODE_ID", "MURE_SERVICE_NAME", "MURE_TASK_DIR",
             "MURE_TASK_ID", "MURE_TASK_SLOT", "MURE_AOT_RECORD", "MURE_ENV_", "MURE_EXEC", "MURE_FIRST_ARGS",
             "MURE_LAB_FOLDER");
 
     @Test
-    void namesTheVariablesThatProgramsRead() throws IOException {
-        Set<String> read = found("\\bMURE_[A-Z_]+", "agent", "cli", "common", "manager", "packages");
-        read.removeAll(NOT_FOR_USERS_TO_SET);
+    void listsTheVariablesThatTheSourcesRead() throws IOException {
+        Set<String> read = grepSources("\\bMURE_[A-Z_]+", "agent", "cli", "common", "manager", "packages");
+        read.removeAll(INTERNAL_VARIABLES);
 
         assertThat(names(EnvironmentReference.VARIABLES).filter(name -> name.startsWith("MURE_")))
                 .as("Surroundings.VARIABLES").containsExactlyInAnyOrderElementsOf(read);
     }
 
     @Test
-    void namesTheFilesAndSocketsOfThePackages() throws IOException {
-        Set<String> used = found("/(etc/mure|run/mure)/[a-z]+\\.[a-z]+|/var/lib/mure[a-z-]*", "packages");
+    void listsTheFilesAndSocketsOfThePackages() throws IOException {
+        Set<String> used = grepSources("/(etc/mure|run/mure)/[a-z]+\\.[a-z]+|/var/lib/mure[a-z-]*", "packages");
 
         assertThat(names(EnvironmentReference.FILES_AND_PORTS)).containsAll(used).contains("/run/mure/docker.sock");
     }
 
     @Test
-    void namesAllExitCodes() {
+    void listsAllExitCodes() {
         assertThat(ExitCode.all()).doesNotHaveDuplicates().hasSize(
                 (int) Stream.of(ExitCode.class.getFields()).filter(field -> field.getType() == ExitCode.class).count());
     }
@@ -50,31 +50,31 @@ class EnvironmentReferenceTest {
     }
 
     /** Returns all matches in the main sources of the modules, excluding the reference itself. */
-    private static Set<String> found(String regex, String... modules) throws IOException {
+    private static Set<String> grepSources(String regex, String... modules) throws IOException {
         Pattern pattern = Pattern.compile(regex);
-        Set<String> found = new TreeSet<>();
+        Set<String> result = new TreeSet<>();
         for (Path directory : sourceDirectories(modules)) {
             try (Stream<Path> files = Files.walk(directory)) {
                 for (Path file : files.filter(Files::isRegularFile).filter(file -> !file.endsWith("Surroundings.java"))
                         .toList()) {
                     pattern.matcher(Files.readString(file, StandardCharsets.ISO_8859_1)).results()
-                            .map(MatchResult::group).forEach(found::add);
+                            .map(MatchResult::group).forEach(result::add);
                 }
             }
         }
-        return found;
+        return result;
     }
 
     private static List<Path> sourceDirectories(String... modules) throws IOException {
-        List<Path> wanted = Stream.of(modules).map(module -> Path.of("..", module)).toList();
-        Stream.Builder<Path> found = Stream.builder();
-        for (Path module : wanted) {
+        List<Path> moduleDirectories = Stream.of(modules).map(module -> Path.of("..", module)).toList();
+        Stream.Builder<Path> result = Stream.builder();
+        for (Path module : moduleDirectories) {
             // Some modules have submodules.
-            try (Stream<Path> inner = Files.list(module)) {
-                Stream.concat(Stream.of(module), inner).map(directory -> directory.resolve("src/main"))
-                        .filter(Files::isDirectory).forEach(found::add);
+            try (Stream<Path> children = Files.list(module)) {
+                Stream.concat(Stream.of(module), children).map(directory -> directory.resolve("src/main"))
+                        .filter(Files::isDirectory).forEach(result::add);
             }
         }
-        return found.build().toList();
+        return result.build().toList();
     }
 }

@@ -21,9 +21,9 @@ class FlagDescriptionTest {
         "What runs: a real engine (default).|''|What runs: a real engine (default).",
         "Print only IDs.|''|Print only IDs."
     })
-    void findsTheDefaultInHelp(String help, String byDefault, String meaning) {
+    void extractsTheDefaultFromTheHelpText(String help, String defaultValue, String description) {
         assertThat(FlagDescription.of(List.of("--x"), "X", help, false))
-                .isEqualTo(new FlagDescription(List.of("--x"), "X", byDefault, meaning));
+                .isEqualTo(new FlagDescription(List.of("--x"), "X", defaultValue, description));
     }
 
     @ParameterizedTest
@@ -33,7 +33,7 @@ class FlagDescriptionTest {
         "For example type=volume,source=data; 0 = all.|For example `type=volume,source=data`; 0 = all.",
         "A * is <b>|A \\* is \\<b>"
     })
-    void marksWhatIsTyped(String help, String markdown) {
+    void formatsLiteralsAsMarkdownCode(String help, String markdown) {
         assertThat(ReferencePages.toMarkdown(help)).isEqualTo(markdown);
     }
 }

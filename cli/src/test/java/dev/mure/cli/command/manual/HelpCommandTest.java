@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 class HelpCommandTest {
 
     @Test
-    void pageFitsATerminalAndItsCommandsStayWhole() {
+    void wrapsAPageToTheTerminalWithoutBreakingCommands() {
         String page = """
                 # Trouble
 
@@ -49,7 +49,7 @@ class HelpCommandTest {
     }
 
     @Test
-    void linksLeadToCommandsOrFiles() {
+    void resolvesLinksToHelpCommandsOrFiles() {
         HelpTopics topics = new HelpTopics(Optional.of(Path.of("../docs")));
 
         assertThat(topics.resolveLink("on-call", "security.md#operators")).isEqualTo("mure help security");

@@ -25,8 +25,8 @@ class NetworkCommandsTest extends TestWithManager {
 
     /** The CLI queries the status before each change, because an older leader does not support networks. */
     @BeforeEach
-    void leadsOfThisBuild() {
-        manager.answer("GetSwarmStatus", GetSwarmStatusResponse.getDefaultInstance());
+    void stubCurrentLeader() {
+        manager.respond("GetSwarmStatus", GetSwarmStatusResponse.getDefaultInstance());
     }
 
     private static Label label(String key, String value) {
@@ -49,14 +49,14 @@ class NetworkCommandsTest extends TestWithManager {
                 .build();
     }
 
-    private void list() {
-        manager.answer("ListNetworks", ListNetworksResponse.newBuilder().addNetworks(shop())
+    private void stubList() {
+        manager.respond("ListNetworks", ListNetworksResponse.newBuilder().addNetworks(shop())
                 .addNetworks(network("77k9vpbsrgntf8tjz0zvhr1yc", "shop2", "10.64.64.0/18")).build());
     }
 
     @Test
-    void listsAsDockerDoes() {
-        list();
+    void listsLikeDocker() {
+        stubList();
         assertThat(mure("network", "ls")).isEqualTo(new CliRun(ExitCode.OK, """
                 NETWORK ID     NAME      DRIVER    SCOPE
                 77k9vpbsrgnt   shop2     overlay   swarm
@@ -69,14 +69,14 @@ class NetworkCommandsTest extends TestWithManager {
         "-q --no-trunc -f name=10 | tne94swvvgkipkpyw58sdesz9", "-q -f driver=bridge | ''", "-q -f scope=local | ''",
         "-q -f label=for=all | tne94swvvgki", "-q -f id=tne9 -f type=custom | tne94swvvgki",
         "--format {{.Name}}={{.Subnet}} -f label=for | shop10=10.64.0.0/18"})
-    void showsOnlyWhatIsAskedFor(String flags, String lines) {
-        list();
+    void appliesFiltersAndFormats(String flags, String lines) {
+        stubList();
         assertThat(mure(("network ls " + flags).split(" ")).out().strip().replace("\n", ",")).isEqualTo(lines);
     }
 
     @Test
-    void inspectsAsDockerDoes() {
-        manager.answer("ListNetworks", ListNetworksResponse.newBuilder().addNetworks(shop()).build());
+    void inspectsLikeDocker() {
+        manager.respond("ListNetworks", ListNetworksResponse.newBuilder().addNetworks(shop()).build());
         assertThat(mure("network", "inspect", "shop10")).isEqualTo(new CliRun(ExitCode.OK, """
                 [
                     {
@@ -119,33 +119,33 @@ class NetworkCommandsTest extends TestWithManager {
     }
 
     @Test
-    void saysWhichNetworkIsNotThere() {
-        manager.refuse("ListNetworks", 404, "not_found", "network x not found");
+    void reportsAMissingNetwork() {
+        manager.reject("ListNetworks", 404, "not_found", "network x not found");
         assertThat(mure("network", "inspect", "x"))
                 .isEqualTo(new CliRun(ExitCode.FAILURE, "[]\n", "mure: no such network: x\n"));
-        manager.refuse("RemoveNetwork", 404, "not_found", "network x not found");
+        manager.reject("RemoveNetwork", 404, "not_found", "network x not found");
         assertThat(mure("network", "rm", "x"))
                 .isEqualTo(new CliRun(ExitCode.FAILURE, "", "mure: network x not found\n"));
         assertThat(mure("network", "rm", "-f", "x")).isEqualTo(new CliRun(ExitCode.OK, "", ""));
     }
 
     @Test
-    void removesWhatItCan() {
-        manager.refuse("RemoveNetwork", 400, "failed_precondition", "web is used by service api");
-        manager.answer("RemoveNetwork", RemoveNetworkResponse.getDefaultInstance());
+    void removeContinuesAfterAFailure() {
+        manager.reject("RemoveNetwork", 400, "failed_precondition", "web is used by service api");
+        manager.respond("RemoveNetwork", RemoveNetworkResponse.getDefaultInstance());
         assertThat(mure("network", "rm", "web", "shop"))
                 .isEqualTo(new CliRun(ExitCode.FAILURE, "shop\n", "mure: web is used by service api\n"));
     }
 
     private CreateNetworkRequest create(String flags) throws IOException {
-        manager.answer("CreateNetwork", CreateNetworkResponse.newBuilder().setId("n1").build());
+        manager.respond("CreateNetwork", CreateNetworkResponse.newBuilder().setId("n1").build());
         assertThat(mure(("network create " + flags).split(" "))).isEqualTo(new CliRun(ExitCode.OK, "n1\n", ""));
         return CreateNetworkRequest.parseFrom(manager.bodies("CreateNetwork").getLast()).toBuilder().clearRequest()
                 .build();
     }
 
     @Test
-    void creates() throws IOException {
+    void createsANetwork() throws IOException {
         assertThat(create("shop")).isEqualTo(CreateNetworkRequest.newBuilder().setName("shop")
                 .setNetwork(Network.getDefaultInstance()).build());
         assertThat(create("--subnet 10.80.0.0/16 --internal --attachable --label b=2 --label a -d overlay"
@@ -157,15 +157,15 @@ class NetworkCommandsTest extends TestWithManager {
     }
 
     @Test
-    void saysWhatAnOptionDoesNot() {
-        manager.answer("CreateNetwork",
+    void printsTheManagersWarnings() {
+        manager.respond("CreateNetwork",
                 CreateNetworkResponse.newBuilder().setId("n1").addWarnings("take care").build());
         assertThat(mure("network", "create", "-o", "x=1", "shop"))
                 .isEqualTo(new CliRun(ExitCode.OK, "n1\n", "mure: take care\n"));
     }
 
     @Test
-    void takesDockersDefaults() throws IOException {
+    void acceptsDockerDefaults() throws IOException {
         assertThat(create("--driver bridge --ipv4 --ipv6=false --ingress=false --config-only=false --scope swarm"
                 + " --ipam-driver default shop")).isEqualTo(create("shop"));
     }
@@ -183,9 +183,9 @@ class NetworkCommandsTest extends TestWithManager {
         "--subnet 10.1.0.0/16 --subnet 10.2.0.0/16 shop"
                 + " | --subnet 10.2.0.0/16 is one too many: a network has one range",
         "--subnet 10.1.0.0/16 | missing argument: NETWORK"})
-    void refusesWhatNetworksCantBeInOneLine(String arguments, String why) {
+    void rejectsUnsupportedOptionsInOneLine(String arguments, String message) {
         assertThat(mure(("network create " + arguments).split(" "))).isEqualTo(
-                new CliRun(ExitCode.WRONG_USAGE, "", "mure: " + why + "; see 'mure network create --help'\n"));
+                new CliRun(ExitCode.WRONG_USAGE, "", "mure: " + message + "; see 'mure network create --help'\n"));
         assertThat(manager.requests()).isEmpty();
     }
 }

@@ -23,46 +23,46 @@ import org.junit.jupiter.api.Test;
 class DrainFollowerTest extends TestWithManager {
 
     @BeforeEach
-    void drained() {
-        manager.answer("UpdateNode", UpdateNodeResponse.newBuilder().setId("n1").build());
-        availability(Node.Availability.DRAIN);
-        manager.answer("Explain", ExplainResponse.newBuilder()
+    void stubDrainedNode() {
+        manager.respond("UpdateNode", UpdateNodeResponse.newBuilder().setId("n1").build());
+        stubAvailability(Node.Availability.DRAIN);
+        manager.respond("Explain", ExplainResponse.newBuilder()
                 .addExplanations(Explanation.newBuilder().setCause("node-draining")
                         .addDetails("redis.1: update-parallelism allows no further task of its service to stop"))
                 .addExplanations(Explanation.newBuilder().setCause("program-ended").addDetails("tried on h1"))
                 .build());
     }
 
-    private void availability(Node.Availability availability) {
-        manager.answer("ListNodes", ListNodesResponse.newBuilder()
+    private void stubAvailability(Node.Availability availability) {
+        manager.respond("ListNodes", ListNodesResponse.newBuilder()
                 .addNodes(NodeView.newBuilder().setNode(Node.newBuilder().setId("n1").setAvailability(availability)))
                 .build());
     }
 
-    private void running(int tasks) {
-        ListTasksResponse.Builder answer = ListTasksResponse.newBuilder()
+    private void stubRunningTasks(int tasks) {
+        ListTasksResponse.Builder response = ListTasksResponse.newBuilder()
                 .addTasks(
                         SampleViews.task("old", 9, 1, TaskState.TASK_STATE_SHUTDOWN, TaskState.TASK_STATE_SHUTDOWN, 9,
                                 ""))
                 .addTasks(SampleViews.running(8, 1).toBuilder().setLost(true));
         for (int slot = 1; slot <= tasks; slot++) {
-            answer.addTasks(SampleViews.running(slot, 1));
+            response.addTasks(SampleViews.running(slot, 1));
         }
-        manager.answer("ListTasks", answer.build());
+        manager.respond("ListTasks", response.build());
     }
 
-    private CliRun drain(String... more) {
+    private CliRun drain(String... extraArguments) {
         String[] arguments = {"node", "update", "--availability", "drain", "--wait", "h1"};
-        return mure(Stream.concat(Arrays.stream(arguments), Arrays.stream(more))
+        return mure(Stream.concat(Arrays.stream(arguments), Arrays.stream(extraArguments))
                 .toArray(String[]::new));
     }
 
     @Test
-    void showsHowTheTasksLeave() {
-        running(2); // The first response is read before the drain.
-        running(2);
-        running(1);
-        running(0);
+    void showsProgressAsTasksLeave() {
+        stubRunningTasks(2); // The first response is read before the drain.
+        stubRunningTasks(2);
+        stubRunningTasks(1);
+        stubRunningTasks(0);
         assertThat(drain()).isEqualTo(new CliRun(ExitCode.OK, """
                 h1
                 overall progress: 0 out of 2 tasks have left
@@ -72,8 +72,8 @@ class DrainFollowerTest extends TestWithManager {
     }
 
     @Test
-    void saysWhatHoldsItUpAndEndsWhenNothingMoves() {
-        running(1);
+    void reportsTheWaitReasonAndTimesOutWithoutProgress() {
+        stubRunningTasks(1);
         assertThat(drain()).isEqualTo(new CliRun(ExitCode.TIMED_OUT, """
                 h1
                 overall progress: 0 out of 1 tasks have left
@@ -83,9 +83,9 @@ class DrainFollowerTest extends TestWithManager {
     }
 
     @Test
-    void endsWhenSomebodyTakesTheNodeIntoUseAgain() {
-        running(1);
-        availability(Node.Availability.ACTIVE);
+    void failsIfTheNodeIsReactivated() {
+        stubRunningTasks(1);
+        stubAvailability(Node.Availability.ACTIVE);
         CliRun run = drain("--quiet");
         assertThat(run.exitCode()).isEqualTo(ExitCode.FAILURE);
         assertThat(run.out()).isEqualTo("h1\n");
@@ -93,7 +93,7 @@ class DrainFollowerTest extends TestWithManager {
     }
 
     @Test
-    void isForADrainOnly() {
+    void waitRequiresAvailabilityDrain() {
         assertThat(mure("node", "update", "--availability", "pause", "--wait", "h1").err())
                 .startsWith("mure: --wait requires --availability drain");
         assertThat(mure("node", "update", "--wait", "h1").exitCode()).isEqualTo(ExitCode.WRONG_USAGE);

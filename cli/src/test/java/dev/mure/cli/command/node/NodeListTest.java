@@ -38,8 +38,8 @@ class NodeListTest extends TestWithManager {
     }
 
     @BeforeEach
-    void answer() {
-        manager.answer("ListNodes", ListNodesResponse.newBuilder()
+    void stubNodes() {
+        manager.respond("ListNodes", ListNodesResponse.newBuilder()
                 .addNodes(node("rlf6m6n8vwkb3rpiggi9mb6vx", "h10", NodeState.NODE_STATE_DOWN, Node.Availability.DRAIN))
                 .addNodes(manager(
                         node("m7b2592om47hfxtgrvkd8yad8", "h3", NodeState.NODE_STATE_UNKNOWN, Node.Availability.ACTIVE),
@@ -57,7 +57,7 @@ class NodeListTest extends TestWithManager {
     }
 
     @Test
-    void printsWhatDockerPrintsAndTheVersionOfTheAgents() {
+    void matchesDockerOutputAndAddsTheAgentVersion() {
         assertThat(mure("node", "ls")).isEqualTo(new CliRun(ExitCode.OK, """
                 ID                            HOSTNAME   STATUS    AVAILABILITY   MANAGER STATUS   ENGINE VERSION   MURE VERSION
                 vyl6v0x5ghxny0ph13pztydz2 *   h1         Ready     Active         Leader           20.10.24+dfsg1   0.2.0
@@ -82,8 +82,8 @@ class NodeListTest extends TestWithManager {
     }
 
     @Test
-    void aStaleListIsMarked() throws IOException {
-        manager.answer("ListNodes", ListNodesResponse.newBuilder().setIndex(42).setStale(true)
+    void warnsOfAStaleList() throws IOException {
+        manager.respond("ListNodes", ListNodesResponse.newBuilder().setIndex(42).setStale(true)
                 .setStaleness(Staleness.newBuilder().setNoLeaderSince(Timestamp.newBuilder().setSeconds(1_000)))
                 .build());
         mure("node", "ls", "-q");
@@ -95,33 +95,33 @@ class NodeListTest extends TestWithManager {
 
     /** The error is shown only if other nodes are in the mesh. */
     @Test
-    void saysWhyANodeHasNoNetworks() throws IOException {
-        NodeView.Builder without = node("n2", "h2", NodeState.NODE_STATE_READY, Node.Availability.ACTIVE).toBuilder();
-        without.getNodeBuilder().getDescriptionBuilder().getNetworksBuilder().setTrouble("nft is not installed");
+    void showsWhyANodeHasNoNetworks() throws IOException {
+        NodeView.Builder withoutNetworks = node("n2", "h2", NodeState.NODE_STATE_READY, Node.Availability.ACTIVE).toBuilder();
+        withoutNetworks.getNodeBuilder().getDescriptionBuilder().getNetworksBuilder().setTrouble("nft is not installed");
         NodeView.Builder other = node("n1", "h1", NodeState.NODE_STATE_READY, Node.Availability.ACTIVE).toBuilder();
-        try (StubHttpManager before = StubHttpManager.onTcp(); StubHttpManager after = StubHttpManager.onTcp()) {
-            before.answer("ListNodes", ListNodesResponse.newBuilder().addNodes(other).addNodes(without).build());
+        try (StubHttpManager withoutMesh = StubHttpManager.onTcp(); StubHttpManager withMesh = StubHttpManager.onTcp()) {
+            withoutMesh.respond("ListNodes", ListNodesResponse.newBuilder().addNodes(other).addNodes(withoutNetworks).build());
             other.getNodeBuilder().setMeshNumber(7);
-            after.answer("ListNodes", ListNodesResponse.newBuilder().addNodes(other).addNodes(without).build());
+            withMesh.respond("ListNodes", ListNodesResponse.newBuilder().addNodes(other).addNodes(withoutNetworks).build());
 
-            assertThat(CliRun.of(before, "node", "ls").out()).doesNotContain("ERROR");
-            assertThat(CliRun.of(after, "node", "ls", "--format", "{{.Hostname}} {{.Error}}").out())
+            assertThat(CliRun.of(withoutMesh, "node", "ls").out()).doesNotContain("ERROR");
+            assertThat(CliRun.of(withMesh, "node", "ls", "--format", "{{.Hostname}} {{.Error}}").out())
                     .isEqualTo("h1 \nh2 \"no networks: nft is not installed\"\n");
-            assertThat(CliRun.of(after, "node", "inspect", "--pretty", "n1").out())
+            assertThat(CliRun.of(withMesh, "node", "inspect", "--pretty", "n1").out())
                     .contains("\nNetworks:\t\tas number 7\n");
-            assertThat(CliRun.of(after, "node", "inspect", "n1", "--format", "{{json .Networks}}").out())
+            assertThat(CliRun.of(withMesh, "node", "inspect", "n1", "--format", "{{json .Networks}}").out())
                     .isEqualTo("{\"MeshNumber\":7}\n");
         }
     }
 
     @Test
-    void saysWhichRouteCutsANodeOff() throws IOException {
+    void showsTheConflictingRouteOfANode() throws IOException {
         NodeView.Builder node = node("n1", "h1", NodeState.NODE_STATE_READY, Node.Availability.ACTIVE).toBuilder();
         node.getNodeBuilder().setMeshNumber(7).getDescriptionBuilder().getNetworksBuilder()
                 .addRanges(MachineRange.newBuilder().setSubnet("192.168.1.0/24").setInterface("eth0"))
                 .addRanges(MachineRange.newBuilder().setSubnet("10.64.0.0/20").setInterface("vpn0").setInFront(true));
         try (StubHttpManager manager = StubHttpManager.onTcp()) {
-            manager.answer("ListNodes", ListNodesResponse.newBuilder().addNodes(node).build());
+            manager.respond("ListNodes", ListNodesResponse.newBuilder().addNodes(node).build());
             assertThat(CliRun.of(manager, "node", "ls").out())
                     .contains("\"10.64.0.0/20 (vpn0) takes what is meant for other nodes\"");
             assertThat(CliRun.of(manager, "node", "inspect", "--pretty", "n1").out()).contains(

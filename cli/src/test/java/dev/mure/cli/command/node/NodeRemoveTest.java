@@ -14,10 +14,10 @@ import org.junit.jupiter.api.Test;
 class NodeRemoveTest extends TestWithManager {
 
     @Test
-    void removesEachAndTellsWhatCannotBe() throws IOException {
-        manager.answer("RemoveNode", RemoveNodeResponse.newBuilder().setId("id1").build())
-                .refuse("RemoveNode", 400, "failed_precondition", "node id2 is not down and can't be removed")
-                .refuse("RemoveNode", 404, "not_found", "node n3 not found");
+    void removesEachNodeAndReportsFailures() throws IOException {
+        manager.respond("RemoveNode", RemoveNodeResponse.newBuilder().setId("id1").build())
+                .reject("RemoveNode", 400, "failed_precondition", "node id2 is not down and can't be removed")
+                .reject("RemoveNode", 404, "not_found", "node n3 not found");
         assertThat(mure("node", "rm", "--force", "n1", "n2", "n3")).isEqualTo(new CliRun(ExitCode.FAILURE, "n1\n", """
                 mure: node id2 is not down and can't be removed
                 mure: no such node: n3
@@ -29,12 +29,12 @@ class NodeRemoveTest extends TestWithManager {
     }
 
     @Test
-    void namesTheVolumesThatGoWithIt() throws IOException {
-        RemoveNodeResponse gone = RemoveNodeResponse.newBuilder()
+    void warnsOfVolumesLostWithTheNode() throws IOException {
+        RemoveNodeResponse response = RemoveNodeResponse.newBuilder()
                 .addVolumes(VolumeGone.newBuilder().setName("dbdata").addUsers("db.1"))
                 .addVolumes(VolumeGone.newBuilder().setName("old"))
                 .build();
-        manager.answer("RemoveNode", gone).answer("RemoveNode", gone);
+        manager.respond("RemoveNode", response).respond("RemoveNode", response);
         assertThat(mure("node", "rm", "n1")).isEqualTo(new CliRun(ExitCode.OK, "n1\n", """
                 mure: volume dbdata was lost with n1, with the data of db.1; 'mure volume release dbdata' lets it start empty elsewhere
                 mure: volume old was lost with n1
@@ -45,7 +45,7 @@ class NodeRemoveTest extends TestWithManager {
     }
 
     @Test
-    void wantsANode() {
+    void requiresANode() {
         assertThat(mure("node", "rm").exitCode()).isEqualTo(ExitCode.WRONG_USAGE);
     }
 }

@@ -35,15 +35,15 @@ class NodeRolesTest extends TestWithManager {
                 .build();
     }
 
-    private void nodes(NodeView... nodes) {
-        manager.answer("ListNodes", ListNodesResponse.newBuilder().addAllNodes(List.of(nodes)).build());
+    private void stubNodes(NodeView... nodes) {
+        manager.respond("ListNodes", ListNodesResponse.newBuilder().addAllNodes(List.of(nodes)).build());
     }
 
     @Test
-    void promotesAndSeesThatAManagerJoins() throws IOException {
-        nodes(worker("n1"));
-        nodes(manager("n1"));
-        manager.answer("UpdateNode", UpdateNodeResponse.newBuilder().setId("n1").build());
+    void promotesAndWaitsForTheManagerToJoin() throws IOException {
+        stubNodes(worker("n1"));
+        stubNodes(manager("n1"));
+        manager.respond("UpdateNode", UpdateNodeResponse.newBuilder().setId("n1").build());
 
         assertThat(mure("node", "promote", "host-n1"))
                 .isEqualTo(new CliRun(ExitCode.OK, "Node host-n1 promoted to a manager in the swarm.\n", ""));
@@ -52,9 +52,9 @@ class NodeRolesTest extends TestWithManager {
     }
 
     @Test
-    void saysWhatToDoWhereNoManagerJoins() {
-        nodes(worker("n1"), manager("n2"));
-        manager.answer("UpdateNode", UpdateNodeResponse.newBuilder().setId("n1").build());
+    void printsAdviceIfNoManagerJoins() {
+        stubNodes(worker("n1"), manager("n2"));
+        manager.respond("UpdateNode", UpdateNodeResponse.newBuilder().setId("n1").build());
 
         assertThat(mure("node", "promote", "n1")).isEqualTo(new CliRun(ExitCode.OK,
                 "Node n1 promoted to a manager in the swarm.\n", "mure: no manager has joined from n1 yet: if none runs"
@@ -62,9 +62,9 @@ class NodeRolesTest extends TestWithManager {
     }
 
     @Test
-    void demotes() throws IOException {
-        nodes(manager("n1"));
-        manager.answer("UpdateNode", UpdateNodeResponse.newBuilder().setId("n1").build());
+    void demotesAManager() throws IOException {
+        stubNodes(manager("n1"));
+        manager.respond("UpdateNode", UpdateNodeResponse.newBuilder().setId("n1").build());
 
         assertThat(mure("node", "demote", "n1"))
                 .isEqualTo(new CliRun(ExitCode.OK, "Manager n1 demoted in the swarm.\n", ""));
@@ -73,8 +73,8 @@ class NodeRolesTest extends TestWithManager {
     }
 
     @Test
-    void leavesAloneWhatIsSoAlready() {
-        nodes(worker("n1"), manager("n2"));
+    void skipsANodeThatAlreadyHasTheRole() {
+        stubNodes(worker("n1"), manager("n2"));
 
         assertThat(mure("node", "demote", "n1"))
                 .isEqualTo(new CliRun(ExitCode.OK, "Node n1 is already a worker.\n", ""));
@@ -84,10 +84,10 @@ class NodeRolesTest extends TestWithManager {
     }
 
     @Test
-    void changesWhatCanBeChanged() {
-        nodes(manager("n1"), manager("n2"));
-        manager.refuse("UpdateNode", 400, "failed_precondition", "this would result in a loss of quorum");
-        manager.answer("UpdateNode", UpdateNodeResponse.newBuilder().setId("n2").build());
+    void continuesAfterAFailure() {
+        stubNodes(manager("n1"), manager("n2"));
+        manager.reject("UpdateNode", 400, "failed_precondition", "this would result in a loss of quorum");
+        manager.respond("UpdateNode", UpdateNodeResponse.newBuilder().setId("n2").build());
 
         assertThat(mure("node", "demote", "n1", "n2")).isEqualTo(new CliRun(ExitCode.FAILURE,
                 "Manager n2 demoted in the swarm.\n", "mure: this would result in a loss of quorum\n"));

@@ -26,8 +26,8 @@ class NodeUpdateTest extends TestWithManager {
 
     @Test
     void changesAvailabilityAndLabels() throws IOException {
-        answerNodes();
-        manager.answer("UpdateNode", UpdateNodeResponse.newBuilder().setId("x").build());
+        stubNodes();
+        manager.respond("UpdateNode", UpdateNodeResponse.newBuilder().setId("x").build());
 
         assertThat(mure("node", "update", "--availability", "drain", "--label-add", "zone=a", "--label-add", "ssd",
                 "--label-rm", "old", "h4")).isEqualTo(new CliRun(ExitCode.OK, "h4\n",
@@ -46,7 +46,7 @@ class NodeUpdateTest extends TestWithManager {
         "--availability drain|missing argument: NODE",
         "h4|nothing to change: give --availability, --label-add, --label-rm or --role"
     })
-    void tellsWrongUsageInOneLineAndSendsNothing(String arguments, String message) {
+    void reportsAUsageErrorInOneLineAndSendsNothing(String arguments, String message) {
         assertThat(mure(("node update " + arguments).split(" ")))
                 .isEqualTo(
                         new CliRun(ExitCode.WRONG_USAGE, "", "mure: " + message + "; see 'mure node update --help'\n"));
@@ -54,8 +54,8 @@ class NodeUpdateTest extends TestWithManager {
     }
 
     @Test
-    void passesARefusalOn() {
-        manager.refuse("UpdateNode", 404, "not_found", "node h9 not found");
+    void printsTheManagersRejection() {
+        manager.reject("UpdateNode", 404, "not_found", "node h9 not found");
 
         assertThat(mure("node", "update", "--availability", "active", "h9"))
                 .isEqualTo(new CliRun(ExitCode.FAILURE, "", "mure: node h9 not found\n"));
@@ -64,15 +64,15 @@ class NodeUpdateTest extends TestWithManager {
     private static Node.Builder node(String id, String name) {
         return Node.newBuilder().setId(id).setName(name).setState(NodeState.NODE_STATE_READY).setSpecVersion(1121)
                 .setAvailability(Node.Availability.ACTIVE)
-                .setMeta(Meta.newBuilder().setCreatedAt(SampleViews.at("2026-11-23T02:07:10.532614829Z"))
-                        .setUpdatedAt(SampleViews.at("2026-11-23T02:42:34.631461189Z")))
+                .setMeta(Meta.newBuilder().setCreatedAt(SampleViews.timestamp("2026-11-23T02:07:10.532614829Z"))
+                        .setUpdatedAt(SampleViews.timestamp("2026-11-23T02:42:34.631461189Z")))
                 .setDescription(NodeDescription.newBuilder().setHostname(name).setOs("linux").setArchitecture("x86_64")
                         .setNanoCpus(2_000_000_000).setMemoryBytes(25276502016L).setRuntime("docker")
                         .setEngineVersion("20.10.24+dfsg1").setImageCleanupPercent(name.equals("h1") ? 80 : 0));
     }
 
-    private void answerNodes() {
-        manager.answer("ListNodes", ListNodesResponse.newBuilder()
+    private void stubNodes() {
+        manager.respond("ListNodes", ListNodesResponse.newBuilder()
                 .addNodes(NodeView.newBuilder().setSelf(true).setLeader(true)
                         .setNode(node("vyl6v0x5ghxny0ph13pztydz2", "h1")
                                 .setManager(ManagerRole.newBuilder().setGrpcAddress("10.99.0.1:7370"))))
@@ -86,8 +86,8 @@ class NodeUpdateTest extends TestWithManager {
     }
 
     @Test
-    void printsANodeForPeopleAsDockerDoes() {
-        answerNodes();
+    void prettyPrintsANodeLikeDocker() {
+        stubNodes();
 
         assertThat(mure("node", "inspect", "--pretty", "self", "pc")).isEqualTo(new CliRun(ExitCode.OK, """
                 ID:\t\t\tvyl6v0x5ghxny0ph13pztydz2
@@ -132,8 +132,8 @@ class NodeUpdateTest extends TestWithManager {
     }
 
     @Test
-    void printsDockersJson() {
-        answerNodes();
+    void printsDockerJson() {
+        stubNodes();
 
         assertThat(mure("node", "inspect", "h4").out()).isEqualTo("""
                 [
@@ -181,8 +181,8 @@ class NodeUpdateTest extends TestWithManager {
     }
 
     @Test
-    void printsWhatItFindsAndNamesWhatItDoesNot() {
-        answerNodes();
+    void printsKnownNodesAndReportsUnknownOrAmbiguousOnes() {
+        stubNodes();
 
         assertThat(mure("node", "inspect", "--format", "{{.ID}}", "nosuch", "h5", "p", "h1")).isEqualTo(new CliRun(
                 ExitCode.FAILURE, "vyl6v0x5ghxny0ph13pztydz2\n", """

@@ -45,9 +45,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class RolloutTest extends TestWithManager {
 
-    private ControlRolloutRequest steer(String done, String... arguments) throws InvalidProtocolBufferException {
-        manager.answer("ControlRollout", ControlRolloutResponse.newBuilder().setServiceId("x").setRevision(3).build());
-        assertThat(mure(arguments)).isEqualTo(new CliRun(ExitCode.OK, done + "\n", ""));
+    private ControlRolloutRequest control(String expectedOutput, String... arguments) throws InvalidProtocolBufferException {
+        manager.respond("ControlRollout", ControlRolloutResponse.newBuilder().setServiceId("x").setRevision(3).build());
+        assertThat(mure(arguments)).isEqualTo(new CliRun(ExitCode.OK, expectedOutput + "\n", ""));
         return ControlRolloutRequest.parseFrom(manager.bodies("ControlRollout").getLast());
     }
 
@@ -57,27 +57,27 @@ class RolloutTest extends TestWithManager {
     }
 
     @Test
-    void sendsOneRequestPerOrder() throws InvalidProtocolBufferException {
-        assertThat(steer("redis paused", "rollout", "pause", "redis"))
+    void sendsOneRequestPerAction() throws InvalidProtocolBufferException {
+        assertThat(control("redis paused", "rollout", "pause", "redis"))
                 .isEqualTo(request().setPause(PauseRollout.getDefaultInstance()).build());
-        assertThat(steer("redis resumed", "rollout", "resume", "redis"))
+        assertThat(control("redis resumed", "rollout", "resume", "redis"))
                 .isEqualTo(request().setResume(ResumeRollout.getDefaultInstance()).build());
-        assertThat(steer("redis promoted", "rollout", "promote", "redis"))
+        assertThat(control("redis promoted", "rollout", "promote", "redis"))
                 .isEqualTo(request().setPromote(PromoteRollout.getDefaultInstance()).build());
-        assertThat(steer("redis is rolling back to revision 3", "rollout", "abort", "redis"))
+        assertThat(control("redis is rolling back to revision 3", "rollout", "abort", "redis"))
                 .isEqualTo(request().setAbort(AbortRollout.getDefaultInstance()).build());
-        assertThat(steer("redis continues for 1 task", "rollout", "step", "redis"))
+        assertThat(control("redis continues for 1 task", "rollout", "step", "redis"))
                 .isEqualTo(request().setStep(StepRollout.newBuilder().setSlots(1)).build());
-        assertThat(steer("redis continues for 3 tasks", "rollout", "step", "redis", "3"))
+        assertThat(control("redis continues for 3 tasks", "rollout", "step", "redis", "3"))
                 .isEqualTo(request().setStep(StepRollout.newBuilder().setSlots(3)).build());
     }
 
     @Test
-    void changesOnlyWhatIsGiven() throws InvalidProtocolBufferException {
-        assertThat(steer("redis changed", "rollout", "set", "--parallelism", "50%", "redis"))
+    void setChangesOnlyTheGivenFields() throws InvalidProtocolBufferException {
+        assertThat(control("redis changed", "rollout", "set", "--parallelism", "50%", "redis"))
                 .isEqualTo(request()
                         .setSet(SetRollout.newBuilder().setParallelism(Share.newBuilder().setPercent(50))).build());
-        assertThat(steer("redis changed", "rollout", "set", "--delay", "0s", "--monitor", "1s", "--max-failure-ratio",
+        assertThat(control("redis changed", "rollout", "set", "--delay", "0s", "--monitor", "1s", "--max-failure-ratio",
                 "0",
                 "--failure-action", "rollback", "--min-healthy", "2s", "--start-deadline", "3s", "--progress-deadline",
                 "4s", "redis"))
@@ -103,17 +103,17 @@ class RolloutTest extends TestWithManager {
         "ls redis|unexpected argument \"redis\"",
         "ls -f state=flying|invalid value \"flying\" for --filter state: expected updating, paused, completed, rollback_started, rollback_paused or rollback_completed"
     })
-    void tellsWrongUsageInOneLineAndSendsNothing(String arguments, String message) {
-        String[] words = ("rollout " + arguments).split(" ");
+    void reportsAUsageErrorInOneLineAndSendsNothing(String arguments, String message) {
+        String[] args = ("rollout " + arguments).split(" ");
 
-        assertThat(mure(words)).isEqualTo(new CliRun(ExitCode.WRONG_USAGE, "",
-                "mure: " + message + "; see 'mure rollout " + words[1] + " --help'\n"));
+        assertThat(mure(args)).isEqualTo(new CliRun(ExitCode.WRONG_USAGE, "",
+                "mure: " + message + "; see 'mure rollout " + args[1] + " --help'\n"));
         assertThat(manager.requests()).isEmpty();
     }
 
     @Test
-    void passesARefusalOn() {
-        manager.refuse("ControlRollout", 400, "failed_precondition", "the rollout of redis is completed");
+    void printsTheManagersRejection() {
+        manager.reject("ControlRollout", 400, "failed_precondition", "the rollout of redis is completed");
 
         assertThat(mure("rollout", "pause", "redis"))
                 .isEqualTo(new CliRun(ExitCode.FAILURE, "", "mure: the rollout of redis is completed\n"));
@@ -126,8 +126,8 @@ class RolloutTest extends TestWithManager {
     }
 
     @Test
-    void listsTheNewestRolloutOfEachService() throws InvalidProtocolBufferException {
-        manager.answer("ListRollouts", ListRolloutsResponse.newBuilder()
+    void listsTheLatestRolloutOfEachService() throws InvalidProtocolBufferException {
+        manager.respond("ListRollouts", ListRolloutsResponse.newBuilder()
                 .addRollouts(view("web10", RolloutState.ROLLOUT_STATE_PAUSED, "why"))
                 .addRollouts(view("web2", RolloutState.ROLLOUT_STATE_UPDATING, "update in progress").toBuilder()
                         .setEstimate(SampleViews.seconds(80)))
@@ -150,13 +150,13 @@ class RolloutTest extends TestWithManager {
                 .setTask(TaskSpec.newBuilder().setContainer(ContainerSpec.newBuilder().setImage(image)))).build();
     }
 
-    private void answerStatus(RolloutView view) {
-        manager.answer("ListRollouts",
+    private void stubStatus(RolloutView view) {
+        manager.respond("ListRollouts",
                 ListRolloutsResponse.newBuilder().addRollouts(view).setIndex(50).setClockMillis(100_000).build())
-                .answer("ListRevisions",
+                .respond("ListRevisions",
                         ListRevisionsResponse.newBuilder().addRevisions(revision(2, "redis:3.0.7@sha256:a"))
                                 .addRevisions(revision(1, "redis:3.0.6")).build())
-                .answer("ListTasks", ListTasksResponse.newBuilder()
+                .respond("ListTasks", ListTasksResponse.newBuilder()
                         .addTasks(
                                 SampleViews.task("a", 3, 2, TaskState.TASK_STATE_RUNNING, TaskState.TASK_STATE_STARTING,
                                         1, ""))
@@ -164,7 +164,7 @@ class RolloutTest extends TestWithManager {
     }
 
     @Test
-    void showsHowARolloutGoes() {
+    void showsTheProgressOfARollout() {
         RolloutView.Builder view = view("redis", RolloutState.ROLLOUT_STATE_UPDATING, "update in progress").toBuilder()
                 .setEstimate(SampleViews.seconds(41))
                 .addWaitingFor("redis.4 waits for a node: no suitable node (1 node down)");
@@ -184,7 +184,7 @@ class RolloutTest extends TestWithManager {
                 .addSlots(SlotProgress.newBuilder().setSlot(4).setStartedClockMillis(90_000)
                         .setOrder(UpdateConfig.Order.START_FIRST).setInfrastructureFailures(2)
                         .setRetryClockMillis(103_000));
-        answerStatus(view.build());
+        stubStatus(view.build());
 
         assertThat(mure("rollout", "status", "redis")).isEqualTo(new CliRun(ExitCode.OK, """
                 Service:       redis
@@ -208,14 +208,14 @@ class RolloutTest extends TestWithManager {
     }
 
     @Test
-    void showsWhyARolloutStopped() {
+    void showsTheFailureThatStoppedARollout() {
         RolloutView.Builder view = view("redis", RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED, "rollback completed")
                 .toBuilder();
         view.getRolloutBuilder().setFromRevision(9).setCompletedAt(SampleViews.secondsAgo(1))
                 .setFailure(RolloutFailure.newBuilder().setTaskId("7ial7zep5we7g3rz413u7rmdt").setSlot(3)
                         .setNodeName("h3").setExitCode(1).setError("task: non-zero exit (1)")
                         .setKind(FailureKind.FAILURE_KIND_APPLICATION).addLastOutput("bad port"));
-        answerStatus(view.build());
+        stubStatus(view.build());
 
         assertThat(mure("rollout", "status", "redis").out()).contains("Image:         (pruned) -> redis:3.0.7\n",
                 "Completed:     1 second ago\n", """
@@ -228,20 +228,20 @@ class RolloutTest extends TestWithManager {
     }
 
     @Test
-    void showsWhatAPausedRolloutWaitsFor() {
+    void showsThePauseCauseAndRemainingWait() {
         RolloutView.Builder view = view("redis", RolloutState.ROLLOUT_STATE_PAUSED, "update paused after the canary")
                 .toBuilder();
         view.getRolloutBuilder().setPauseCause(PauseCause.PAUSE_CAUSE_CANARY).setCanaryUntilClockMillis(125_000)
                 .setPolicy(UpdateConfig.newBuilder().setCanary(Share.newBuilder().setPercent(5)));
-        answerStatus(view.build());
+        stubStatus(view.build());
 
         assertThat(mure("rollout", "status", "redis").out()).contains("State:         paused (canary)\n",
                 "Stages:        canary 5% (next), continues automatically in 25s\n");
     }
 
     @Test
-    void saysThatThereIsNoRollout() {
-        manager.refuse("ListRollouts", 404, "not_found", "service redis has no rollout");
+    void reportsThatThereIsNoRollout() {
+        manager.reject("ListRollouts", 404, "not_found", "service redis has no rollout");
 
         assertThat(mure("rollout", "status", "redis"))
                 .isEqualTo(new CliRun(ExitCode.FAILURE, "", "mure: service redis has no rollout\n"));
@@ -249,9 +249,9 @@ class RolloutTest extends TestWithManager {
     }
 
     @Test
-    void watchesARolloutToItsEnd() throws InvalidProtocolBufferException {
-        answerStatus(view("redis", RolloutState.ROLLOUT_STATE_UPDATING, "update in progress"));
-        manager.answer("WatchService", StubHttpManager.openStream(
+    void watchesARolloutUntilItCompletes() throws InvalidProtocolBufferException {
+        stubStatus(view("redis", RolloutState.ROLLOUT_STATE_UPDATING, "update in progress"));
+        manager.respond("WatchService", StubHttpManager.openStream(
                 List.of(progress(RolloutState.ROLLOUT_STATE_UPDATING, 2),
                         progress(RolloutState.ROLLOUT_STATE_COMPLETED, 3))));
 

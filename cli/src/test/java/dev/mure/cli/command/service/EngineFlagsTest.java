@@ -32,32 +32,32 @@ class EngineFlagsTest extends TestWithManager {
 
     /** Stubs a leader with the same feature level as this client. */
     @BeforeEach
-    void nameALeader() throws IOException {
-        manager.answer("GetSwarmStatus", GetSwarmStatusResponse.newBuilder()
+    void stubCurrentLeader() throws IOException {
+        manager.respond("GetSwarmStatus", GetSwarmStatusResponse.newBuilder()
                 .addManagers(ManagerStatus.newBuilder().setLeader(true).setFeatureLevel(FeatureLevel.CURRENT))
                 .build());
     }
 
-    private TaskSpec created(String flags) throws Exception {
-        manager.answer("CreateService", CreateServiceResponse.newBuilder().setId(SampleViews.REDIS_ID).build());
-        List<String> words = new ArrayList<>(List.of("service", "create", "-d", "--name", "n"));
-        words.addAll(List.of(flags.split(" ")));
-        words.add("img:1");
-        assertThat(mure(words.toArray(String[]::new)))
+    private TaskSpec create(String flags) throws Exception {
+        manager.respond("CreateService", CreateServiceResponse.newBuilder().setId(SampleViews.REDIS_ID).build());
+        List<String> args = new ArrayList<>(List.of("service", "create", "-d", "--name", "n"));
+        args.addAll(List.of(flags.split(" ")));
+        args.add("img:1");
+        assertThat(mure(args.toArray(String[]::new)))
                 .isEqualTo(new CliRun(ExitCode.OK, SampleViews.REDIS_ID + "\n", ""));
         return CreateServiceRequest.parseFrom(manager.bodies("CreateService").getLast()).getSpec().getTask();
     }
 
-    private TaskSpec updated(String before, String flags) throws Exception {
+    private TaskSpec update(String before, String flags) throws Exception {
         TaskSpec task = TextFormat.parse(before, TaskSpec.class);
-        manager.answer("GetService", GetServiceResponse.newBuilder()
+        manager.respond("GetService", GetServiceResponse.newBuilder()
                 .setService(ServiceView.newBuilder().setId("id").setSpec(ServiceSpec.newBuilder().setTask(task)))
                 .build());
-        manager.answer("UpdateService", UpdateServiceResponse.getDefaultInstance());
-        List<String> words = new ArrayList<>(List.of("service", "update", "-d"));
-        words.addAll(List.of(flags.split(" ")));
-        words.add("n");
-        assertThat(mure(words.toArray(String[]::new))).isEqualTo(new CliRun(ExitCode.OK, "n\n", ""));
+        manager.respond("UpdateService", UpdateServiceResponse.getDefaultInstance());
+        List<String> args = new ArrayList<>(List.of("service", "update", "-d"));
+        args.addAll(List.of(flags.split(" ")));
+        args.add("n");
+        assertThat(mure(args.toArray(String[]::new))).isEqualTo(new CliRun(ExitCode.OK, "n\n", ""));
         return UpdateServiceRequest.parseFrom(manager.bodies("UpdateService").getLast()).getSpec().getTask();
     }
 
@@ -77,10 +77,10 @@ class EngineFlagsTest extends TestWithManager {
             --sysctl net.core.somaxconn=9 | container { sysctls { key: 'net.core.somaxconn' value: '9' } }
             --ulimit nofile=1:2 --ulimit core=-1 | container { ulimits { name: 'core' soft: -1 hard: -1 } ulimits { name: 'nofile' soft: 1 hard: 2 } }
             """)
-    void isInTheSpec(String flags, String expected) throws Exception {
-        TaskSpec.Builder wanted = TextFormat.parse(expected, TaskSpec.class).toBuilder();
-        wanted.getContainerBuilder().setImage("img:1");
-        assertThat(created(flags)).isEqualTo(wanted.build());
+    void createMapsTheFlagsToTheSpec(String flags, String expected) throws Exception {
+        TaskSpec.Builder expectedSpec = TextFormat.parse(expected, TaskSpec.class).toBuilder();
+        expectedSpec.getContainerBuilder().setImage("img:1");
+        assertThat(create(flags)).isEqualTo(expectedSpec.build());
     }
 
     /**
@@ -98,18 +98,18 @@ class EngineFlagsTest extends TestWithManager {
             hosts: '1.1.1.1 a' hosts: '2.2.2.2 a'                  | --host-rm a:1.1.1.1             | hosts: '2.2.2.2 a'
             ulimits { name: 'core' }                               | --ulimit-rm core --ulimit-add nofile=5 | ulimits { name: 'nofile' soft: 5 hard: 5 }
             """)
-    void changes(String before, String flags, String after) throws Exception {
-        assertThat(updated("container { " + before + " }", flags).getContainer())
+    void updateEditsLists(String before, String flags, String after) throws Exception {
+        assertThat(update("container { " + before + " }", flags).getContainer())
                 .isEqualTo(TextFormat.parse("container { " + after + " }", TaskSpec.class).getContainer());
     }
 
     @Test
-    void anotherLogDriverHasOptionsOfItsOwn() throws Exception {
+    void changingTheLogDriverClearsItsOptions() throws Exception {
         String before = "log_driver { name: 'json-file' options { key: 'max-size' value: '1m' } }";
-        assertThat(updated(before, "--log-driver journald").getLogDriver().getOptionsCount()).isZero();
-        assertThat(updated(before, "--log-opt max-file=3").getLogDriver()).asString().contains("json-file", "max-file")
+        assertThat(update(before, "--log-driver journald").getLogDriver().getOptionsCount()).isZero();
+        assertThat(update(before, "--log-opt max-file=3").getLogDriver()).asString().contains("json-file", "max-file")
                 .doesNotContain("max-size");
-        assertThat(updated(before, "--log-driver=").hasLogDriver()).isFalse();
+        assertThat(update(before, "--log-driver=").hasLogDriver()).isFalse();
     }
 
     @ParameterizedTest(name = "{0}")
@@ -122,21 +122,21 @@ class EngineFlagsTest extends TestWithManager {
             --generic-resource=gpu=A     | invalid value "gpu=A" for --generic-resource: expected KIND=COUNT, for example gpu=2
             --oom-score-adj=low          | invalid value "low" for --oom-score-adj: expected a number
             """)
-    void refuses(String flag, String why) {
+    void rejectsInvalidOrUnsupportedValues(String flag, String message) {
         CliRun run = mure("service", "create", "-d", flag, "img:1");
         assertThat(run.exitCode()).isEqualTo(ExitCode.WRONG_USAGE);
-        assertThat(run.err()).startsWith("mure: " + why);
+        assertThat(run.err()).startsWith("mure: " + message);
     }
 
     @Test
-    void isShownToPeople() throws Exception {
+    void prettyPrintsTheOptions() throws Exception {
         TaskSpec task = TextFormat.parse("""
                 container { image: 'a' capability_add: 'CAP_BPF' capability_add: 'CAP_KILL' capability_drop: 'ALL'
                   sysctls { key: 'a.b' value: 'c' } ulimits { name: 'nofile' soft: 10 hard: 20 } }
                 log_driver { name: 'json-file' options { key: 'max-size' value: '1m' } }
                 placement { preferences { spread { spread_descriptor: 'node.labels.dc' } } max_replicas: 1 }
                 resources { limits { pids: 10 } }""", TaskSpec.class);
-        manager.answer("GetService", GetServiceResponse.newBuilder()
+        manager.respond("GetService", GetServiceResponse.newBuilder()
                 .setService(ServiceView.newBuilder()
                         .setSpec(ServiceSpec.newBuilder().setUpdate(UpdateConfig.getDefaultInstance()).setTask(task)))
                 .build());

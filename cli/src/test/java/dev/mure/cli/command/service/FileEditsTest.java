@@ -21,16 +21,16 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Tests the values that {@code --secret} and {@code --config} accept. */
 class FileEditsTest {
 
-    private static final CliEnvironment NOWHERE =
+    private static final CliEnvironment EMPTY_ENVIRONMENT =
             new CliEnvironment(InputStream.nullInputStream(), System.out, System.err, Map.of(), TimeSource.SYSTEM,
                     () -> "", Screen.NONE, InterruptHooks.NONE);
 
     private static <T> List<T> change(ListFlags.Rule<T> rule, List<T> list, List<String> removed, String... added) {
-        return rule.change(list, removed, List.of(added), "--secret-rm", "--secret", NOWHERE);
+        return rule.change(list, removed, List.of(added), "--secret-rm", "--secret", EMPTY_ENVIRONMENT);
     }
 
     @Test
-    void readsTheShortFormAndTheLongOne() {
+    void parsesTheShortAndLongSyntax() {
         SecretReference named = SecretReference.newBuilder().setSecretName("db").build();
         assertThat(change(FileEdits.SECRETS, List.of(), List.of(), "db")).containsExactly(named);
         assertThat(change(FileEdits.SECRETS, List.of(), List.of(), "source=db,target=/etc/key,uid=7,gid=8,mode=0400"))
@@ -42,7 +42,7 @@ class FileEditsTest {
     }
 
     @Test
-    void addingAgainBringsTheNewestVersion() {
+    void addingAgainSelectsTheLatestVersion() {
         SecretReference old = SecretReference.newBuilder().setSecretName("db").setSecretId("v1")
                 .setFile(FileTarget.newBuilder().setName("db").setMode(0444)).build();
         SecretReference other = old.toBuilder().setFile(FileTarget.newBuilder().setName("copy")).build();
@@ -61,7 +61,7 @@ class FileEditsTest {
         "source=db,mode=999 | expected an octal mode",
         "source=db,mode=4755 | expected an octal mode",
         "source=db,env=A | expected a name, or source=NAME"})
-    void refusesWhatItDoesNotKnow(String value, String message) {
+    void rejectsInvalidOptions(String value, String message) {
         assertThatThrownBy(() -> change(FileEdits.CONFIGS, List.of(), List.of(), value))
                 .isInstanceOf(CliUsageException.class).hasMessageContaining("\"" + value + "\"")
                 .hasMessageContaining(message);

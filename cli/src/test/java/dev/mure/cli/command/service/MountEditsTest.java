@@ -36,7 +36,7 @@ class MountEditsTest {
         "type=bind,source=/srv,target=/srv,bind-nonrecursive,bind-create-src | type: BIND source: '/srv' target: '/srv' bind_options { non_recursive: true create_mountpoint: true }",
         "type=tmpfs,target=/run,tmpfs-size=64m,tmpfs-mode=1770 | type: TMPFS target: '/run' tmpfs_options { size_bytes: 67108864 mode: 1016 }"
     })
-    void readsDockersOptions(String text, String expected) throws Exception {
+    void parsesDockerMountOptions(String text, String expected) throws Exception {
         assertThat(MountParser.parse("--mount", text)).isEqualTo(TextFormat.parse(expected, Mount.class));
     }
 
@@ -53,13 +53,13 @@ class MountEditsTest {
         "type=bind,source=/a,target=/d,bind-propagation=all | expected bind-propagation=rprivate,",
         "target=/d,\"volume-opt=o=a | expected a closing quotation mark"
     })
-    void namesWhatIsWrong(String text, String expected) {
+    void rejectsInvalidOptions(String text, String expected) {
         assertThatExceptionOfType(CliUsageException.class).isThrownBy(() -> MountParser.parse("--mount", text))
                 .withMessageStartingWith("invalid value \"" + text + "\" for --mount: " + expected);
     }
 
     @Test
-    void theTargetSaysWhichMountIsMeant() {
+    void identifiesAMountByItsTarget() {
         assertThat(change(List.of("/data/"), List.of())).containsExactly(CACHE);
         assertThat(change(List.of("/other"), List.of())).containsExactly(DATA, CACHE);
         assertThat(change(List.of(), List.of("source=new,target=/data"))).extracting(Mount::getSource)
@@ -78,7 +78,7 @@ class MountEditsTest {
     }
 
     @Test
-    void inspectShowsThemAsDockerDoes() {
+    void inspectShowsMountsLikeDocker() {
         Mount mount = MountParser.parse("--mount",
                 "source=db,target=/d,volume-nocopy,volume-label=a=b,volume-opt=type=none,volume-subpath=x");
         assertThat(JsonTreeWriter

@@ -35,13 +35,13 @@ class NetworkFlagsTest extends TestWithManager {
     private static final String DB = SampleViews.redis().getId();
 
     @BeforeEach
-    void answer() {
-        manager.answer("GetSwarmStatus", GetSwarmStatusResponse.newBuilder()
+    void stubResponses() {
+        manager.respond("GetSwarmStatus", GetSwarmStatusResponse.newBuilder()
                 .addManagers(ManagerStatus.newBuilder().setLeader(true).setFeatureLevel(FeatureLevel.CURRENT)).build());
-        manager.answer("CreateService", CreateServiceResponse.newBuilder().setId("s").build());
-        manager.answer("UpdateService", UpdateServiceResponse.newBuilder()
+        manager.respond("CreateService", CreateServiceResponse.newBuilder().setId("s").build());
+        manager.respond("UpdateService", UpdateServiceResponse.newBuilder()
                 .setEffect(UpdateServiceResponse.Effect.SPEC_CHANGED).build());
-        manager.answer("ListNetworks", ListNetworksResponse.newBuilder()
+        manager.respond("ListNetworks", ListNetworksResponse.newBuilder()
                 .addNetworks(network("aa1", "shop", "10.64.0.9")).addNetworks(network("ab2", "back", "")).build());
     }
 
@@ -53,20 +53,20 @@ class NetworkFlagsTest extends TestWithManager {
         return view.build();
     }
 
-    private void exists(String... networks) {
+    private void stubService(String... networks) {
         ServiceView.Builder service = SampleViews.redis().toBuilder();
         for (String network : networks) {
             service.getSpecBuilder().getTaskBuilder().addNetworksBuilder().setTarget(network);
         }
-        manager.answer("GetService", GetServiceResponse.newBuilder().setService(service).build());
+        manager.respond("GetService", GetServiceResponse.newBuilder().setService(service).build());
     }
 
     private static String networks(ServiceSpec spec) {
-        return spec.getTask().getNetworksList().stream().map(NetworkFlagsTest::text)
+        return spec.getTask().getNetworksList().stream().map(NetworkFlagsTest::format)
                 .collect(Collectors.joining(" "));
     }
 
-    private static String text(NetworkAttachment network) {
+    private static String format(NetworkAttachment network) {
         return network.getTarget() + network.getAliasesList().stream().map(alias -> "," + alias)
                 .collect(Collectors.joining());
     }
@@ -89,7 +89,7 @@ class NetworkFlagsTest extends TestWithManager {
 
     @ParameterizedTest
     @ValueSource(strings = {"alias=db", "name=shop,alias=", "name=shop,db", "name=shop,driver-opt=a=b", "name=", ""})
-    void refusesWhatNamesNoNetwork(String network) {
+    void rejectsAnInvalidNetworkValue(String network) {
         CliRun run = mure("service", "create", "--network", network, "redis");
         assertThat(run.exitCode()).isEqualTo(ExitCode.WRONG_USAGE);
         assertThat(run.err()).isEqualTo("mure: invalid value \"" + network + "\" for --network: expected the name of a"
@@ -98,7 +98,7 @@ class NetworkFlagsTest extends TestWithManager {
     }
 
     @Test
-    void choosesWhatTheNameLeadsTo() throws IOException {
+    void setsTheEndpointMode() throws IOException {
         assertThat(create("--endpoint-mode dnsrr").getEndpoint().getMode()).isEqualTo(EndpointSpec.Mode.DNSRR);
         assertThat(create("--endpoint-mode vip").hasEndpoint()).isFalse();
         assertThat(mure("service", "create", "--endpoint-mode", "x", "redis").err())
@@ -106,14 +106,14 @@ class NetworkFlagsTest extends TestWithManager {
     }
 
     @Test
-    void hasTimeForOpenConnections() throws IOException {
+    void setsTheDrainPeriod() throws IOException {
         assertThat(create("--drain-period 1m30s").getEndpoint())
                 .isEqualTo(EndpointSpec.newBuilder().setDrainPeriod(SampleViews.seconds(90)).build());
         assertThat(create("--drain-period 0s").hasEndpoint()).isFalse();
     }
 
     @Test
-    void aShutdownDelayOfZeroIsSentSinceItOverridesTheDefault() throws IOException {
+    void sendsAZeroShutdownDelayBecauseItOverridesTheDefault() throws IOException {
         assertThat(create("--shutdown-delay 45s").getEndpoint())
                 .isEqualTo(EndpointSpec.newBuilder().setShutdownDelay(SampleViews.seconds(45)).build());
         assertThat(create("--shutdown-delay 0").getEndpoint())
@@ -128,8 +128,8 @@ class NetworkFlagsTest extends TestWithManager {
         "--network-rm ab | aa1",
         "--network-rm aa1 --network-rm back | ''",
         "--network-add name=back,alias=db | aa1 ab2,db"})
-    void changesStoredNetworksByTheirNames(String flags, String networks) throws IOException {
-        exists("aa1", "ab2");
+    void matchesStoredNetworksByNameOrId(String flags, String networks) throws IOException {
+        stubService("aa1", "ab2");
         assertThat(mure(("service update -d --force " + flags + " redis").split(" ")))
                 .isEqualTo(new CliRun(ExitCode.OK, "redis\n", ""));
         assertThat(networks(UpdateServiceRequest.parseFrom(manager.bodies("UpdateService").getLast()).getSpec()))
@@ -137,8 +137,8 @@ class NetworkFlagsTest extends TestWithManager {
     }
 
     @Test
-    void sendsNothingWhereNothingChanges() {
-        exists("aa1", "ab2");
+    void sendsNothingIfNothingChanges() {
+        stubService("aa1", "ab2");
         assertThat(mure("service", "update", "-d", "--network-add", "shop", "--network-rm", "none", "redis"))
                 .isEqualTo(new CliRun(ExitCode.OK, "redis\n",
                         "mure: --network-rm none removes nothing: there is only back, shop\n"));
@@ -146,8 +146,8 @@ class NetworkFlagsTest extends TestWithManager {
     }
 
     @Test
-    void showsNetworksAsDockerDoes() {
-        exists("aa1", "ab2");
+    void showsNetworksLikeDocker() {
+        stubService("aa1", "ab2");
         assertThat(mure("service", "inspect", "--pretty", "redis").out())
                 .contains("\nNetworks: shop back \nEndpoint Mode:\tvip\n");
         assertThat(mure("service", "inspect", "--format",
@@ -157,8 +157,8 @@ class NetworkFlagsTest extends TestWithManager {
     }
 
     @Test
-    void asksForNetworksOnlyWhereThereAreSome() {
-        exists();
+    void listsNetworksOnlyIfTheServiceHasAny() {
+        stubService();
         assertThat(List.of(mure("service", "inspect", "redis").exitCode(),
                 mure("service", "update", "-d", "--network-add", "shop", "redis").exitCode()))
                 .containsOnly(ExitCode.OK);

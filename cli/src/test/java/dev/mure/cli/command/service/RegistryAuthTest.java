@@ -39,20 +39,20 @@ class RegistryAuthTest extends TestWithManager {
             .build();
 
     @BeforeEach
-    void answer() throws IOException {
-        leaderOf(4);
-        manager.answer("CreateService",
+    void stubResponses() throws IOException {
+        stubLeaderAtLevel(4);
+        manager.respond("CreateService",
                 CreateServiceResponse.newBuilder().setId(SampleViews.REDIS_ID).addWarnings("take care").build());
-        config("{\"auths\": {\"127.0.0.1:5000\": {\"auth\": \"bWU6cGFzcw==\"}}}");
+        writeDockerConfig("{\"auths\": {\"127.0.0.1:5000\": {\"auth\": \"bWU6cGFzcw==\"}}}");
     }
 
-    private void leaderOf(int level) {
-        manager.answer("GetSwarmStatus", GetSwarmStatusResponse.newBuilder()
+    private void stubLeaderAtLevel(int level) {
+        manager.respond("GetSwarmStatus", GetSwarmStatusResponse.newBuilder()
                 .addManagers(ManagerStatus.newBuilder().setNodeName("m1").setLeader(true).setFeatureLevel(level))
                 .build());
     }
 
-    private void config(String text) throws IOException {
+    private void writeDockerConfig(String text) throws IOException {
         Files.writeString(directory.resolve("config.json"), text);
     }
 
@@ -70,7 +70,7 @@ class RegistryAuthTest extends TestWithManager {
     }
 
     @Test
-    void nothingIsSentWithoutTheFlag() throws IOException {
+    void sendsNoLoginWithoutTheFlag() throws IOException {
         mureWithLogins("service", "create", "-d", IMAGE);
         assertThat(CreateServiceRequest.parseFrom(manager.bodies("CreateService").getLast()).hasRegistryLogin())
                 .isFalse();
@@ -78,11 +78,11 @@ class RegistryAuthTest extends TestWithManager {
 
     /** The flag alone counts as a change, because it renews the login. */
     @Test
-    void updateSendsTheLoginForTheImageThatIsThere() throws IOException {
+    void updateSendsTheLoginForTheCurrentImage() throws IOException {
         var service = SampleViews.redis().toBuilder();
         service.getSpecBuilder().getTaskBuilder().getContainerBuilder().setImage(IMAGE);
-        manager.answer("GetService", GetServiceResponse.newBuilder().setService(service).build());
-        manager.answer("UpdateService", UpdateServiceResponse.newBuilder().setId(SampleViews.REDIS_ID)
+        manager.respond("GetService", GetServiceResponse.newBuilder().setService(service).build());
+        manager.respond("UpdateService", UpdateServiceResponse.newBuilder().setId(SampleViews.REDIS_ID)
                 .setEffect(UpdateServiceResponse.Effect.UNCHANGED).build());
         assertThat(mureWithLogins("service", "update", "-d", "--with-registry-auth", "redis"))
                 .isEqualTo(new CliRun(ExitCode.OK, "redis\n", ""));
@@ -93,19 +93,19 @@ class RegistryAuthTest extends TestWithManager {
     /** As {@code mure explain} advises, a new login retries the pull that the registry rejected. */
     @ParameterizedTest
     @CsvSource({"FAILURE, IMAGE, false", "FAILURE, APPLICATION, true", "REQUEST, IMAGE, true", "CANARY, NONE, true"})
-    void aNewLoginEndsOnlyAPauseThatIsForWantOfOne(String cause, String failure, boolean kept) throws IOException {
+    void aNewLoginResumesOnlyARolloutPausedByAnImageFailure(String cause, String failure, boolean keepPaused) throws IOException {
         var service = SampleViews.redis().toBuilder()
                 .setRevision(2).setRollout(SampleViews.rollout(RolloutState.ROLLOUT_STATE_PAUSED, "paused").toBuilder()
                         .setPauseCause(PauseCause.valueOf("PAUSE_CAUSE_" + cause))
                         .setFailure(
                                 RolloutFailure.newBuilder().setKind(FailureKind.valueOf("FAILURE_KIND_" + failure))));
         service.getSpecBuilder().getTaskBuilder().getContainerBuilder().setImage(IMAGE);
-        manager.answer("GetService", GetServiceResponse.newBuilder().setService(service).build());
-        manager.answer("UpdateService", UpdateServiceResponse.newBuilder().setId(SampleViews.REDIS_ID)
+        manager.respond("GetService", GetServiceResponse.newBuilder().setService(service).build());
+        manager.respond("UpdateService", UpdateServiceResponse.newBuilder().setId(SampleViews.REDIS_ID)
                 .setEffect(UpdateServiceResponse.Effect.RESUMED).build());
         mureWithLogins("service", "update", "-d", "--with-registry-auth", "redis");
         assertThat(UpdateServiceRequest.parseFrom(manager.bodies("UpdateService").getLast()).getKeepPaused())
-                .isEqualTo(kept);
+                .isEqualTo(keepPaused);
     }
 
     @ParameterizedTest
@@ -114,8 +114,8 @@ class RegistryAuthTest extends TestWithManager {
             {   | config.json: it is not a valid Docker config file
             {"credsStore": "gone"} | the credential helper docker-credential-gone is not installed: install it
             """)
-    void saysInOneLineWhatIsMissing(String config, String expected) throws IOException {
-        config(config);
+    void reportsAnUnavailableLoginInOneLine(String config, String expected) throws IOException {
+        writeDockerConfig(config);
         CliRun run = mureWithLogins("service", "create", "-d", "--with-registry-auth", IMAGE);
         assertThat(run.exitCode()).isEqualTo(ExitCode.FAILURE);
         assertThat(run.err()).startsWith("mure: ").contains(expected).hasLineCount(1);
@@ -123,9 +123,9 @@ class RegistryAuthTest extends TestWithManager {
     }
 
     @Test
-    void anOlderLeaderIsNotGivenALogin() {
+    void doesNotSendALoginToAnOlderLeader() {
         List<String> command = List.of("service", "create", "-d", "--with-registry-auth", IMAGE);
-        leaderOf(3);
+        stubLeaderAtLevel(3);
         mureWithLogins(command.toArray(String[]::new));
         CliRun run = mureWithLogins(command.toArray(String[]::new));
         assertThat(run.err()).isEqualTo("mure: registry_login: needs a newer version on m1\n");

@@ -47,12 +47,12 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ServiceCreateTest extends TestWithManager {
 
     @BeforeEach
-    void answer() {
-        manager.answer("CreateService",
+    void stubCreate() {
+        manager.respond("CreateService",
                 CreateServiceResponse.newBuilder().setId(SampleViews.REDIS_ID).setIndex(7).build());
     }
 
-    private ServiceSpec sent() throws IOException {
+    private ServiceSpec sentSpec() throws IOException {
         return CreateServiceRequest.parseFrom(manager.bodies("CreateService").getLast()).getSpec();
     }
 
@@ -62,16 +62,16 @@ class ServiceCreateTest extends TestWithManager {
         System.arraycopy(flags, 0, arguments, 5, flags.length);
         arguments[arguments.length - 1] = "img:1";
         assertThat(mure(arguments)).isEqualTo(new CliRun(ExitCode.OK, SampleViews.REDIS_ID + "\n", ""));
-        return sent();
+        return sentSpec();
     }
 
-    private void newestLeader() throws IOException {
-        manager.answer("GetSwarmStatus", GetSwarmStatusResponse.newBuilder()
+    private void stubCurrentLeader() throws IOException {
+        manager.respond("GetSwarmStatus", GetSwarmStatusResponse.newBuilder()
                 .addManagers(ManagerStatus.newBuilder().setLeader(true).setFeatureLevel(FeatureLevel.CURRENT))
                 .build());
     }
 
-    private static ServiceSpec.Builder plain() {
+    private static ServiceSpec.Builder minimalSpec() {
         return ServiceSpec.newBuilder().setName("n").setReplicated(ReplicatedMode.newBuilder().setReplicas(1))
                 .setTask(TaskSpec.newBuilder().setContainer(ContainerSpec.newBuilder().setImage("img:1")));
     }
@@ -81,13 +81,13 @@ class ServiceCreateTest extends TestWithManager {
     }
 
     @Test
-    void doesTheTutorialsFirstStep() throws IOException {
+    void createsTheServiceOfTheTutorial() throws IOException {
         CliRun run =
                 mure("service", "create", "--detach", "--replicas", "3", "--name", "redis", "--update-delay", "10s",
                         "redis:3.0.6");
 
         assertThat(run).isEqualTo(new CliRun(ExitCode.OK, SampleViews.REDIS_ID + "\n", ""));
-        assertThat(sent()).isEqualTo(
+        assertThat(sentSpec()).isEqualTo(
                 ServiceSpec.newBuilder().setName("redis").setReplicated(ReplicatedMode.newBuilder().setReplicas(3))
                         .setUpdate(UpdateConfig.newBuilder().setDelay(SampleViews.seconds(10)))
                         .setTask(TaskSpec.newBuilder().setContainer(ContainerSpec.newBuilder().setImage("redis:3.0.6")))
@@ -95,15 +95,15 @@ class ServiceCreateTest extends TestWithManager {
     }
 
     @Test
-    void asksForNothingThatWasNotGiven() throws IOException {
-        assertThat(create()).isEqualTo(plain().build());
+    void sendsOnlyTheGivenFields() throws IOException {
+        assertThat(create()).isEqualTo(minimalSpec().build());
         assertThat(CreateServiceRequest.parseFrom(manager.bodies("CreateService").getLast()).getRequest().getId())
                 .isEqualTo("request-1");
     }
 
     @Test
-    void asksForJobs() throws IOException {
-        newestLeader();
+    void createsJobs() throws IOException {
+        stubCurrentLeader();
         assertThat(create("--mode", "replicated-job", "--replicas", "5", "--max-concurrent", "2").getReplicatedJob())
                 .isEqualTo(ReplicatedJobMode.newBuilder().setTotalCompletions(5).setMaxConcurrent(2).build());
         assertThat(create("--mode", "global-job").hasGlobalJob()).isTrue();
@@ -120,7 +120,7 @@ class ServiceCreateTest extends TestWithManager {
         assertThat(create("--update-delay", "1m30s", "--update-parallelism", "0", "--update-failure-action", "continue",
                 "--update-monitor",
                 "7s", "--update-max-failure-ratio", "0.25"))
-                .isEqualTo(plain().setUpdate(UpdateConfig.newBuilder().setDelay(SampleViews.seconds(90))
+                .isEqualTo(minimalSpec().setUpdate(UpdateConfig.newBuilder().setDelay(SampleViews.seconds(90))
                         .setParallelism(Share.newBuilder().setCount(0))
                         .setFailureAction(UpdateConfig.FailureAction.CONTINUE).setMonitor(SampleViews.seconds(7))
                         .setMaxFailureRatio(0.25f)).build());
@@ -130,7 +130,7 @@ class ServiceCreateTest extends TestWithManager {
 
     @Test
     void mapsTheRestartPolicy() throws IOException {
-        ServiceSpec.Builder expected = plain();
+        ServiceSpec.Builder expected = minimalSpec();
         expected.getTaskBuilder().setRestart(RestartPolicy.newBuilder().setCondition(RestartPolicy.Condition.ON_FAILURE)
                 .setDelay(SampleViews.seconds(1)).setMaxAttempts(3).setWindow(SampleViews.seconds(60)));
 
@@ -144,27 +144,27 @@ class ServiceCreateTest extends TestWithManager {
     }
 
     @Test
-    void asksNoOlderLeaderForWhatItDoesNotKnow() throws IOException {
+    void doesNotSendNewerFieldsToAnOlderLeader() throws IOException {
         GetSwarmStatusResponse.Builder status = GetSwarmStatusResponse.newBuilder()
                 .addManagers(ManagerStatus.newBuilder().setNodeName("m1").setLeader(true))
                 .addManagers(ManagerStatus.newBuilder().setNodeName("m2"));
-        manager.answer("GetSwarmStatus", status.build());
+        manager.respond("GetSwarmStatus", status.build());
         assertThat(mure("service", "create", "--detach", "--read-only", "img:1"))
                 .isEqualTo(new CliRun(ExitCode.FAILURE, "", "mure: read_only: needs a newer version on m1\n"));
         assertThat(manager.bodies("CreateService")).isEmpty();
 
         status.getManagersBuilder(0).setFeatureLevel(2);
-        manager.answer("GetSwarmStatus", status.build());
+        manager.respond("GetSwarmStatus", status.build());
         mure("swarm", "status", "-q");
-        ServiceSpec.Builder expected = plain();
+        ServiceSpec.Builder expected = minimalSpec();
         container(expected).setReadOnly(true).setInit(true);
         assertThat(create("--read-only", "--init")).isEqualTo(expected.build());
-        assertThat(create("--read-only=false", "--init=false")).isEqualTo(plain().build());
+        assertThat(create("--read-only=false", "--init=false")).isEqualTo(minimalSpec().build());
     }
 
     @Test
     void mapsTheContainer() throws IOException {
-        ServiceSpec.Builder expected = plain();
+        ServiceSpec.Builder expected = minimalSpec();
         container(expected).setDir("/w").setUser("me:us").setHostname("h").addCommand("/bin/sh").addCommand("-c")
                 .setStopSignal("SIGINT")
                 .setStopGracePeriod(SampleViews.seconds(30));
@@ -179,7 +179,7 @@ class ServiceCreateTest extends TestWithManager {
 
     @Test
     void sortsLabelsAndKeepsTheLastOfEachKey() throws IOException {
-        ServiceSpec.Builder expected = plain().addLabels(Label.newBuilder().setKey("a").setValue("2"))
+        ServiceSpec.Builder expected = minimalSpec().addLabels(Label.newBuilder().setKey("a").setValue("2"))
                 .addLabels(Label.newBuilder().setKey("b"));
         container(expected).addLabels(Label.newBuilder().setKey("c").setValue("x=y"));
 
@@ -188,7 +188,7 @@ class ServiceCreateTest extends TestWithManager {
     }
 
     @Test
-    void takesVariablesFromFlagsFilesAndItsOwnEnvironment() throws IOException {
+    void readsVariablesFromFlagsFilesAndTheEnvironment() throws IOException {
         Files.writeString(directory.resolve("env"), "# comment\n\n  A=file\nB=file \nHOME_OF\nUNSET\n");
 
         CliRun.of(Map.of("MURE_HOST", manager.address(), "HOME_OF", "me", "MINE", "here"), new FakeTime(), "service",
@@ -196,19 +196,19 @@ class ServiceCreateTest extends TestWithManager {
                 "n", "-e", "A=flag", "--env", "MINE", "--env", "UNSET", "--env", "E=", "--env-file",
                 directory.resolve("env").toString(), "img:1");
 
-        assertThat(sent().getTask().getContainer().getEnvList()).containsExactly("A=flag", "B=file ", "HOME_OF=me",
+        assertThat(sentSpec().getTask().getContainer().getEnvList()).containsExactly("A=flag", "B=file ", "HOME_OF=me",
                 "MINE=here", "E=");
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"UTF-8", "UTF-16LE", "UTF-16BE"})
-    void readsVariablesFromAFileAsEditorsSaveIt(String charset) throws IOException {
+    void readsAnEnvFileWithAByteOrderMarkAndCrlf(String charset) throws IOException {
         Path file = Files.write(directory.resolve("env"),
                 "\uFEFFA=1\r\nB=\"gr\u00F6\u00DFer\"\r\nC='tis\r\nD=don't".getBytes(Charset.forName(charset)));
 
         mure("service", "create", "-d", "--name", "n", "--env-file", file.toString(), "img:1");
 
-        assertThat(sent().getTask().getContainer().getEnvList()).containsExactly("A=1", "B=\"gr\u00F6\u00DFer\"",
+        assertThat(sentSpec().getTask().getContainer().getEnvList()).containsExactly("A=1", "B=\"gr\u00F6\u00DFer\"",
                 "C='tis",
                 "D=don't");
     }
@@ -220,7 +220,7 @@ class ServiceCreateTest extends TestWithManager {
         "K=\"{\"a\": 1,\\n\"b\": 2}\"|1|the whole value in one line, without quotes around it",
         "# A\\nexport A=1|2|KEY=VALUE without the word export",
         "A B=1|1|KEY=VALUE or KEY"})
-    void namesTheLineOfAFileThatIsNoVariable(String text, int line, String expected) throws IOException {
+    void reportsTheInvalidLineOfAnEnvFile(String text, int line, String expected) throws IOException {
         Path file = Files.writeString(directory.resolve("env"), text.replace("\\n", "\n"));
 
         CliRun run = mure("service", "create", "--env-file", file.toString(), "img:1");
@@ -231,7 +231,7 @@ class ServiceCreateTest extends TestWithManager {
     }
 
     @Test
-    void namesTheLineOfAFileThatIsNotUtf8() throws IOException {
+    void reportsTheNonUtf8LineOfAnEnvFile() throws IOException {
         Path file =
                 Files.write(directory.resolve("env"),
                         "A=1\nB=gr\u00F6\u00DFer\n".getBytes(StandardCharsets.ISO_8859_1));
@@ -242,22 +242,22 @@ class ServiceCreateTest extends TestWithManager {
     }
 
     @Test
-    void leavesToTheImageWhatFollowsIt() throws IOException {
+    void passesArgumentsAfterTheImageToTheContainer() throws IOException {
         mure("service", "create", "-d", "--name", "n", "img:1", "top", "-b", "--name", "x");
 
-        assertThat(sent().getTask().getContainer().getArgsList()).containsExactly("top", "-b", "--name", "x");
-        assertThat(sent().getName()).isEqualTo("n");
+        assertThat(sentSpec().getTask().getContainer().getArgsList()).containsExactly("top", "-b", "--name", "x");
+        assertThat(sentSpec().getName()).isEqualTo("n");
     }
 
     @Test
-    void makesUpAnotherNameWhenOneIsTaken() throws IOException {
-        try (StubHttpManager busy = StubHttpManager.onTcp()) {
-            busy.refuse("CreateService", 409, "already_exists", "taken").answer("CreateService",
+    void retriesWithAnotherGeneratedNameOnAConflict() throws IOException {
+        try (StubHttpManager conflicting = StubHttpManager.onTcp()) {
+            conflicting.reject("CreateService", 409, "already_exists", "taken").respond("CreateService",
                     CreateServiceResponse.newBuilder().setId("id").build());
 
-            assertThat(CliRun.of(busy, "service", "create", "-d", "img:1").out()).isEqualTo("id\n");
+            assertThat(CliRun.of(conflicting, "service", "create", "-d", "img:1").out()).isEqualTo("id\n");
 
-            List<byte[]> bodies = busy.bodies("CreateService");
+            List<byte[]> bodies = conflicting.bodies("CreateService");
             CreateServiceRequest first = CreateServiceRequest.parseFrom(bodies.getFirst());
             CreateServiceRequest second = CreateServiceRequest.parseFrom(bodies.getLast());
             assertThat(first.getSpec().getName()).matches("[a-z]+-[a-z]+-[0-9]{3}");
@@ -316,7 +316,7 @@ class ServiceCreateTest extends TestWithManager {
         "--name|missing value for --name",
         "--name x|missing argument: IMAGE"
     })
-    void tellsWrongUsageInOneLineAndSendsNothing(String arguments, String message) {
+    void reportsAUsageErrorInOneLineAndSendsNothing(String arguments, String message) {
         CliRun run = mure(("service create " + arguments).split(" "));
 
         assertThat(run).isEqualTo(
@@ -325,30 +325,30 @@ class ServiceCreateTest extends TestWithManager {
     }
 
     @Test
-    void passesTheRefusalOfAManagerOn() throws IOException {
-        try (StubHttpManager refusing = StubHttpManager.onTcp()) {
-            refusing.refuse("CreateService", 400, "invalid_argument", "invalid image \\\"a b\\\"")
-                    .refuse("CreateService", 400, "invalid_argument", "invalid name")
-                    .refuse("CreateService", 409, "already_exists", "service redis already exists");
+    void printsTheManagersRejection() throws IOException {
+        try (StubHttpManager rejecting = StubHttpManager.onTcp()) {
+            rejecting.reject("CreateService", 400, "invalid_argument", "invalid image \\\"a b\\\"")
+                    .reject("CreateService", 400, "invalid_argument", "invalid name")
+                    .reject("CreateService", 409, "already_exists", "service redis already exists");
 
-            assertThat(CliRun.of(refusing, "service", "create", "a b"))
+            assertThat(CliRun.of(rejecting, "service", "create", "a b"))
                     .isEqualTo(new CliRun(ExitCode.FAILURE, "", "mure: invalid image \"a b\"\n"));
-            assertThat(CliRun.of(refusing, "service", "create", "--name", "-", "img").err())
+            assertThat(CliRun.of(rejecting, "service", "create", "--name", "-", "img").err())
                     .isEqualTo("mure: invalid name\n");
-            assertThat(CliRun.of(refusing, "service", "create", "--name", "redis", "img").err())
+            assertThat(CliRun.of(rejecting, "service", "create", "--name", "redis", "img").err())
                     .isEqualTo("mure: service redis already exists\n");
         }
     }
 
     @Test
-    void followsTheServiceUntilItIsStable() throws IOException {
+    void followsTheServiceUntilItConverges() throws IOException {
         ServiceView.Builder service = SampleViews.redis().toBuilder();
         service.getSpecBuilder().getUpdateBuilder().setMonitor(com.google.protobuf.Duration.newBuilder().setNanos(1));
-        ServiceProgress begun = ServiceProgress.newBuilder().setService(service).setIndex(7).build();
+        ServiceProgress started = ServiceProgress.newBuilder().setService(service).setIndex(7).build();
         ServiceProgress running =
-                begun.toBuilder().addTasks(SampleViews.running(1, 1)).addTasks(SampleViews.running(2, 1))
+                started.toBuilder().addTasks(SampleViews.running(1, 1)).addTasks(SampleViews.running(2, 1))
                         .addTasks(SampleViews.running(3, 1)).build();
-        manager.answer("WatchService", StubHttpManager.openStream(List.of(begun, running)));
+        manager.respond("WatchService", StubHttpManager.openStream(List.of(started, running)));
 
         CliRun run = CliRun.of(Map.of("MURE_HOST", manager.address()), TimeSource.SYSTEM, "service", "create", "--name",
                 "redis", "redis:3.0.6");
@@ -367,13 +367,13 @@ class ServiceCreateTest extends TestWithManager {
     }
 
     @Test
-    void mapsWhatDockerDoesNotHave() throws IOException {
+    void mapsMureSpecificFlags() throws IOException {
         assertThat(create("--update-parallelism", "25%", "--update-failure-action", "rollback", "--update-order",
                 "auto",
                 "--update-min-healthy", "10s", "--update-start-deadline", "2m", "--update-progress-deadline", "20m",
                 "--update-canary", "10%", "--update-canary-wait", "1m", "--update-pause-after", "1, 25%",
                 "--max-unavailable", "1"))
-                .isEqualTo(plain().setMaxUnavailable(Share.newBuilder().setCount(1))
+                .isEqualTo(minimalSpec().setMaxUnavailable(Share.newBuilder().setCount(1))
                         .setUpdate(UpdateConfig.newBuilder().setParallelism(Share.newBuilder().setPercent(25))
                                 .setFailureAction(UpdateConfig.FailureAction.ROLLBACK).setOrder(UpdateConfig.Order.AUTO)
                                 .setMinHealthy(SampleViews.seconds(10)).setStartDeadline(SampleViews.seconds(120))
@@ -390,7 +390,7 @@ class ServiceCreateTest extends TestWithManager {
                 "--rollback-failure-action", "continue", "--rollback-max-failure-ratio", "0.5", "--rollback-order",
                 "start-first", "--rollback-min-healthy", "3s", "--rollback-start-deadline", "4s",
                 "--rollback-progress-deadline", "5s"))
-                .isEqualTo(plain().setRollback(UpdateConfig.newBuilder().setParallelism(Share.newBuilder().setCount(0))
+                .isEqualTo(minimalSpec().setRollback(UpdateConfig.newBuilder().setParallelism(Share.newBuilder().setCount(0))
                         .setDelay(SampleViews.seconds(1)).setMonitor(SampleViews.seconds(2))
                         .setFailureAction(UpdateConfig.FailureAction.CONTINUE).setMaxFailureRatio(0.5f)
                         .setOrder(UpdateConfig.Order.START_FIRST).setMinHealthy(SampleViews.seconds(3))
@@ -399,7 +399,7 @@ class ServiceCreateTest extends TestWithManager {
 
     @Test
     void mapsPlacementResourcesPortsAndHealth() throws IOException {
-        ServiceSpec.Builder expected = plain().setGlobal(GlobalMode.getDefaultInstance());
+        ServiceSpec.Builder expected = minimalSpec().setGlobal(GlobalMode.getDefaultInstance());
         expected.getTaskBuilder().getPlacementBuilder().addConstraints("node.labels.zone==a")
                 .addConstraints("node.role != manager");
         expected.getTaskBuilder().getResourcesBuilder()
@@ -438,9 +438,9 @@ class ServiceCreateTest extends TestWithManager {
         "[::1]:5432:5432            | 5432:5432@::1",
         "127.0.0.1::80              | 0:80@127.0.0.1",
         "target=80,only-at=lo       | 0:80@lo"})
-    void publishesPortsOnEveryNode(String typed, String expected) throws IOException {
-        newestLeader();
-        ServiceSpec spec = create("--publish", typed);
+    void publishesIngressPorts(String value, String expected) throws IOException {
+        stubCurrentLeader();
+        ServiceSpec spec = create("--publish", value);
 
         assertThat(spec.getTask().getPortsList()).isEmpty();
         assertThat(spec.getEndpoint().getPortsList())
@@ -451,24 +451,24 @@ class ServiceCreateTest extends TestWithManager {
     }
 
     @Test
-    void publishesAPortThatShowsWhoCalls() throws IOException {
-        newestLeader();
+    void publishesAPortThatKeepsTheClientAddress() throws IOException {
+        stubCurrentLeader();
         assertThat(create("--publish", "target=80,published=8080,client-address=kept").getEndpoint().getPortsList())
                 .containsExactly(IngressPort.newBuilder().setProtocol(PortConfig.Protocol.TCP).setTargetPort(80)
                         .setPublishedPort(8080).setClientAddressKept(true).build());
     }
 
     @Test
-    void givesUpWhenNoMoreTasksRun() throws IOException {
-        ServiceProgress begun = ServiceProgress.newBuilder().setService(SampleViews.redis()).setIndex(7)
+    void timesOutWithoutProgress() throws IOException {
+        ServiceProgress started = ServiceProgress.newBuilder().setService(SampleViews.redis()).setIndex(7)
                 .addTasks(SampleViews.running(1, 1)).build();
-        ServiceProgress quick = begun.toBuilder().setService(begun.getService().toBuilder()
-                .setSpec(begun.getService().getSpec().toBuilder().setUpdate(UpdateConfig.newBuilder()
+        ServiceProgress shortDeadline = started.toBuilder().setService(started.getService().toBuilder()
+                .setSpec(started.getService().getSpec().toBuilder().setUpdate(UpdateConfig.newBuilder()
                         .setProgressDeadline(com.google.protobuf.Duration.newBuilder().setNanos(1)))))
                 .build();
         try (StubHttpManager slow = StubHttpManager.onTcp()) {
-            slow.answer("CreateService", CreateServiceResponse.newBuilder().setId("id").build())
-                    .answer("WatchService", StubHttpManager.openStream(List.of(quick)));
+            slow.respond("CreateService", CreateServiceResponse.newBuilder().setId("id").build())
+                    .respond("WatchService", StubHttpManager.openStream(List.of(shortDeadline)));
 
             CliRun run = CliRun.of(Map.of("MURE_HOST", slow.address()), TimeSource.SYSTEM, "service", "create", "img");
 

@@ -34,8 +34,8 @@ class ServiceHistoryTest extends TestWithManager {
                 .setTask(TaskSpec.newBuilder().setContainer(ContainerSpec.newBuilder().setImage(image))));
     }
 
-    private void answer() {
-        manager.answer("ListRevisions", ListRevisionsResponse.newBuilder()
+    private void stubRevisions() {
+        manager.respond("ListRevisions", ListRevisionsResponse.newBuilder()
                 .addRevisions(revision(3, "redis:3.0.8@sha256:x", false).setCurrent(true).setRunningTasks(1))
                 .addRevisions(revision(2, "redis:3.0.7", true).setRollbackTarget(true).setRunningTasks(2))
                 .addRevisions(revision(1, "redis:3.0.6", true)).build());
@@ -43,7 +43,7 @@ class ServiceHistoryTest extends TestWithManager {
 
     @Test
     void listsTheRevisions() throws IOException {
-        answer();
+        stubRevisions();
 
         assertThat(mure("service", "history", "redis")).isEqualTo(new CliRun(ExitCode.OK, """
                 REVISION   CREATED              IMAGE         STATE                     TASKS
@@ -59,14 +59,14 @@ class ServiceHistoryTest extends TestWithManager {
     }
 
     @Test
-    void saysThatAServiceIsUnknown() {
-        manager.refuse("ListRevisions", 404, "not_found", "service nosuch not found");
+    void reportsAnUnknownService() {
+        manager.reject("ListRevisions", 404, "not_found", "service nosuch not found");
 
         assertThat(mure("service", "history", "nosuch"))
                 .isEqualTo(new CliRun(ExitCode.FAILURE, "", "mure: service nosuch not found\n"));
     }
 
-    private static ServiceProgress back(RolloutState state, String message, int done, PauseCause cause) {
+    private static ServiceProgress rollbackProgress(RolloutState state, String message, int done, PauseCause cause) {
         ServiceView.Builder service =
                 SampleViews.redis().toBuilder().setRollout(SampleViews.rollout(state, message).toBuilder()
                         .setFromRevision(2).setToRevision(1).setPauseCause(cause));
@@ -78,18 +78,18 @@ class ServiceHistoryTest extends TestWithManager {
     }
 
     private CliRun rollBack(ServiceProgress... progress) {
-        manager.answer("RollbackService",
+        manager.respond("RollbackService",
                 RollbackServiceResponse.newBuilder().setId(SampleViews.REDIS_ID).setRevision(1).setIndex(5).build())
-                .answer("WatchService", StubHttpManager.openStream(List.of(progress)));
+                .respond("WatchService", StubHttpManager.openStream(List.of(progress)));
         return mure("service", "rollback", "--to", "1", "redis");
     }
 
     @Test
-    void rollsBackWithDockersWords() throws IOException {
+    void rollsBackWithDockerMessages() throws IOException {
         assertThat(rollBack(
-                back(RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED, "manually requested rollback", 0,
+                rollbackProgress(RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED, "manually requested rollback", 0,
                         PauseCause.PAUSE_CAUSE_UNSPECIFIED),
-                back(RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED, "rollback completed", 3,
+                rollbackProgress(RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED, "rollback completed", 3,
                         PauseCause.PAUSE_CAUSE_UNSPECIFIED)))
                 .isEqualTo(new CliRun(ExitCode.OK, """
                         redis
@@ -109,7 +109,7 @@ class ServiceHistoryTest extends TestWithManager {
 
     @Test
     void failsWhenARollbackFails() {
-        CliRun run = rollBack(back(RolloutState.ROLLOUT_STATE_ROLLBACK_PAUSED, "rollback paused due to x", 1,
+        CliRun run = rollBack(rollbackProgress(RolloutState.ROLLOUT_STATE_ROLLBACK_PAUSED, "rollback paused due to x", 1,
                 PauseCause.PAUSE_CAUSE_FAILURE));
 
         assertThat(run.exitCode()).isEqualTo(ExitCode.ROLLBACK_FAILED);
@@ -117,14 +117,14 @@ class ServiceHistoryTest extends TestWithManager {
     }
 
     @Test
-    void tellsARollbackThatSomebodyPausedFromOneThatFailed() {
-        assertThat(rollBack(back(RolloutState.ROLLOUT_STATE_ROLLBACK_PAUSED, "paused", 1,
+    void distinguishesAManuallyPausedRollbackFromAFailedOne() {
+        assertThat(rollBack(rollbackProgress(RolloutState.ROLLOUT_STATE_ROLLBACK_PAUSED, "paused", 1,
                 PauseCause.PAUSE_CAUSE_REQUEST)).exitCode()).isEqualTo(ExitCode.PAUSED);
     }
 
     @Test
-    void saysThatNothingHadToBeDone() {
-        manager.answer("RollbackService",
+    void reportsThatTheRevisionAlreadyRuns() {
+        manager.respond("RollbackService",
                 RollbackServiceResponse.newBuilder().setRevision(1).setUnchanged(true).build());
 
         assertThat(mure("service", "rollback", "redis"))
@@ -132,8 +132,8 @@ class ServiceHistoryTest extends TestWithManager {
     }
 
     @Test
-    void passesARefusalOn() {
-        manager.refuse("RollbackService", 400, "failed_precondition", "service redis has no other stable revision");
+    void printsTheManagersRejection() {
+        manager.reject("RollbackService", 400, "failed_precondition", "service redis has no other stable revision");
 
         assertThat(mure("service", "rollback", "redis"))
                 .isEqualTo(new CliRun(ExitCode.FAILURE, "", "mure: service redis has no other stable revision\n"));

@@ -29,8 +29,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class ServiceInspectTest extends TestWithManager {
 
-    private void answer(ServiceView service) {
-        manager.answer("GetService", GetServiceResponse.newBuilder().setService(service).build());
+    private void stubService(ServiceView service) {
+        manager.respond("GetService", GetServiceResponse.newBuilder().setService(service).build());
     }
 
     private static ServiceView paused() {
@@ -58,8 +58,8 @@ class ServiceInspectTest extends TestWithManager {
     }
 
     @Test
-    void printsForPeopleWhatDockerPrints() {
-        answer(SampleViews.redis());
+    void prettyPrintsLikeDocker() {
+        stubService(SampleViews.redis());
 
         assertThat(mure("service", "inspect", "--pretty", "redis")).isEqualTo(new CliRun(ExitCode.OK, """
 
@@ -93,7 +93,7 @@ class ServiceInspectTest extends TestWithManager {
 
     @Test
     void showsWhyAnUpdateStopped() {
-        answer(paused());
+        stubService(paused());
 
         assertThat(mure("service", "inspect", "--pretty", "redis").out()).contains("""
                  Replicas:\t3
@@ -106,8 +106,8 @@ class ServiceInspectTest extends TestWithManager {
     }
 
     @Test
-    void showsEverythingThatIsSet() {
-        answer(full());
+    void prettyPrintsAllFieldsThatAreSet() {
+        stubService(full());
 
         assertThat(mure("service", "inspect", "--pretty", "redis").out()).isEqualTo("""
 
@@ -151,8 +151,8 @@ class ServiceInspectTest extends TestWithManager {
     }
 
     @Test
-    void printsDockersJson() {
-        answer(SampleViews.redis());
+    void printsDockerJson() {
+        stubService(SampleViews.redis());
 
         assertThat(mure("service", "inspect", "redis")).isEqualTo(new CliRun(ExitCode.OK, """
                 [
@@ -222,8 +222,8 @@ class ServiceInspectTest extends TestWithManager {
     }
 
     @Test
-    void printsPartsByTemplate() {
-        answer(paused());
+    void printsFieldsWithATemplate() {
+        stubService(paused());
         assertThat(mure("service", "inspect", "redis", "--format", "{{json .UpdateStatus}}").out())
                 .isEqualTo("{\"State\":\"paused\",\"StartedAt\":\"2026-11-23T02:49:18Z\",\"Message\":"
                         + "\"update paused due to failure or early termination of task 7ial7zep5we7g3rz413u7rmdt\"}\n");
@@ -239,8 +239,8 @@ class ServiceInspectTest extends TestWithManager {
     }
 
     @Test
-    void knowsEachFieldInTemplatesAndNoOther() {
-        answer(SampleViews.redis());
+    void templatesAcceptUnsetFieldsAndRejectUnknownOnes() {
+        stubService(SampleViews.redis());
 
         assertThat(mure("service", "inspect", "redis", "--format",
                 "{{.Spec.UpdateConfig.Delay}} {{.Spec.RollbackConfig.Delay}}"
@@ -255,8 +255,8 @@ class ServiceInspectTest extends TestWithManager {
     }
 
     @Test
-    void hasEachSetFieldInItsJson() {
-        answer(full());
+    void jsonContainsAllFieldsThatAreSet() {
+        stubService(full());
 
         assertThat(mure("service", "inspect", "redis", "--format", "{{json .Spec.TaskTemplate}}").out()).isEqualTo(
                 "{\"ContainerSpec\":{\"Image\":\"redis:3.0.6\",\"Labels\":{\"c\":\"d\"},\"Command\":[\"/bin/sh\"],\"Args\":[\"top\"],"
@@ -272,8 +272,8 @@ class ServiceInspectTest extends TestWithManager {
     }
 
     @Test
-    void printsWhatItFindsAndNamesWhatItDoesNot() {
-        manager.refuse("GetService", 404, "not_found", "x");
+    void reportsAnUnknownServiceAndConflictingFlags() {
+        manager.reject("GetService", 404, "not_found", "x");
 
         assertThat(mure("service", "inspect", "nosuch"))
                 .isEqualTo(new CliRun(ExitCode.FAILURE, "[]\n", "mure: no such service: nosuch\n"));
@@ -287,7 +287,7 @@ class ServiceInspectTest extends TestWithManager {
     void showsTheDefaultShutdownDelayOutsideTheSpec() {
         ServiceView.Builder service = global().toBuilder();
         service.getSpecBuilder().addLabelsBuilder().setKey("traefik.enable").setValue("true");
-        answer(service.build());
+        stubService(service.build());
         assertThat(mure("service", "inspect", "--pretty", "g").out())
                 .contains("\nShutdown Delay:\t20s (default for its proxy labels)\n");
         assertThat(mure("service", "inspect", "g").out()).doesNotContain("ShutdownDelay");
@@ -297,7 +297,7 @@ class ServiceInspectTest extends TestWithManager {
     void showsThatTheShutdownDelayIsTurnedOff() {
         ServiceView.Builder service = global().toBuilder();
         service.getSpecBuilder().getEndpointBuilder().setShutdownDelay(SampleViews.seconds(0));
-        answer(service.build());
+        stubService(service.build());
         assertThat(mure("service", "inspect", "--pretty", "g").out()).contains("\nShutdown Delay:\t0s\n");
     }
 
@@ -305,7 +305,7 @@ class ServiceInspectTest extends TestWithManager {
     void showsADrainPeriod() {
         ServiceView.Builder service = global().toBuilder();
         service.getSpecBuilder().getEndpointBuilder().setDrainPeriod(SampleViews.seconds(90));
-        answer(service.build());
+        stubService(service.build());
 
         assertThat(mure("service", "inspect", "--format", "{{.Spec.EndpointSpec.DrainPeriod}}", "g").out())
                 .isEqualTo("90000000000\n");
@@ -314,11 +314,11 @@ class ServiceInspectTest extends TestWithManager {
     }
 
     @Test
-    void showsPortsOfEveryNodeWithTheOthers() {
+    void showsIngressPortsWithHostPorts() {
         ServiceView.Builder service = global().toBuilder();
         service.getSpecBuilder().getEndpointBuilder().addPorts(IngressPort.newBuilder()
                 .setProtocol(PortConfig.Protocol.TCP).setTargetPort(80).setPublishedPort(8080));
-        answer(service.build());
+        stubService(service.build());
 
         assertThat(mure("service", "inspect", "--format", "{{json .Endpoint.Ports}}", "g").out()).isEqualTo("["
                 + "{\"Protocol\":\"tcp\",\"TargetPort\":80,\"PublishedPort\":8080,\"PublishMode\":\"ingress\"},"
@@ -351,8 +351,8 @@ class ServiceInspectTest extends TestWithManager {
     }
 
     @Test
-    void printsAGlobalServiceAsDockerDoes() {
-        answer(global());
+    void prettyPrintsAGlobalServiceLikeDocker() {
+        stubService(global());
 
         assertThat(mure("service", "inspect", "--pretty", "g").out()).isEqualTo("""
 
@@ -404,8 +404,8 @@ class ServiceInspectTest extends TestWithManager {
     }
 
     @Test
-    void hasPlacementPortsResourcesAndHealthInItsJson() {
-        answer(global());
+    void jsonContainsPlacementPortsResourcesAndHealth() {
+        stubService(global());
 
         assertThat(mure("service", "inspect", "g", "--format",
                 "{{json .Spec.TaskTemplate.ContainerSpec.Healthcheck}} {{json .Spec.TaskTemplate.Resources}} "
@@ -420,7 +420,7 @@ class ServiceInspectTest extends TestWithManager {
     }
 
     @Test
-    void showsWhatDockerDoesNotHave() {
+    void showsMureSpecificFields() {
         ServiceView.Builder service = paused().toBuilder();
         service.getSpecBuilder().setMaxUnavailable(Share.newBuilder().setPercent(25)).getUpdateBuilder()
                 .setParallelism(Share.newBuilder().setPercent(20)).setOrder(UpdateConfig.Order.AUTO)
@@ -433,7 +433,7 @@ class ServiceInspectTest extends TestWithManager {
                         .setExitCode(1)
                         .setError("task: non-zero exit (1)").setKind(FailureKind.FAILURE_KIND_APPLICATION)
                         .addLastOutput("bad port"));
-        answer(service.build());
+        stubService(service.build());
 
         assertThat(mure("service", "inspect", "--pretty", "redis").out()).contains("""
                  Max unavailable:\t25%
@@ -468,18 +468,18 @@ class ServiceInspectTest extends TestWithManager {
     @ParameterizedTest
     @CsvSource({"ROLLOUT_STATE_ROLLBACK_STARTED,rollback_started", "ROLLOUT_STATE_ROLLBACK_PAUSED,rollback_paused",
         "ROLLOUT_STATE_ROLLBACK_COMPLETED,rollback_completed"})
-    void showsTheStatesOfARollback(RolloutState state, String word) {
-        answer(SampleViews.redis().toBuilder().setRollout(SampleViews.rollout(state, "why").toBuilder()
+    void showsTheStatesOfARollback(RolloutState state, String expectedState) {
+        stubService(SampleViews.redis().toBuilder().setRollout(SampleViews.rollout(state, "why").toBuilder()
                 .setCompletedAt(SampleViews.secondsAgo(1))).build());
 
         assertThat(mure("service", "inspect", "--pretty", "redis").out())
-                .contains("\n State:\t\t" + word + "\n Started:\t2 seconds ago\n Message:\twhy\n");
+                .contains("\n State:\t\t" + expectedState + "\n Started:\t2 seconds ago\n Message:\twhy\n");
     }
 
     @Test
     void showsAnOlderRevision() throws IOException {
-        manager.answer("GetService", GetServiceResponse.newBuilder().setService(SampleViews.redis()).build())
-                .refuse("GetService", 404, "not_found", "revision 9 of service redis not found");
+        manager.respond("GetService", GetServiceResponse.newBuilder().setService(SampleViews.redis()).build())
+                .reject("GetService", 404, "not_found", "revision 9 of service redis not found");
 
         assertThat(mure("service", "inspect", "--revision", "4", "redis").exitCode()).isEqualTo(ExitCode.OK);
         assertThat(GetServiceRequest.parseFrom(manager.bodies("GetService").getFirst()))

@@ -28,13 +28,13 @@ class ServiceListTest extends TestWithManager {
     }
 
     @BeforeEach
-    void answer() {
-        manager.answer("ListServices", ListServicesResponse.newBuilder().addServices(SampleViews.redis())
+    void stubServices() {
+        manager.respond("ListServices", ListServicesResponse.newBuilder().addServices(SampleViews.redis())
                 .addServices(named("web10", "nginx:1.25@sha256:abc")).addServices(named("web2", "nginx:1.25")).build());
     }
 
     @Test
-    void printsWhatDockerPrints() {
+    void matchesDockerOutput() {
         assertThat(mure("service", "ls")).isEqualTo(new CliRun(ExitCode.OK, """
                 ID             NAME      MODE         REPLICAS   IMAGE         PORTS
                 9mil5ulekirt   redis     replicated   3/3        redis:3.0.6  \s
@@ -45,8 +45,8 @@ class ServiceListTest extends TestWithManager {
     }
 
     @Test
-    void saysWhyTasksDoNotRun() {
-        manager.answer("ListServices", ListServicesResponse.newBuilder().addServices(SampleViews.redis())
+    void showsWhyTasksDoNotRun() {
+        manager.respond("ListServices", ListServicesResponse.newBuilder().addServices(SampleViews.redis())
                 .addServices(named("web", "web:9").toBuilder().setTrouble("web.2: no such image: web:9")).build());
         assertThat(mure("service", "ls").out()).as("the answer that all tests get first").doesNotContain("ERROR");
         assertThat(mure("service", "ls").out()).isEqualTo("""
@@ -62,7 +62,7 @@ class ServiceListTest extends TestWithManager {
     }
 
     @Test
-    void printsAsTheFormatSays() {
+    void appliesTheFormat() {
         assertThat(mure("service", "ls", "--format", "{{.Name}}: {{.Replicas}}").out())
                 .isEqualTo("redis: 3/3\nweb2: 1/3\nweb10: 1/3\n");
         assertThat(mure("service", "ls", "--format", "json").out()).startsWith(
@@ -72,7 +72,7 @@ class ServiceListTest extends TestWithManager {
     }
 
     @Test
-    void asksForWhatTheFiltersSay() throws IOException {
+    void sendsTheFiltersToTheManager() throws IOException {
         mure("service", "ls", "--filter", "id=9m", "-f", "label=a=b", "--filter=name=web", "-f", "name=red", "-f",
                 "mode=replicated");
 
@@ -82,12 +82,12 @@ class ServiceListTest extends TestWithManager {
     }
 
     @Test
-    void leavesOutOtherModes() {
+    void filtersByMode() {
         assertThat(mure("service", "ls", "-q", "-f", "mode=global")).isEqualTo(new CliRun(ExitCode.OK, "", ""));
     }
 
     @Test
-    void refusesWrongFiltersAndFormatsInOneLine() {
+    void rejectsInvalidFiltersAndFormatsInOneLine() {
         assertThat(mure("service", "ls", "-f", "color=red").err())
                 .isEqualTo(
                         "mure: unknown filter \"color\" (valid filters: id, label, mode, name); see 'mure service ls --help'\n");
@@ -115,7 +115,7 @@ class ServiceListTest extends TestWithManager {
                 .addPorts(port.setTargetPort(71).setPublishedPort(9001))
                 .addPorts(port.setTargetPort(5432).setPublishedPort(5432).setOnlyAt("127.0.0.1"));
         try (StubHttpManager other = StubHttpManager.onTcp()) {
-            other.answer("ListServices",
+            other.respond("ListServices",
                     ListServicesResponse.newBuilder().addServices(SampleViews.redis()).addServices(global).build());
 
             assertThat(CliRun.of(other, "service", "ls", "-f", "mode=global").out()).isEqualTo("""
@@ -126,17 +126,17 @@ class ServiceListTest extends TestWithManager {
     }
 
     @Test
-    void showsHowFarJobsAreAndTheMostOnANode() throws IOException {
+    void showsJobProgressAndMaxReplicasPerNode() throws IOException {
         ServiceView.Builder job =
                 SampleViews.redis().toBuilder().setRunningTasks(1).setDesiredTasks(2).setCompletedTasks(3);
         job.getSpecBuilder().setName("j")
                 .setReplicatedJob(ReplicatedJobMode.newBuilder().setMaxConcurrent(2).setTotalCompletions(5));
-        ServiceView.Builder each = job.clone();
-        each.getSpecBuilder().setName("k").setGlobalJob(GlobalJobMode.getDefaultInstance());
+        ServiceView.Builder globalJob = job.clone();
+        globalJob.getSpecBuilder().setName("k").setGlobalJob(GlobalJobMode.getDefaultInstance());
         ServiceView.Builder spread = SampleViews.redis().toBuilder();
         spread.getSpecBuilder().getTaskBuilder().getPlacementBuilder().setMaxReplicas(1);
         try (StubHttpManager other = StubHttpManager.onTcp()) {
-            other.answer("ListServices", ListServicesResponse.newBuilder().addServices(job).addServices(each)
+            other.respond("ListServices", ListServicesResponse.newBuilder().addServices(job).addServices(globalJob)
                     .addServices(spread).build());
 
             assertThat(CliRun.of(other, "service", "ls").out()).isEqualTo("""

@@ -32,14 +32,14 @@ class ServicePlanTest extends TestWithManager {
     }
 
     @BeforeEach
-    void answer() {
-        manager.answer("GetService",
+    void stubService() {
+        manager.respond("GetService",
                 GetServiceResponse.newBuilder().setService(SampleViews.redis()).setIndex(99).build());
     }
 
     @Test
-    void printsWhatAnUpdateWouldDo() throws IOException {
-        manager.answer("PlanUpdate", PLAN);
+    void printsThePlanOfAnUpdate() throws IOException {
+        manager.respond("PlanUpdate", PLAN);
 
         assertThat(mure("service", "update", "--plan", "--if-revision", "1", "--image", "redis:3.0.7", "redis"))
                 .isEqualTo(new CliRun(ExitCode.OK, """
@@ -69,7 +69,7 @@ class ServicePlanTest extends TestWithManager {
 
     @Test
     void showsTheShutdownDelay() {
-        manager.answer("PlanUpdate", PLAN.toBuilder().setShutdownDelay(SampleViews.seconds(20)).build());
+        manager.respond("PlanUpdate", PLAN.toBuilder().setShutdownDelay(SampleViews.seconds(20)).build());
 
         assertThat(mure("service", "update", "--plan", "redis").out()).endsWith("""
                 Estimated time: about 1m15s
@@ -78,8 +78,8 @@ class ServicePlanTest extends TestWithManager {
     }
 
     @Test
-    void failsWhenSomethingWouldBlock() {
-        manager.answer("PlanUpdate", PLAN.toBuilder().clearWaves().clearDifferences().setEffect(Effect.RESUMED)
+    void failsIfThePlanHasBlockers() {
+        manager.respond("PlanUpdate", PLAN.toBuilder().clearWaves().clearDifferences().setEffect(Effect.RESUMED)
                 .addBlockers("redis.2: no suitable node (insufficient resources on 3 nodes)").build());
 
         assertThat(mure("service", "update", "--plan", "redis")).isEqualTo(new CliRun(ExitCode.FAILURE, """
@@ -91,8 +91,8 @@ class ServicePlanTest extends TestWithManager {
     }
 
     @Test
-    void saysThatNothingWouldChange() {
-        manager.answer("PlanUpdate", PlanUpdateResponse.newBuilder().setEffect(Effect.UNCHANGED).build());
+    void reportsThatNothingWouldChange() {
+        manager.respond("PlanUpdate", PlanUpdateResponse.newBuilder().setEffect(Effect.UNCHANGED).build());
 
         assertThat(mure("service", "update", "--plan", "redis"))
                 .isEqualTo(new CliRun(ExitCode.OK, "Nothing would change.\n", ""));

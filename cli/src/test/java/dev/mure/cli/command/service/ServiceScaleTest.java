@@ -21,7 +21,7 @@ class ServiceScaleTest extends TestWithManager {
 
     @Test
     void changesOnlyTheReplicas() throws IOException {
-        manager.answer("GetService", GetServiceResponse.newBuilder().setService(SampleViews.redis()).build()).answer(
+        manager.respond("GetService", GetServiceResponse.newBuilder().setService(SampleViews.redis()).build()).respond(
                 "UpdateService",
                 UpdateServiceResponse.newBuilder().setId(SampleViews.REDIS_ID).build());
 
@@ -35,8 +35,8 @@ class ServiceScaleTest extends TestWithManager {
     }
 
     @Test
-    void sendsNothingWhenTheNumberIsThereAlready() {
-        manager.answer("GetService", GetServiceResponse.newBuilder().setService(SampleViews.redis()).build());
+    void sendsNothingIfTheReplicaCountIsUnchanged() {
+        manager.respond("GetService", GetServiceResponse.newBuilder().setService(SampleViews.redis()).build());
 
         assertThat(mure("service", "scale", "-d", "redis=3"))
                 .isEqualTo(new CliRun(ExitCode.OK, "redis scaled to 3\n", ""));
@@ -44,10 +44,10 @@ class ServiceScaleTest extends TestWithManager {
     }
 
     @Test
-    void goesOnAfterAServiceThatIsUnknown() {
-        manager.refuse("GetService", 404, "not_found", "service nosuch not found")
-                .answer("GetService", GetServiceResponse.newBuilder().setService(SampleViews.redis()).build())
-                .answer("UpdateService", UpdateServiceResponse.newBuilder().setId(SampleViews.REDIS_ID).build());
+    void continuesAfterAnUnknownService() {
+        manager.reject("GetService", 404, "not_found", "service nosuch not found")
+                .respond("GetService", GetServiceResponse.newBuilder().setService(SampleViews.redis()).build())
+                .respond("UpdateService", UpdateServiceResponse.newBuilder().setId(SampleViews.REDIS_ID).build());
 
         assertThat(mure("service", "scale", "-d", "nosuch=1", "redis=2"))
                 .isEqualTo(
@@ -61,7 +61,7 @@ class ServiceScaleTest extends TestWithManager {
         "redis|invalid value \"redis\" for SERVICE=REPLICAS: expected a service and its number of tasks, for example web=3",
         "=3|invalid value \"=3\" for SERVICE=REPLICAS: expected a service and its number of tasks, for example web=3"
     })
-    void tellsWrongUsageBeforeItChangesAnything(String argument, String message) {
+    void reportsAUsageErrorBeforeChangingAnything(String argument, String message) {
         assertThat(mure("service", "scale", "web=1", argument))
                 .isEqualTo(
                         new CliRun(ExitCode.WRONG_USAGE, "",
@@ -70,10 +70,10 @@ class ServiceScaleTest extends TestWithManager {
     }
 
     @Test
-    void removesWhatItCan() throws IOException {
-        manager.answer("RemoveService", RemoveServiceResponse.getDefaultInstance())
-                .refuse("RemoveService", 404, "not_found", "service nosuch not found")
-                .answer("RemoveService", RemoveServiceResponse.getDefaultInstance());
+    void removeContinuesAfterAFailure() throws IOException {
+        manager.respond("RemoveService", RemoveServiceResponse.getDefaultInstance())
+                .reject("RemoveService", 404, "not_found", "service nosuch not found")
+                .respond("RemoveService", RemoveServiceResponse.getDefaultInstance());
 
         assertThat(mure("service", "rm", "a", "nosuch", "b"))
                 .isEqualTo(new CliRun(ExitCode.FAILURE, "a\nb\n", "mure: service nosuch not found\n"));
@@ -82,8 +82,8 @@ class ServiceScaleTest extends TestWithManager {
     }
 
     @Test
-    void scalesNoGlobalService() {
-        manager.answer("GetService",
+    void rejectsAGlobalService() {
+        manager.respond("GetService",
                 GetServiceResponse.newBuilder()
                         .setService(SampleViews.redis().toBuilder()
                                 .setSpec(

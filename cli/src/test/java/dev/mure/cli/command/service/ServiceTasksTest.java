@@ -46,7 +46,7 @@ class ServiceTasksTest extends TestWithManager {
 
     @Test
     void printsTheHistoryTree() {
-        manager.answer("ListTasks", history());
+        manager.respond("ListTasks", history());
 
         assertThat(CliRun.onTerminal(manager, 200, "service", "ps", "redis")).isEqualTo(new CliRun(ExitCode.OK, """
                 ID             NAME          IMAGE         NODE      DESIRED STATE   CURRENT STATE                  ERROR                              PORTS
@@ -59,8 +59,8 @@ class ServiceTasksTest extends TestWithManager {
     }
 
     @Test
-    void cutsNothingOffInAPipe() {
-        manager.answer("ListTasks", history());
+    void doesNotTruncateErrorsInAPipe() {
+        manager.respond("ListTasks", history());
 
         assertThat(mure("service", "ps", "redis").out()).contains("\"task: non-zero exit (1): the program said more\"")
                 .doesNotContain("…");
@@ -69,8 +69,8 @@ class ServiceTasksTest extends TestWithManager {
     }
 
     @Test
-    void printsEverythingWhole() {
-        manager.answer("ListTasks", ListTasksResponse.newBuilder().addTasks(LONG_ERROR).build());
+    void printsFullIdsWithNoTruncAndNoResolve() {
+        manager.respond("ListTasks", ListTasksResponse.newBuilder().addTasks(LONG_ERROR).build());
 
         assertThat(mure("service", "ps", "--no-trunc", "--no-resolve", "redis").out()).isEqualTo("""
                 ID                          NAME                           IMAGE         NODE                        DESIRED STATE   CURRENT STATE               ERROR                                              PORTS
@@ -80,7 +80,7 @@ class ServiceTasksTest extends TestWithManager {
 
     @Test
     void decoratesNamesOnlyInTables() {
-        manager.answer("ListTasks", history());
+        manager.respond("ListTasks", history());
 
         assertThat(mure("service", "ps", "--format", "{{.Name}}", "redis").out())
                 .isEqualTo("redis.1\nredis.3\nredis.3\nredis.3\nredis.10\n");
@@ -93,9 +93,9 @@ class ServiceTasksTest extends TestWithManager {
     }
 
     @Test
-    void asksForWhatTheFiltersSay() throws IOException {
-        manager.answer("ListTasks", ListTasksResponse.getDefaultInstance())
-                .answer("ListNodes", ListNodesResponse.newBuilder()
+    void sendsTheFiltersToTheManager() throws IOException {
+        manager.respond("ListTasks", ListTasksResponse.getDefaultInstance())
+                .respond("ListNodes", ListNodesResponse.newBuilder()
                         .addNodes(NodeView.newBuilder().setNode(Node.newBuilder().setId("other")))
                         .addNodes(NodeView.newBuilder().setNode(Node.newBuilder().setId("mine")).setSelf(true))
                         .build());
@@ -113,8 +113,8 @@ class ServiceTasksTest extends TestWithManager {
     }
 
     @Test
-    void printsWhatItFindsAndNamesWhatItDoesNot() {
-        manager.refuse("ListTasks", 404, "not_found", "x").answer("ListTasks", ListTasksResponse.newBuilder()
+    void printsTasksOfKnownServicesAndReportsUnknownOnes() {
+        manager.reject("ListTasks", 404, "not_found", "x").respond("ListTasks", ListTasksResponse.newBuilder()
                 .addTasks(SampleViews.task("a", 1, 1, TASK_STATE_RUNNING, TASK_STATE_PENDING, 2, "no suitable node"))
                 .build());
 
@@ -125,8 +125,8 @@ class ServiceTasksTest extends TestWithManager {
     }
 
     @Test
-    void saysThatAServiceIsUnknown() {
-        manager.refuse("ListTasks", 404, "not_found", "x");
+    void reportsAnUnknownOrMissingService() {
+        manager.reject("ListTasks", 404, "not_found", "x");
 
         assertThat(mure("service", "ps", "nosuch"))
                 .isEqualTo(new CliRun(ExitCode.FAILURE, "", "mure: no such service: nosuch\n"));
@@ -142,7 +142,7 @@ class ServiceTasksTest extends TestWithManager {
         TaskView.Builder replaced =
                 SampleViews.task("old", 7, 1, TASK_STATE_SHUTDOWN, TASK_STATE_SHUTDOWN, 9, "").toBuilder();
         replaced.getTaskBuilder().setOnlyNodeId("pcobtxghrhld6p5uq2s6jhyb3").getMetaBuilder().setCreatedVersion(0);
-        manager.answer("ListTasks", ListTasksResponse.newBuilder().addTasks(replaced).addTasks(global).build());
+        manager.respond("ListTasks", ListTasksResponse.newBuilder().addTasks(replaced).addTasks(global).build());
 
         assertThat(mure("service", "ps", "--format", "table {{.ID}}\t{{.Name}}", "redis").out()).isEqualTo("""
                 ID        NAME
@@ -163,7 +163,7 @@ class ServiceTasksTest extends TestWithManager {
         published.getTaskBuilder().getStatusBuilder().getContainerBuilder()
                 .addPorts(port(80, 8080, PortConfig.Protocol.TCP))
                 .addPorts(port(53, 32768, PortConfig.Protocol.UDP));
-        manager.answer("ListTasks",
+        manager.respond("ListTasks",
                 ListTasksResponse.newBuilder().addTasks(waiting).addTasks(first).addTasks(published).build());
 
         assertThat(mure("service", "ps", "redis").out()).isEqualTo("""

@@ -25,17 +25,17 @@ abstract class ServiceUpdateFixture extends TestWithManager {
         return Label.newBuilder().setKey(key).setValue(value).build();
     }
 
-    void answer(Effect effect) {
-        answer(CURRENT, effect);
+    void stubUpdate(Effect effect) {
+        stubUpdate(CURRENT, effect);
     }
 
     /** Stubs the service's current spec, and the effect that an update reports. */
-    void answer(ServiceSpec current, Effect effect) {
-        manager.answer("GetService",
+    void stubUpdate(ServiceSpec current, Effect effect) {
+        manager.respond("GetService",
                 GetServiceResponse.newBuilder().setService(SampleViews.redis().toBuilder().setSpec(current))
                         .setIndex(99)
                         .build())
-                .answer("UpdateService",
+                .respond("UpdateService",
                         UpdateServiceResponse.newBuilder().setId(SampleViews.REDIS_ID).setRevision(2).setIndex(100)
                                 .setEffect(effect).build());
     }

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.testing.CliRun;
-import dev.mure.cli.testing.ExitCodeName;
+import dev.mure.cli.testing.ExitCodeConverter;
 import dev.mure.cli.testing.SampleViews;
 import dev.mure.cli.testing.StubHttpManager;
 import dev.mure.v1.GetServiceResponse;
@@ -41,12 +41,12 @@ class ServiceUpdateRolloutTest extends ServiceUpdateFixture {
     }
 
     @Test
-    void followsTheRolloutOverAKilledManager() throws IOException {
-        answer(Effect.NEW_REVISION);
-        manager.answer("WatchService",
+    void keepsFollowingTheRolloutAfterAManagerIsKilled() throws IOException {
+        stubUpdate(Effect.NEW_REVISION);
+        manager.respond("WatchService",
                 StubHttpManager.stream(List.of(progress(RolloutState.ROLLOUT_STATE_UPDATING, "update in progress", 0),
                         progress(RolloutState.ROLLOUT_STATE_UPDATING, "update in progress", 1)), ""))
-                .answer("WatchService",
+                .respond("WatchService",
                         StubHttpManager.openStream(
                                 List.of(progress(RolloutState.ROLLOUT_STATE_UPDATING, "update in progress", 2),
                                         progress(RolloutState.ROLLOUT_STATE_COMPLETED, "update completed", 3))));
@@ -65,28 +65,28 @@ class ServiceUpdateRolloutTest extends ServiceUpdateFixture {
     }
 
     @Test
-    void tellsWhyAnUpdateIsPaused() {
-        answer(Effect.NEW_REVISION);
-        String why = "update paused due to failure or early termination of task 7ial7zep5we7g3rz413u7rmdt";
-        manager.answer("WatchService",
-                StubHttpManager.openStream(List.of(progress(RolloutState.ROLLOUT_STATE_PAUSED, why, 0))));
+    void reportsWhyAnUpdateIsPaused() {
+        stubUpdate(Effect.NEW_REVISION);
+        String message = "update paused due to failure or early termination of task 7ial7zep5we7g3rz413u7rmdt";
+        manager.respond("WatchService",
+                StubHttpManager.openStream(List.of(progress(RolloutState.ROLLOUT_STATE_PAUSED, message, 0))));
 
         CliRun run = mure("service", "update", "--image", "redis:bad", "redis");
 
         assertThat(run.exitCode()).isEqualTo(ExitCode.PAUSED);
-        assertThat(run.err()).isEqualTo("service update paused: " + why + "\n");
+        assertThat(run.err()).isEqualTo("service update paused: " + message + "\n");
         assertThat(run.out()).startsWith("redis\noverall progress: 0 out of 3 tasks\n");
     }
 
     @Test
-    void tellsTheFailureBehindAPause() {
-        answer(Effect.NEW_REVISION);
+    void reportsTheFailureThatCausedAPause() {
+        stubUpdate(Effect.NEW_REVISION);
         ServiceProgress.Builder paused =
                 progress(RolloutState.ROLLOUT_STATE_PAUSED, "update paused due to x", 0).toBuilder();
         paused.getServiceBuilder().getRolloutBuilder().setPauseCause(PauseCause.PAUSE_CAUSE_FAILURE)
                 .setFailure(RolloutFailure.newBuilder().setSlot(2).setNodeName("h3").setError("task: non-zero exit (1)")
                         .addLastOutput("reading configuration").addLastOutput("bad port"));
-        manager.answer("WatchService", StubHttpManager.openStream(List.of(paused.build())));
+        manager.respond("WatchService", StubHttpManager.openStream(List.of(paused.build())));
 
         assertThat(mure("service", "update", "--image", "redis:bad", "redis").err()).isEqualTo("""
                 service update paused: update paused due to x
@@ -97,16 +97,16 @@ class ServiceUpdateRolloutTest extends ServiceUpdateFixture {
     }
 
     @Test
-    void tellsThatAnUpdateWasRolledBack() {
-        answer(Effect.NEW_REVISION);
-        ServiceProgress.Builder back = rollingBack(RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED,
+    void reportsThatAnUpdateWasRolledBack() {
+        stubUpdate(Effect.NEW_REVISION);
+        ServiceProgress.Builder rollbackStarted = rollingBack(RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED,
                 "update rolled back due to failure or early termination of task 7ial", 2);
-        ServiceProgress.Builder done =
+        ServiceProgress.Builder rollbackCompleted =
                 rollingBack(RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED, "rollback completed", 3);
-        manager.answer("WatchService",
+        manager.respond("WatchService",
                 StubHttpManager
                         .openStream(List.of(progress(RolloutState.ROLLOUT_STATE_UPDATING, "update in progress", 0),
-                                back.build(), done.build())));
+                                rollbackStarted.build(), rollbackCompleted.build())));
 
         assertThat(mure("service", "update", "--image", "redis:bad", "redis"))
                 .isEqualTo(new CliRun(ExitCode.ROLLED_BACK, """
@@ -136,7 +136,7 @@ class ServiceUpdateRolloutTest extends ServiceUpdateFixture {
                 .setRollout(
                         SampleViews.rollout(RolloutState.ROLLOUT_STATE_PAUSED, "paused after the canary").toBuilder()
                                 .setPauseCause(cause));
-        manager.answer("GetService", GetServiceResponse.newBuilder().setService(service).setIndex(99).build());
+        manager.respond("GetService", GetServiceResponse.newBuilder().setService(service).setIndex(99).build());
         List<String> arguments = new ArrayList<>(List.of("service", "update"));
         arguments.addAll(List.of(flags));
         arguments.add("redis");
@@ -150,8 +150,8 @@ class ServiceUpdateRolloutTest extends ServiceUpdateFixture {
         "--force=false                       | PAUSED",
         "--image redis:3.0.6 --no-resolve-image --detach | OK",
         "--env-rm TYPO                       | OK"})
-    void leavesAPausedRolloutWhenTheFlagsChangeNothing(String flags,
-            @ConvertWith(ExitCodeName.class) ExitCode exitCode) {
+    void leavesARolloutPausedIfTheFlagsChangeNothing(String flags,
+            @ConvertWith(ExitCodeConverter.class) ExitCode exitCode) {
         CliRun run = updatePaused(PauseCause.PAUSE_CAUSE_CANARY, flags.split(" +"));
 
         assertThat(run.exitCode()).isEqualTo(exitCode);
@@ -166,11 +166,11 @@ class ServiceUpdateRolloutTest extends ServiceUpdateFixture {
 
     /** Only the managers can determine whether the tag was pushed again. */
     @Test
-    void hasTheSameTagLookedUp() throws IOException {
-        manager.answer("GetSwarmStatus", GetSwarmStatusResponse.newBuilder()
+    void requestsALookupOfAnUnchangedTag() throws IOException {
+        manager.respond("GetSwarmStatus", GetSwarmStatusResponse.newBuilder()
                 .addManagers(ManagerStatus.newBuilder().setLeader(true).setFeatureLevel(4))
                 .build());
-        manager.answer("UpdateService",
+        manager.respond("UpdateService",
                 UpdateServiceResponse.newBuilder().setId(SampleViews.REDIS_ID).setEffect(Effect.UNCHANGED)
                         .setRevision(2)
                         .addWarnings("no registry answers").build());
@@ -183,8 +183,8 @@ class ServiceUpdateRolloutTest extends ServiceUpdateFixture {
     }
 
     @Test
-    void keepsARolloutPausedWhateverElseIsChanged() throws IOException {
-        manager.answer("GetSwarmStatus", GetSwarmStatusResponse.newBuilder()
+    void onlyAnUpdateWithoutSpecFlagsResumesAPausedRollout() throws IOException {
+        manager.respond("GetSwarmStatus", GetSwarmStatusResponse.newBuilder()
                 .addManagers(ManagerStatus.newBuilder().setLeader(true).setFeatureLevel(2))
                 .build());
         updatePaused(PauseCause.PAUSE_CAUSE_CANARY, "--detach", "--label-add", "b=2");

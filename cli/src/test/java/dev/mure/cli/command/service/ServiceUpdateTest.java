@@ -43,7 +43,7 @@ class ServiceUpdateTest extends ServiceUpdateFixture {
     }
 
     private ServiceSpec updateOf(ServiceSpec current, String... flags) throws IOException {
-        answer(current, Effect.NEW_REVISION);
+        stubUpdate(current, Effect.NEW_REVISION);
         String[] arguments = new String[flags.length + 4];
         System.arraycopy(new String[]{"service", "update", "--detach"}, 0, arguments, 0, 3);
         System.arraycopy(flags, 0, arguments, 3, flags.length);
@@ -57,7 +57,7 @@ class ServiceUpdateTest extends ServiceUpdateFixture {
     }
 
     @Test
-    void changesOnlyWhatIsGiven() throws IOException {
+    void changesOnlyTheGivenFields() throws IOException {
         ServiceSpec.Builder expected = CURRENT.toBuilder();
         expected.getTaskBuilder().getContainerBuilder().setImage("redis:3.0.7");
 
@@ -70,14 +70,14 @@ class ServiceUpdateTest extends ServiceUpdateFixture {
     }
 
     @Test
-    void sendsTheSpecAsItIsToResume() throws IOException {
+    void withoutFlagsSendsTheUnchangedSpecToResume() throws IOException {
         assertThat(update()).isEqualTo(CURRENT);
     }
 
     @ParameterizedTest
     @CsvSource({"--image a:1, LOOK_UP", "--image a:1 --no-resolve-image, UNSPECIFIED", "--force, KEEP",
         "--env-add X=1, KEEP"})
-    void saysWhichImageIsMeant(String flags, String choice) throws IOException {
+    void derivesTheImageChoiceFromTheFlags(String flags, String choice) throws IOException {
         update(flags.split(" "));
         assertThat(UpdateServiceRequest.parseFrom(manager.bodies("UpdateService").getLast()).getImageChoice())
                 .isEqualTo(ImageChoice.valueOf("IMAGE_CHOICE_" + choice));
@@ -93,7 +93,7 @@ class ServiceUpdateTest extends ServiceUpdateFixture {
     void warnsOfARemovalThatMatchesNothing(String flags, String warning) {
         ServiceSpec.Builder current = CURRENT.toBuilder();
         current.getTaskBuilder().addPorts(port(80, 8080, PortConfig.Protocol.TCP));
-        answer(current.build(), Effect.SPEC_CHANGED);
+        stubUpdate(current.build(), Effect.SPEC_CHANGED);
 
         assertThat(mure(("service update --detach " + flags + " redis").split(" +")))
                 .isEqualTo(new CliRun(ExitCode.OK, "redis\n", "mure: " + warning + "\n"));
@@ -103,8 +103,8 @@ class ServiceUpdateTest extends ServiceUpdateFixture {
     }
 
     @Test
-    void sizesSharedMemoryByOneTmpfsMount() throws IOException {
-        manager.answer("GetSwarmStatus", GetSwarmStatusResponse.getDefaultInstance());
+    void mapsShmSizeToOneTmpfsMount() throws IOException {
+        manager.respond("GetSwarmStatus", GetSwarmStatusResponse.getDefaultInstance());
         ServiceSpec sized = update("--shm-size", "256M");
         Mount.Builder mount = Mount.newBuilder().setType(Mount.Type.TMPFS).setTarget("/dev/shm");
         mount.getTmpfsOptionsBuilder().setSizeBytes(256 << 20);
@@ -117,7 +117,7 @@ class ServiceUpdateTest extends ServiceUpdateFixture {
     }
 
     @Test
-    void countsForcedUpdates() throws IOException {
+    void forceIncrementsTheForceUpdateCounter() throws IOException {
         assertThat(update("--force").getTask().getForceUpdate()).isEqualTo(1);
         assertThat(update("--force=false", "--env-add", "A=3").getTask().getForceUpdate()).isZero();
     }
@@ -135,13 +135,13 @@ class ServiceUpdateTest extends ServiceUpdateFixture {
     }
 
     @Test
-    void removesBeforeItAdds() throws IOException {
+    void appliesRemovalsBeforeAdditions() throws IOException {
         assertThat(container(update("--env-rm", "A", "--env-add", "A=new")).getEnvList()).containsExactly("Z=1", "M=3",
                 "A=new");
     }
 
     @Test
-    void mapsTheFlagsThatItSharesWithCreate() throws IOException {
+    void mapsTheFlagsSharedWithCreate() throws IOException {
         ServiceSpec spec = update("--replicas", "5", "--update-delay", "0s", "--update-parallelism", "2",
                 "--restart-max-attempts", "4", "-w",
                 "/x", "--entrypoint", "a b", "--stop-grace-period", "1s", "--rollback-parallelism", "0",
@@ -164,12 +164,12 @@ class ServiceUpdateTest extends ServiceUpdateFixture {
 
     @ParameterizedTest
     @ValueSource(strings = {"-d /data", "-d", "--detach", "-w 4", "--image=x", "-x"})
-    void takesAValueThatBeginsWithADash(String value) throws IOException {
-        List<String> words = List.of(value.split(" "));
+    void acceptsAValueThatStartsWithADash(String value) throws IOException {
+        List<String> args = List.of(value.split(" "));
 
-        assertThat(container(update("--args=" + value)).getArgsList()).isEqualTo(words);
-        assertThat(container(update("--args", value)).getArgsList()).isEqualTo(words);
-        assertThat(container(update("--entrypoint", value)).getCommandList()).isEqualTo(words);
+        assertThat(container(update("--args=" + value)).getArgsList()).isEqualTo(args);
+        assertThat(container(update("--args", value)).getArgsList()).isEqualTo(args);
+        assertThat(container(update("--entrypoint", value)).getCommandList()).isEqualTo(args);
         assertThat(container(update("--health-cmd", value)).getHealth().getTestList())
                 .containsExactly("CMD-SHELL", value);
         assertThat(container(update("-w", value)).getDir()).isEqualTo(value);
@@ -183,14 +183,14 @@ class ServiceUpdateTest extends ServiceUpdateFixture {
     }
 
     @Test
-    void readsAgainWhenSomebodyElseWasQuicker() throws IOException {
-        manager.answer("GetService",
+    void rereadsAndRetriesOnAVersionConflict() throws IOException {
+        manager.respond("GetService",
                 GetServiceResponse.newBuilder().setService(SampleViews.redis()).setIndex(1).build())
-                .answer("GetService",
+                .respond("GetService",
                         GetServiceResponse.newBuilder().setService(SampleViews.redis().toBuilder().setSpecVersion(1218))
                                 .setIndex(2).build())
-                .refuse("UpdateService", 409, "aborted", "changed")
-                .answer("UpdateService", UpdateServiceResponse.newBuilder().setId(SampleViews.REDIS_ID).build());
+                .reject("UpdateService", 409, "aborted", "changed")
+                .respond("UpdateService", UpdateServiceResponse.newBuilder().setId(SampleViews.REDIS_ID).build());
 
         assertThat(mure("service", "update", "-d", "--image", "x", "redis").exitCode()).isEqualTo(ExitCode.OK);
 
@@ -201,21 +201,21 @@ class ServiceUpdateTest extends ServiceUpdateFixture {
     }
 
     @Test
-    void doesNotReadAgainForEver() throws IOException {
+    void stopsRetryingVersionConflictsAfterATimeout() throws IOException {
         FakeTime time = new FakeTime();
-        try (StubHttpManager busy = StubHttpManager.onTcp()) {
-            busy.answer("GetService", GetServiceResponse.newBuilder().setService(SampleViews.redis()).build())
-                    .refuse("UpdateService", 409, "aborted", "service redis was changed since it was read");
+        try (StubHttpManager conflicting = StubHttpManager.onTcp()) {
+            conflicting.respond("GetService", GetServiceResponse.newBuilder().setService(SampleViews.redis()).build())
+                    .reject("UpdateService", 409, "aborted", "service redis was changed since it was read");
 
-            assertThat(CliRun.of(Map.of("MURE_HOST", busy.address()), time, "service", "update", "-d", "redis"))
+            assertThat(CliRun.of(Map.of("MURE_HOST", conflicting.address()), time, "service", "update", "-d", "redis"))
                     .isEqualTo(new CliRun(ExitCode.FAILURE, "", "mure: service redis was changed since it was read\n"));
             assertThat(time.elapsed()).isBetween(Duration.ofSeconds(30), Duration.ofSeconds(31));
         }
     }
 
     @Test
-    void saysThatAServiceIsUnknown() {
-        manager.refuse("GetService", 404, "not_found", "service nosuch not found");
+    void reportsAnUnknownService() {
+        manager.reject("GetService", 404, "not_found", "service nosuch not found");
 
         assertThat(mure("service", "update", "--image", "x", "nosuch"))
                 .isEqualTo(new CliRun(ExitCode.FAILURE, "", "mure: service nosuch not found\n"));
@@ -227,7 +227,7 @@ class ServiceUpdateTest extends ServiceUpdateFixture {
         "--constraint-add a redis",
         "--rollback --image x redis", "--health-cmd x --no-healthcheck redis", "--update-canary 0% redis",
         "redis other", "", "--name x redis"})
-    void tellsWrongUsageInOneLineAndSendsNothing(String arguments) {
+    void reportsAUsageErrorInOneLineAndSendsNothing(String arguments) {
         CliRun run = mure(("service update " + arguments).trim().split(" "));
 
         assertThat(run.exitCode()).isEqualTo(ExitCode.WRONG_USAGE);
@@ -267,7 +267,7 @@ class ServiceUpdateTest extends ServiceUpdateFixture {
         "53/udp                               | 80 8080 443",
         "5353/udp                             | 80 8080 443",
         "published=8443, target=443, mode=host | 80 8080 53"})
-    void removesAPortByEitherNumber(String removed, String left) throws IOException {
+    void removesAPortByTargetOrPublishedNumber(String removed, String remaining) throws IOException {
         ServiceSpec.Builder current = CURRENT.toBuilder();
         current.getTaskBuilder().addPorts(port(80, 8000, PortConfig.Protocol.TCP))
                 .addPorts(port(8080, 9090, PortConfig.Protocol.TCP)).addPorts(port(53, 5353, PortConfig.Protocol.UDP))
@@ -275,15 +275,15 @@ class ServiceUpdateTest extends ServiceUpdateFixture {
 
         assertThat(updateOf(current.build(), "--publish-rm", removed, "--force").getTask().getPortsList())
                 .extracting(port -> String.valueOf(port.getTargetPort()))
-                .containsExactlyInAnyOrder(left.split(" "));
+                .containsExactlyInAnyOrder(remaining.split(" "));
     }
 
     @Test
-    void saysWhichPortAnAmbiguousNumberCloses() throws IOException {
+    void warnsOfAnAmbiguousPortNumber() throws IOException {
         ServiceSpec.Builder current = CURRENT.toBuilder();
         current.getTaskBuilder().addPorts(port(90, 8080, PortConfig.Protocol.TCP))
                 .addPorts(port(8080, 8082, PortConfig.Protocol.TCP));
-        answer(current.build(), Effect.SPEC_CHANGED);
+        stubUpdate(current.build(), Effect.SPEC_CHANGED);
 
         assertThat(mure("service", "update", "--detach", "--publish-rm", "8080", "redis").err()).isEqualTo(
                 "mure: --publish-rm 8080 means the container's port and closes 8082:8080/tcp, not 8080:90/tcp:"
@@ -294,10 +294,10 @@ class ServiceUpdateTest extends ServiceUpdateFixture {
     }
 
     @Test
-    void saysHowToMoveAPortThatIsPublishedAlready() throws IOException {
+    void explainsHowToMoveAnAlreadyPublishedPort() throws IOException {
         ServiceSpec.Builder current = CURRENT.toBuilder();
         current.getTaskBuilder().addPorts(port(80, 8081, PortConfig.Protocol.TCP));
-        answer(current.build(), Effect.SPEC_CHANGED);
+        stubUpdate(current.build(), Effect.SPEC_CHANGED);
         String moved = "mode=host,published=8081,target=90";
 
         assertThat(mure("service", "update", "--publish-add", moved, "redis").err())
@@ -308,14 +308,14 @@ class ServiceUpdateTest extends ServiceUpdateFixture {
 
     /** The task spec's own port list is unchanged, so no task is replaced. */
     @Test
-    void changesPortsOfEveryNode() throws IOException {
+    void changesIngressPorts() throws IOException {
         ServiceSpec.Builder current = CURRENT.toBuilder();
         current.getTaskBuilder().addPorts(port(80, 8000, PortConfig.Protocol.TCP));
         IngressPort kept = IngressPort.newBuilder().setProtocol(PortConfig.Protocol.TCP).setTargetPort(80)
                 .setPublishedPort(8080).build();
         IngressPort removed = kept.toBuilder().setTargetPort(81).setPublishedPort(8081).build();
         current.getEndpointBuilder().addPorts(kept).addPorts(removed);
-        manager.answer("GetSwarmStatus", GetSwarmStatusResponse.newBuilder()
+        manager.respond("GetSwarmStatus", GetSwarmStatusResponse.newBuilder()
                 .addManagers(ManagerStatus.newBuilder().setLeader(true).setFeatureLevel(4))
                 .build());
 
@@ -332,14 +332,14 @@ class ServiceUpdateTest extends ServiceUpdateFixture {
     @ParameterizedTest
     @CsvSource({"node.hostname == n1,node.hostname==n1", "node.hostname==n1, node.hostname  ==  n1 ",
         "node.role!= worker,node.role !=worker"})
-    void ignoresBlanksInConstraints(String there, String typed) throws IOException {
+    void ignoresWhitespaceInConstraints(String stored, String typed) throws IOException {
         ServiceSpec.Builder current = CURRENT.toBuilder();
-        current.getTaskBuilder().getPlacementBuilder().addConstraints(there);
+        current.getTaskBuilder().getPlacementBuilder().addConstraints(stored);
 
         assertThat(updateOf(current.build(), "--constraint-rm", typed).getTask().getPlacement().getConstraintsList())
                 .isEmpty();
         assertThat(updateOf(current.build(), "--constraint-add", typed, "--force").getTask().getPlacement()
-                .getConstraintsList()).containsExactly(there);
+                .getConstraintsList()).containsExactly(stored);
     }
 
     private static PortConfig port(int target, int published, PortConfig.Protocol protocol) {
@@ -348,7 +348,7 @@ class ServiceUpdateTest extends ServiceUpdateFixture {
     }
 
     @Test
-    void takesStagesAndHealthChecksAway() throws IOException {
+    void clearsStagesAndHealthChecks() throws IOException {
         ServiceSpec.Builder current = CURRENT.toBuilder().setMaxUnavailable(Share.newBuilder().setCount(1));
         current.getUpdateBuilder().setCanary(Share.newBuilder().setCount(1)).setCanaryWait(SampleViews.seconds(9))
                 .addPauseAfter(Share.newBuilder().setPercent(50));
@@ -366,8 +366,8 @@ class ServiceUpdateTest extends ServiceUpdateFixture {
     }
 
     @Test
-    void refusesReplicasForAGlobalService() {
-        manager.answer("GetService", GetServiceResponse.newBuilder()
+    void rejectsReplicasForAGlobalService() {
+        manager.respond("GetService", GetServiceResponse.newBuilder()
                 .setService(SampleViews.redis().toBuilder()
                         .setSpec(CURRENT.toBuilder().setGlobal(GlobalMode.getDefaultInstance())))
                 .build());
@@ -378,7 +378,7 @@ class ServiceUpdateTest extends ServiceUpdateFixture {
     }
 
     @Test
-    void changesOnlyTheRevisionThatWasLookedAt() throws IOException {
+    void updatesOnlyIfTheRevisionMatches() throws IOException {
         update("--if-revision", "1", "--image", "x");
         assertThat(UpdateServiceRequest.parseFrom(manager.bodies("UpdateService").getLast()).getIfRevision())
                 .isEqualTo(1);
@@ -389,8 +389,8 @@ class ServiceUpdateTest extends ServiceUpdateFixture {
     }
 
     @Test
-    void takesBackWhatWasUpdated() throws IOException {
-        manager.answer("RollbackService",
+    void rollsBackWithTheRollbackFlag() throws IOException {
+        manager.respond("RollbackService",
                 RollbackServiceResponse.newBuilder().setId(SampleViews.REDIS_ID).setRevision(1).setIndex(5).build());
 
         assertThat(mure("service", "update", "-d", "--rollback", "redis"))

@@ -22,7 +22,7 @@ class SpecTableTest {
     private static final String ONLY_UPDATES = "only updates have stages; a rollback goes through";
 
     /** Fields without a row in {@link SpecTable}, each with how it is set or why it cannot be. */
-    private static final Map<String, String> OTHERWISE = Map.ofEntries(
+    private static final Map<String, String> EXEMPT_FIELDS = Map.ofEntries(
             Map.entry("name", "--name of create; it can't be changed"),
             Map.entry("replicated.replicas", "--replicas, which depends on the mode"),
             Map.entry("max_unavailable", "--max-unavailable, which has a word for none"),
@@ -43,13 +43,13 @@ class SpecTableTest {
             Map.entry("rollback.pause_after", ONLY_UPDATES));
 
     @Test
-    void eachFieldHasAFlagOrAReasonWhyNot() {
-        List<String> set = new ArrayList<>(OTHERWISE.keySet());
+    void everyFieldHasAFlagOrAnExemption() {
+        List<String> covered = new ArrayList<>(EXEMPT_FIELDS.keySet());
         Stream.of(SpecTable.FIELDS, HealthFlags.FIELDS, PolicyFlags.UPDATE.all(), PolicyFlags.ROLLBACK.all())
-                .flatMap(List::stream).map(FieldFlag::path).forEach(set::add);
-        SpecTable.LISTS.stream().map(ListFlags::accessor).map(ListFlags.Accessor::paths).forEach(set::addAll);
+                .flatMap(List::stream).map(FieldFlag::path).forEach(covered::add);
+        SpecTable.LISTS.stream().map(ListFlags::accessor).map(ListFlags.Accessor::paths).forEach(covered::addAll);
 
-        assertThat(set).containsExactlyInAnyOrderElementsOf(leaves("", ServiceSpec.getDescriptor()));
+        assertThat(covered).containsExactlyInAnyOrderElementsOf(leaves("", ServiceSpec.getDescriptor()));
     }
 
     private static List<String> leaves(String path, Descriptor type) {

@@ -33,28 +33,28 @@ class StackDeployTest extends TestWithManager {
     private String file = "";
 
     @BeforeEach
-    void aFileAndALeaderOfThisBuild() throws IOException {
+    void writeComposeFileAndStubLeader() throws IOException {
         file = Files.writeString(directory.resolve("compose.yml"), """
                 name: shop
                 services:
                   web:
                     image: web:1
                 """).toString();
-        manager.answer("GetSwarmStatus", GetSwarmStatusResponse.getDefaultInstance());
+        manager.respond("GetSwarmStatus", GetSwarmStatusResponse.getDefaultInstance());
     }
 
     private static StackChange.Builder service(String name, Effect effect) {
         return StackChange.newBuilder().setKind("service").setName(name).setEffect(effect);
     }
 
-    private void begins() {
-        manager.answer("DeployStack", DeployStackResponse.newBuilder().setRolloutIndex(7)
+    private void stubDeploy() {
+        manager.respond("DeployStack", DeployStackResponse.newBuilder().setRolloutIndex(7)
                 .addChanges(service("shop_db", Effect.UNCHANGED)).addChanges(service("shop_web", Effect.CHANGED))
                 .build());
     }
 
-    private void shows(StackView.Builder stack) {
-        manager.answer("ListStacks", ListStacksResponse.newBuilder().addStacks(stack).build());
+    private void stubStack(StackView.Builder stack) {
+        manager.respond("ListStacks", ListStacksResponse.newBuilder().addStacks(stack).build());
     }
 
     private static StackView.Builder stack(RolloutState state, Progress web, String message) {
@@ -63,11 +63,11 @@ class StackDeployTest extends TestWithManager {
     }
 
     @Test
-    void saysEachThingOnce() throws IOException {
-        begins();
-        shows(stack(RolloutState.ROLLOUT_STATE_UPDATING, Progress.UNDER_WAY, "watched for 1m5s"));
-        shows(stack(RolloutState.ROLLOUT_STATE_UPDATING, Progress.UNDER_WAY, "watched for 4s"));
-        shows(stack(RolloutState.ROLLOUT_STATE_COMPLETED, Progress.DONE, ""));
+    void printsEachProgressChangeOnce() throws IOException {
+        stubDeploy();
+        stubStack(stack(RolloutState.ROLLOUT_STATE_UPDATING, Progress.UNDER_WAY, "watched for 1m5s"));
+        stubStack(stack(RolloutState.ROLLOUT_STATE_UPDATING, Progress.UNDER_WAY, "watched for 4s"));
+        stubStack(stack(RolloutState.ROLLOUT_STATE_COMPLETED, Progress.DONE, ""));
 
         assertThat(mure("stack", "deploy", "-c", file)).isEqualTo(new CliRun(ExitCode.OK, """
                 Updating service shop_web
@@ -86,28 +86,28 @@ class StackDeployTest extends TestWithManager {
         "ROLLOUT_STATE_ROLLBACK_COMPLETED | 7 | 11 | stack shop was rolled back: shop_web: why",
         "ROLLOUT_STATE_ROLLBACK_PAUSED    | 7 | 12 | mure stack rollback shop",
         "ROLLOUT_STATE_COMPLETED          | 9 |  1 | was changed concurrently by admin bob"})
-    void endsAsAnUpdateDoes(RolloutState state, long rollout, int exitCode, String words) {
-        begins();
-        shows(stack(state, Progress.DONE, "").setRolloutIndex(rollout).setMessage("shop_web: why")
+    void usesTheExitCodesOfAnUpdate(RolloutState state, long rollout, int exitCode, String message) {
+        stubDeploy();
+        stubStack(stack(state, Progress.DONE, "").setRolloutIndex(rollout).setMessage("shop_web: why")
                 .setAuthor("admin bob"));
 
         CliRun run = mure("stack", "deploy", "-c", file);
 
         assertThat(run.exitCode().number()).isEqualTo(exitCode);
-        assertThat(run.err()).contains(words).hasLineCount(1);
+        assertThat(run.err()).contains(message).hasLineCount(1);
     }
 
     @Test
-    void doesNotSayThatNothingWasChangedWhenManagersAreLostAfterwards() {
-        begins();
-        manager.refuse("ListStacks", 503, "unavailable", "no leader");
+    void reportsAnUnknownOutcomeIfTheManagersAreLostAfterTheRequest() {
+        stubDeploy();
+        manager.reject("ListStacks", 503, "unavailable", "no leader");
 
         assertThat(mure("stack", "deploy", "-c", file).exitCode()).isEqualTo(ExitCode.OUTCOME_UNKNOWN);
     }
 
     @Test
-    void aPlanSaysWhy() {
-        manager.answer("PlanStack", PlanStackResponse.newBuilder()
+    void aPlanShowsChangesWithTheirDifferences() {
+        manager.respond("PlanStack", PlanStackResponse.newBuilder()
                 .addChanges(service("shop_db", Effect.UNCHANGED))
                 .addChanges(service("shop_web", Effect.CHANGED).addDifferences("task.container.image: web:0 -> web:1"))
                 .addChanges(service("shop_old", Effect.LEFT)).build());
@@ -121,7 +121,7 @@ class StackDeployTest extends TestWithManager {
     }
 
     @Test
-    void namesTheServicesOfInactiveProfilesAndSaysWhyOthersChangeOrStay() throws IOException {
+    void sendsInactiveServicesAndPrintsTheReasonsOfChanges() throws IOException {
         Files.writeString(Path.of(file), """
                 services:
                   web: {image: "web:1"}
@@ -129,7 +129,7 @@ class StackDeployTest extends TestWithManager {
                   named: {image: "backup:1", profiles: [ops], x-mure: {name: other}}
                   debug: {image: "debug:1", profiles: [dev]}
                 """);
-        manager.answer("DeployStack", DeployStackResponse.newBuilder()
+        manager.respond("DeployStack", DeployStackResponse.newBuilder()
                 .addChanges(service("shop_backup", Effect.LEFT).setReason("its profile is not active"))
                 .addChanges(service("blog_web", Effect.CHANGED).setReason("it uses secret key")).build());
 
@@ -143,18 +143,18 @@ class StackDeployTest extends TestWithManager {
 
     @Test
     void printsEachWarningOnceEvenWhenQuiet() {
-        manager.answer("DeployStack", DeployStackResponse.newBuilder().setRolloutIndex(7).addWarnings("one").build());
-        shows(stack(RolloutState.ROLLOUT_STATE_UPDATING, Progress.WAITING, "").addWarnings("one"));
-        shows(stack(RolloutState.ROLLOUT_STATE_UPDATING, Progress.WAITING, "").addWarnings("two"));
-        shows(stack(RolloutState.ROLLOUT_STATE_COMPLETED, Progress.DONE, "").addWarnings("two").addWarnings("three"));
+        manager.respond("DeployStack", DeployStackResponse.newBuilder().setRolloutIndex(7).addWarnings("one").build());
+        stubStack(stack(RolloutState.ROLLOUT_STATE_UPDATING, Progress.WAITING, "").addWarnings("one"));
+        stubStack(stack(RolloutState.ROLLOUT_STATE_UPDATING, Progress.WAITING, "").addWarnings("two"));
+        stubStack(stack(RolloutState.ROLLOUT_STATE_COMPLETED, Progress.DONE, "").addWarnings("two").addWarnings("three"));
 
         assertThat(mure("stack", "deploy", "-q", "-c", file))
                 .isEqualTo(new CliRun(ExitCode.OK, "", "mure: one\nmure: two\nmure: three\n"));
     }
 
     @Test
-    void whatManagersRefuseGetsItsPlace() {
-        manager.refuse("DeployStack", 404, "not_found", "service blog_web: secret key not found");
+    void addsTheSourceLocationToAManagersRejection() {
+        manager.reject("DeployStack", 404, "not_found", "service blog_web: secret key not found");
 
         assertThat(mure("stack", "deploy", "-c", file, "blog").err())
                 .endsWith("compose.yml:3: service blog_web: secret key not found\n");
@@ -174,11 +174,11 @@ class StackDeployTest extends TestWithManager {
     }
 
     @Test
-    void aWarningIsPrintedOnceAtItsKey() throws IOException {
+    void printsAWarningOnceWithItsSourceLocation() throws IOException {
         Files.writeString(Path.of(file), "services: {web: {image: web, healthcheck: {test: [CMD-SHELL, a, b]}}}");
         ServiceSpec.Builder spec = ServiceSpec.newBuilder();
         spec.getTaskBuilder().getContainerBuilder().getHealthBuilder().addAllTest(List.of("CMD-SHELL", "a", "b"));
-        manager.answer("PlanStack", PlanStackResponse.newBuilder()
+        manager.respond("PlanStack", PlanStackResponse.newBuilder()
                 .addWarnings("service shop_web: " + SpecValidation.warnings(spec.build()).getFirst()).build());
 
         assertThat(mure("stack", "deploy", "--plan", "-c", file, "shop").err()).hasLineCount(1)
@@ -188,7 +188,7 @@ class StackDeployTest extends TestWithManager {
     @ParameterizedTest
     @CsvSource({"compose.override.yml", "compose.override.yaml", "docker-compose.override.yml",
         "docker-compose.override.yaml"})
-    void anOverrideFileThatIsNotReadIsNamed(String name) throws IOException {
+    void warnsOfAnOverrideFileThatIsNotRead(String name) throws IOException {
         assertThat(ComposeFlags.ignoredOverrideWarning(directory, "compose.yml")).isEmpty();
         Files.writeString(directory.resolve(name), "");
 
@@ -197,7 +197,7 @@ class StackDeployTest extends TestWithManager {
     }
 
     @Test
-    void aWrongFileReachesNoManager() throws IOException {
+    void sendsNothingForAnInvalidFile() throws IOException {
         Files.writeString(Path.of(file), "services:\n  web:\n    imgae: web:1\n");
 
         CliRun run = mure("stack", "deploy", "-c", file, "shop");

@@ -21,7 +21,7 @@ class NodeServicesTest {
     private String failing = "";
 
     /** Returns a fake host that records each command, and the environment files with which the manager is started. */
-    private NodeServices machine() {
+    private NodeServices host() {
         return new NodeServices(root, command -> {
             String call = String.join(" ", command);
             calls.add(call);
@@ -47,9 +47,9 @@ class NodeServicesTest {
     }
 
     @Test
-    void theFirstStartIsToldMoreThanLaterOnes() {
-        machine().requireUnjoined();
-        machine().start(List.of("--standby", "--join", "m:7370"), List.of("--name", "n"), "TOKEN",
+    void onlyTheFirstStartGetsTheBootstrapArguments() {
+        host().requireUnjoined();
+        host().start(List.of("--standby", "--join", "m:7370"), List.of("--name", "n"), "TOKEN",
                 List.of("--runtime", "docker"));
 
         assertThat(calls).containsExactly("chown mure " + root.resolve("run/mure-first/token"),
@@ -59,35 +59,35 @@ class NodeServicesTest {
                 "systemctl enable --now mure-agent.service");
         assertThat(root.resolve("run/mure-first")).doesNotExist();
         assertThat(root.resolve("etc/mure/agent.env")).hasContent("MURE_AGENT_ARGS=--runtime docker");
-        assertThat(machine().areConfigured()).isTrue();
+        assertThat(host().areConfigured()).isTrue();
     }
 
     @Test
-    void aNodeThatIsNotLetInIsNone() {
+    void aRejectedJoinDisablesTheServices() {
         failing = "enable --now mure-manager";
-        assertThatThrownBy(() -> machine().start(List.of(), List.of(), "", List.of()))
+        assertThatThrownBy(() -> host().start(List.of(), List.of(), "", List.of()))
                 .hasMessage("10.0.0.1:7370 refuses: a valid join token is necessary");
         assertThat(calls).last()
                 .isEqualTo("systemctl disable --now mure-agent.socket mure-agent.service mure-manager.service");
-        assertThat(machine().areConfigured()).isFalse();
+        assertThat(host().areConfigured()).isFalse();
         assertThat(root.resolve("run/mure-first")).doesNotExist();
     }
 
     @Test
     void aNodeThatLeftDoesNotStartAgain() {
-        machine().start(List.of(), List.of("--init"), "", List.of());
-        machine().stop();
+        host().start(List.of(), List.of("--init"), "", List.of());
+        host().stop();
         assertThat(calls).last()
                 .isEqualTo("systemctl disable --now mure-agent.socket mure-agent.service mure-manager.service");
-        assertThat(machine().areConfigured()).isFalse();
+        assertThat(host().areConfigured()).isFalse();
     }
 
     @Test
-    void saysWhyAMachineCantBecomeOne() throws IOException {
+    void reportsWhyAHostCannotBecomeANode() throws IOException {
         Files.createDirectories(root.resolve("var/lib/mure/certificates"));
         Files.createFile(root.resolve("var/lib/mure/certificates/node.pem"));
-        assertThatThrownBy(machine()::requireUnjoined).hasMessageContaining("already part of a swarm");
+        assertThatThrownBy(host()::requireUnjoined).hasMessageContaining("already part of a swarm");
         Files.delete(root.resolve("usr/lib/systemd/system/mure-manager.service"));
-        assertThatThrownBy(machine()::requireUnjoined).hasMessageContaining("install the package");
+        assertThatThrownBy(host()::requireUnjoined).hasMessageContaining("install the package");
     }
 }

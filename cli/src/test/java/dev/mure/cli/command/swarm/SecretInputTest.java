@@ -15,7 +15,7 @@ class SecretInputTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"UTF-8", "UTF-16LE"})
-    void readsALineAsEditorsSaveIt(String charset) throws IOException {
+    void readsALineWithAByteOrderMarkAndCrlf(String charset) throws IOException {
         byte[] saved = "\uFEFFMUREKEY-1-k\r\n".getBytes(Charset.forName(charset));
 
         assertThat(SecretInput.firstLine(new ByteArrayInputStream(saved))).isEqualTo("MUREKEY-1-k");

@@ -26,13 +26,13 @@ class SwarmBackupTest extends TestWithManager {
     private static final BackUpClusterResponse HEADER = BackUpClusterResponse.newBuilder().setHeader(BackupHeader
             .newBuilder().setClusterId("c1").setIndex(17).setNodes(3).setServices(2).setTasks(5)).build();
 
-    private static BackUpClusterResponse part(String text) {
+    private static BackUpClusterResponse chunk(String text) {
         return BackUpClusterResponse.newBuilder().setContent(ByteString.copyFromUtf8(text)).build();
     }
 
     @Test
-    void savesTheWholeStreamAndWarnsThatItIsInClear() throws IOException {
-        manager.answer("BackUpCluster", StubHttpManager.stream(List.of(HEADER, part("the "), part("state")), "{}"));
+    void savesTheWholeStreamAndWarnsThatItIsUnencrypted() throws IOException {
+        manager.respond("BackUpCluster", StubHttpManager.stream(List.of(HEADER, chunk("the "), chunk("state")), "{}"));
         Path file = directory.resolve("b");
         CliRun run = mure("swarm", "backup", file.toString());
         assertThat(run).isEqualTo(new CliRun(ExitCode.OK,
@@ -45,28 +45,28 @@ class SwarmBackupTest extends TestWithManager {
     }
 
     @Test
-    void sealsItWithThePassphraseOfAFile() throws IOException {
-        manager.answer("BackUpCluster", StubHttpManager.stream(List.of(HEADER, part("the state")), "{}"));
-        Path secret = Files.writeString(directory.resolve("p"), "correct horse\n");
+    void encryptsWithThePassphraseFromAFile() throws IOException {
+        manager.respond("BackUpCluster", StubHttpManager.stream(List.of(HEADER, chunk("the state")), "{}"));
+        Path passphraseFile = Files.writeString(directory.resolve("p"), "correct horse\n");
         Path file = directory.resolve("b");
-        CliRun run = mure("swarm", "backup", "--passphrase-file", secret.toString(), file.toString());
+        CliRun run = mure("swarm", "backup", "--passphrase-file", passphraseFile.toString(), file.toString());
         assertThat(run.exitCode()).isEqualTo(ExitCode.OK);
         assertThat(run.err()).isEmpty();
-        assertThat(content(file, Optional.of(Passphrase.ofFile(secret)))).isEqualTo("the state");
+        assertThat(content(file, Optional.of(Passphrase.ofFile(passphraseFile)))).isEqualTo("the state");
     }
 
     @Test
-    void beginsAnewWhenAStreamBreaks() throws IOException {
-        manager.answer("BackUpCluster", StubHttpManager.stream(List.of(HEADER, part("hal")), ""))
-                .answer("BackUpCluster", StubHttpManager.stream(List.of(HEADER, part("the state")), "{}"));
+    void restartsWhenTheStreamBreaks() throws IOException {
+        manager.respond("BackUpCluster", StubHttpManager.stream(List.of(HEADER, chunk("hal")), ""))
+                .respond("BackUpCluster", StubHttpManager.stream(List.of(HEADER, chunk("the state")), "{}"));
         Path file = directory.resolve("b");
         assertThat(mure("swarm", "backup", file.toString()).exitCode()).isEqualTo(ExitCode.OK);
         assertThat(content(file, Optional.empty())).isEqualTo("the state");
     }
 
     @Test
-    void leavesNothingWhenNoManagerGivesAllOfIt() throws IOException {
-        manager.answer("BackUpCluster", StubHttpManager.stream(List.of(HEADER, part("hal")), ""));
+    void leavesNoFileIfNoStreamCompletes() throws IOException {
+        manager.respond("BackUpCluster", StubHttpManager.stream(List.of(HEADER, chunk("hal")), ""));
         CliRun run = mure("swarm", "backup", directory.resolve("b").toString());
         assertThat(run.exitCode()).isEqualTo(ExitCode.UNREACHABLE);
         assertThat(run.err()).startsWith("mure: no manager at ").contains("sent the complete state within 30 seconds")
@@ -75,11 +75,11 @@ class SwarmBackupTest extends TestWithManager {
     }
 
     @Test
-    void tellsARefusalAndALostQuorumAtOnce() throws IOException {
-        manager.answer("BackUpCluster", StubHttpManager.stream(List.of(),
+    void reportsARejectionOrLostQuorumWithoutRetrying() throws IOException {
+        manager.respond("BackUpCluster", StubHttpManager.stream(List.of(),
                 "{\"error\":{\"code\":\"resource_exhausted\",\"message\":\"this manager is already serving 4"
                 + " backups\"}}"))
-                .answer("BackUpCluster", StubHttpManager.stream(List.of(),
+                .respond("BackUpCluster", StubHttpManager.stream(List.of(),
                         "{\"error\":{\"code\":\"unavailable\",\"message\":\"2 of 3 managers are unreachable\",\"details\":"
                                 + "[{\"type\":\"mure.v1.QuorumLost\",\"value\":\"\"}]}}"));
         assertThat(mure("swarm", "backup", directory.resolve("b").toString()))
@@ -91,7 +91,7 @@ class SwarmBackupTest extends TestWithManager {
 
     @Test
     void doesNotReplaceAFileUnlessForced() throws IOException {
-        manager.answer("BackUpCluster", StubHttpManager.stream(List.of(HEADER, part("new")), "{}"));
+        manager.respond("BackUpCluster", StubHttpManager.stream(List.of(HEADER, chunk("new")), "{}"));
         Path file = Files.writeString(directory.resolve("b"), "old");
         assertThat(mure("swarm", "backup", file.toString()))
                 .isEqualTo(
@@ -102,14 +102,14 @@ class SwarmBackupTest extends TestWithManager {
     }
 
     @Test
-    void refusesBadInputBeforeItAsksAnybody() throws IOException {
-        Path shortOne = Files.writeString(directory.resolve("p"), "short");
+    void rejectsInvalidInputBeforeSendingARequest() throws IOException {
+        Path shortPassphrase = Files.writeString(directory.resolve("p"), "short");
         String file = directory.resolve("b").toString();
         assertThat(mure("swarm", "backup").err()).startsWith("mure: missing argument: FILE");
         assertThat(mure("swarm", "backup", directory.toString()).err())
                 .isEqualTo("mure: " + directory + " is a directory: specify a file\n");
-        assertThat(mure("swarm", "backup", "--passphrase-file", shortOne.toString(), file).err()).isEqualTo(
-                "mure: --passphrase-file " + shortOne + ": a passphrase must have at least 8 characters\n");
+        assertThat(mure("swarm", "backup", "--passphrase-file", shortPassphrase.toString(), file).err()).isEqualTo(
+                "mure: --passphrase-file " + shortPassphrase + ": a passphrase must have at least 8 characters\n");
         assertThat(mure("swarm", "backup", "--passphrase", "--passphrase-file", "x", file).exitCode())
                 .isEqualTo(ExitCode.WRONG_USAGE);
         assertThat(mure("swarm", "backup", "--passphrase", file).err()).isEqualTo(
@@ -118,8 +118,8 @@ class SwarmBackupTest extends TestWithManager {
     }
 
     @Test
-    void tellsThatItCantWrite() throws IOException {
-        manager.answer("BackUpCluster", StubHttpManager.stream(List.of(HEADER, part("state")), "{}"));
+    void reportsAnUnwritableFile() throws IOException {
+        manager.respond("BackUpCluster", StubHttpManager.stream(List.of(HEADER, chunk("state")), "{}"));
         Path file = directory.resolve("nosuch").resolve("b");
         CliRun run = mure("swarm", "backup", file.toString());
         assertThat(run.exitCode()).isEqualTo(ExitCode.FAILURE);

@@ -48,29 +48,29 @@ class SwarmCaTest extends TestWithManager {
                 .setAbsentGraceLeft(Duration.newBuilder().setSeconds(3_590)).build();
     }
 
-    private void answer(RootView... views) {
+    private void stubRoot(RootView... views) {
         for (RootView view : views) {
-            manager.answer("GetRoot", GetRootResponse.newBuilder().setRoot(view).build());
+            manager.respond("GetRoot", GetRootResponse.newBuilder().setRoot(view).build());
         }
-        manager.answer("RotateRoot", RotateRootResponse.newBuilder().setIndex(7).build());
+        manager.respond("RotateRoot", RotateRootResponse.newBuilder().setIndex(7).build());
     }
 
     @Test
-    void printsTheRoot() {
-        answer(ROOT);
+    void printsTheRootCertificate() {
+        stubRoot(ROOT);
         assertThat(mure("swarm", "ca")).isEqualTo(new CliRun(ExitCode.OK, PEM, ""));
     }
 
     @Test
-    void saysBesideTheRootHowFarItsRotationIs() {
-        answer(halfway());
+    void printsTheRotationProgressWithTheRoot() {
+        stubRoot(halfway());
         assertThat(mure("swarm", "ca")).isEqualTo(new CliRun(ExitCode.OK, PEM, "mure: root rotation in progress: 1 of 3 nodes have new certificates, waiting for w1,"
                 + " w2 (down); waiting for down nodes for 1h0m0s at most\n"));
     }
 
     @Test
-    void rotatesAndShowsHowItGoes() throws IOException {
-        answer(halfway(), halfway(), ROOT);
+    void rotatesAndShowsProgress() throws IOException {
+        stubRoot(halfway(), halfway(), ROOT);
         assertThat(mure("swarm", "ca", "--rotate", "--wait-for-down", "10m")).isEqualTo(new CliRun(ExitCode.OK, DIGEST
                 + "  rotated TLS certificates:  1/3 nodes\n  rotated CA certificates:   0/3 nodes\nwaiting for w1,"
                 + " w2 (down); waiting for down nodes for 1h0m0s at most\n  rotated TLS certificates:  3/3"
@@ -82,7 +82,7 @@ class SwarmCaTest extends TestWithManager {
 
     @Test
     void quietWaitsAndDetachedDoesNot() {
-        answer(halfway(), ROOT);
+        stubRoot(halfway(), ROOT);
         assertThat(mure("swarm", "ca", "--rotate", "--quiet")).isEqualTo(new CliRun(ExitCode.OK, "", ""));
         assertThat(manager.bodies("GetRoot")).hasSize(2);
         assertThat(mure("swarm", "ca", "--rotate", "--detach")).isEqualTo(new CliRun(ExitCode.OK, "", ""));
@@ -91,9 +91,9 @@ class SwarmCaTest extends TestWithManager {
 
     /** A remote operator loses access as a result of the rotation that they requested; that is not a failure. */
     @Test
-    void endsWellWhenTheClientCertificateGoesWithTheOldRoot() {
-        answer(halfway());
-        manager.refuse("GetRoot", 403, "permission_denied", "the certificate of alice was revoked");
+    void succeedsIfTheRotationInvalidatesTheClientCertificate() {
+        stubRoot(halfway());
+        manager.reject("GetRoot", 403, "permission_denied", "the certificate of alice was revoked");
         CliRun run = mure("swarm", "ca", "--rotate", "--quiet");
         assertThat(run.exitCode()).isEqualTo(ExitCode.OK);
         assertThat(run.err())
@@ -102,17 +102,17 @@ class SwarmCaTest extends TestWithManager {
 
     /** The client certificate may become invalid immediately after the last poll. */
     @Test
-    void asksNothingMoreOnceTheOldRootIsGone() {
-        answer(halfway(), ROOT);
-        manager.refuse("GetRoot", 403, "permission_denied", "the certificate of alice was revoked");
+    void sendsNoMoreRequestsOnceTheRotationIsComplete() {
+        stubRoot(halfway(), ROOT);
+        manager.reject("GetRoot", 403, "permission_denied", "the certificate of alice was revoked");
         CliRun run = mure("swarm", "ca", "--rotate");
         assertThat(run.exitCode()).isEqualTo(ExitCode.OK);
         assertThat(run.out()).endsWith(PEM);
     }
 
     @Test
-    void takesARootOfOnesOwn() throws IOException {
-        answer(ROOT);
+    void acceptsAUserProvidedRoot() throws IOException {
+        stubRoot(ROOT);
         Path certificate = Files.writeString(dir.resolve("ca.pem"), PEM);
         Path key = Files.writeString(dir.resolve("ca.key"), Pem.encode(Pem.PRIVATE_KEY, new byte[]{1}));
         assertThat(mure("swarm", "ca", "--rotate", "-d", "--ca-cert", certificate.toString(), "--ca-key",
@@ -121,8 +121,8 @@ class SwarmCaTest extends TestWithManager {
         assertThat(request.getRootCertificate()).isEqualTo(ROOT.getCertificate());
         assertThat(request.getRootKey().toByteArray()).containsExactly(1);
 
-        CliRun half = mure("swarm", "ca", "--rotate", "--ca-cert", certificate.toString());
-        assertThat(half.err()).startsWith("mure: --ca-cert and --ca-key must be used together");
+        CliRun withoutKey = mure("swarm", "ca", "--rotate", "--ca-cert", certificate.toString());
+        assertThat(withoutKey.err()).startsWith("mure: --ca-cert and --ca-key must be used together");
         CliRun swapped = mure("swarm", "ca", "--rotate", "--ca-cert", key.toString(), "--ca-key", key.toString());
         assertThat(swapped.err()).startsWith("mure: --ca-cert " + key + ": expected one CERTIFICATE in PEM, found 0");
     }
@@ -130,7 +130,7 @@ class SwarmCaTest extends TestWithManager {
     @ParameterizedTest
     @ValueSource(
             strings = {"--detach", "--quiet", "--ca-cert=x", "--ca-key=x", "--cert-expiry=1h", "--wait-for-down=1h"})
-    void flagsOfTheRotationNeedIt(String flag) {
+    void rotationFlagsRequireRotate(String flag) {
         CliRun run = mure("swarm", "ca", flag);
         assertThat(run.exitCode()).isEqualTo(ExitCode.WRONG_USAGE);
         assertThat(run.err()).contains(" requires --rotate");
@@ -138,11 +138,11 @@ class SwarmCaTest extends TestWithManager {
     }
 
     @Test
-    void setsHowManyTasksAreKept() throws IOException {
-        manager.answer("GetSwarmStatus", GetSwarmStatusResponse.newBuilder()
+    void setsTheTaskHistoryLimit() throws IOException {
+        manager.respond("GetSwarmStatus", GetSwarmStatusResponse.newBuilder()
                 .addManagers(ManagerStatus.newBuilder().setLeader(true).setFeatureLevel(FeatureLevel.CURRENT))
                 .build());
-        manager.answer("SetTaskHistoryLimit", SetTaskHistoryLimitResponse.getDefaultInstance());
+        manager.respond("SetTaskHistoryLimit", SetTaskHistoryLimitResponse.getDefaultInstance());
         assertThat(mure("swarm", "update", "--cert-expiry", "48h", "--task-history-limit", "many").err())
                 .contains("--task-history-limit");
         assertThat(manager.requests()).isEmpty();
@@ -153,8 +153,8 @@ class SwarmCaTest extends TestWithManager {
     }
 
     @Test
-    void setsHowLongCertificatesAreGood() throws IOException {
-        manager.answer("SetCertificateLifetime", SetCertificateLifetimeResponse.getDefaultInstance());
+    void setsTheCertificateLifetime() throws IOException {
+        manager.respond("SetCertificateLifetime", SetCertificateLifetimeResponse.getDefaultInstance());
         assertThat(mure("swarm", "update", "--cert-expiry", "48h"))
                 .isEqualTo(new CliRun(ExitCode.OK, "Swarm updated.\n", ""));
         assertThat(SetCertificateLifetimeRequest.parseFrom(manager.bodies("SetCertificateLifetime").getFirst())

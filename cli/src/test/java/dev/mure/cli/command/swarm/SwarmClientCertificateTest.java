@@ -47,7 +47,7 @@ class SwarmClientCertificateTest extends TestWithManager {
             MEGDAWgBRz7MeO7hBuoyVa233xaNXZ7v4YWDAPBgNVHRMBAf8EBTADAQH/MAoGCCqGSM49BAMCA0cAMEQCIEpKoJ55+5vU2cH6lJP5XgcP0W4T
             cO+PoKWYNZjbvW7+AiA+QaVcJw8J1Dh85DA0JFbZZAKaEbdZP1JLFfRTQedvcA==
             """;
-    private static final String ALICE_FOR_LONGER = """
+    private static final String ALICE_RENEWED = """
             MIIBdTCCARugAwIBAgIUSO52AKZ+QrScbbfVwuMhBmKeRS4wCgYIKoZIzj0EAwIwEDEOMAwGA1UEAwwFYWxpY2UwHhcNMjYxMjI1MDQxNzI2Wh
             cNNDgxMTE5MDQxNzI2WjAQMQ4wDAYDVQQDDAVhbGljZTBZMBMGByqGSM49AgEGCCqGSM49AwEHA0IABJbBPPa+/PeNT0KuBJEFW0PdWp9eDy/G
             69ao7VCAqhPOGGidq0bGkXXeX00SXlxNWMt0We7NZTEQ9f38bfdliz6jUzBRMB0GA1UdDgQWBBQxiLQulneJ2qp3aHdwy6yK0bXEsDAfBgNVHS
@@ -62,13 +62,13 @@ class SwarmClientCertificateTest extends TestWithManager {
             Lr7BXkHbItsVGeYCIEg9j+M4P9cQVDx3rRodvQSNisrmoi/lSkjiOKPVOJPk
             """;
 
-    private IssueClientCertificateRequest request() throws IOException {
+    private IssueClientCertificateRequest lastRequest() throws IOException {
         return IssueClientCertificateRequest.parseFrom(manager.bodies("IssueClientCertificate").getLast());
     }
 
     @Test
-    void printsCertificateAuthorityAndKey() throws Exception {
-        manager.answer("IssueClientCertificate", IssueClientCertificateResponse.newBuilder()
+    void printsCertificateCaAndKey() throws Exception {
+        manager.respond("IssueClientCertificate", IssueClientCertificateResponse.newBuilder()
                 .setCertificate(ByteString.copyFromUtf8("cert")).setRootCertificate(ByteString.copyFromUtf8("root"))
                 .build());
         CliRun run = mure("swarm", "client-certificate", "alice");
@@ -82,16 +82,16 @@ class SwarmClientCertificateTest extends TestWithManager {
                 -----END CERTIFICATE-----
                 -----BEGIN PRIVATE KEY-----
                 """).endsWith("-----END PRIVATE KEY-----\n");
-        assertThat(request().getName()).isEqualTo("alice");
-        assertThat(request().getRole()).isEqualTo(OperatorRole.OPERATOR_ROLE_READ_ONLY);
-        assertThat(request().hasValid()).isFalse();
+        assertThat(lastRequest().getName()).isEqualTo("alice");
+        assertThat(lastRequest().getRole()).isEqualTo(OperatorRole.OPERATOR_ROLE_READ_ONLY);
+        assertThat(lastRequest().hasValid()).isFalse();
         assertThat(KeyFactory.getInstance("EC")
-                .generatePublic(new X509EncodedKeySpec(request().getPublicKey().toByteArray()))).isNotNull();
+                .generatePublic(new X509EncodedKeySpec(lastRequest().getPublicKey().toByteArray()))).isNotNull();
         Path file = directory.resolve("alice.pem");
         assertThat(mure("swarm", "client-certificate", "--role", "admin", "--valid", "2h", "-o", file.toString(),
                 "alice")).isEqualTo(new CliRun(ExitCode.OK, "", ""));
-        assertThat(request().getRole()).isEqualTo(OperatorRole.OPERATOR_ROLE_ADMIN);
-        assertThat(request().getValid().getSeconds()).isEqualTo(7_200);
+        assertThat(lastRequest().getRole()).isEqualTo(OperatorRole.OPERATOR_ROLE_ADMIN);
+        assertThat(lastRequest().getValid().getSeconds()).isEqualTo(7_200);
         assertThat(file).content().endsWith("-----END PRIVATE KEY-----\n");
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file))).isEqualTo("rw-------");
     }
@@ -102,14 +102,14 @@ class SwarmClientCertificateTest extends TestWithManager {
 
     @ParameterizedTest
     @CsvSource({"--output, alice", "--docker, alice/cert.pem"})
-    void renewsTheCertificateAndLeavesTheRest(String form, String name) throws Exception {
-        manager.answer("GetSwarmStatus", GetSwarmStatusResponse.newBuilder().setHttpAddress("manager1:7372").build());
-        manager.answer("IssueClientCertificate", IssueClientCertificateResponse.newBuilder()
+    void renewsOnlyTheCertificateAndKeepsFilePermissions(String outputFlag, String name) throws Exception {
+        manager.respond("GetSwarmStatus", GetSwarmStatusResponse.newBuilder().setHttpAddress("manager1:7372").build());
+        manager.respond("IssueClientCertificate", IssueClientCertificateResponse.newBuilder()
                 .setCertificate(der(ALICE)).setRootCertificate(der(ROOT)).build());
-        manager.answer("RenewClientCertificate",
-                RenewClientCertificateResponse.newBuilder().setCertificate(der(ALICE_FOR_LONGER)).build());
-        mure("swarm", "client-certificate", "--renewable", form, directory.resolve("alice").toString(), "alice");
-        assertThat(request().getRenewable()).isTrue();
+        manager.respond("RenewClientCertificate",
+                RenewClientCertificateResponse.newBuilder().setCertificate(der(ALICE_RENEWED)).build());
+        mure("swarm", "client-certificate", "--renewable", outputFlag, directory.resolve("alice").toString(), "alice");
+        assertThat(lastRequest().getRenewable()).isTrue();
         Path file =
                 Files.setPosixFilePermissions(directory.resolve(name), PosixFilePermissions.fromString("r--r-----"));
         String before = Files.readString(file);
@@ -118,7 +118,7 @@ class SwarmClientCertificateTest extends TestWithManager {
         assertThat(mure("swarm", "client-certificate", "--renew", link).out()).startsWith(link + " was renewed");
 
         assertThat(file).hasContent(before.replace(Pem.encode(Pem.CERTIFICATE, der(ALICE).toByteArray()),
-                Pem.encode(Pem.CERTIFICATE, der(ALICE_FOR_LONGER).toByteArray())));
+                Pem.encode(Pem.CERTIFICATE, der(ALICE_RENEWED).toByteArray())));
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file))).isEqualTo("r--r-----");
         assertThat(mure("swarm", "client-certificate", "--renew", link).out()).contains("needs no renewal yet");
         assertThat(mure("swarm", "client-certificate", "-q", "--renew", link))
@@ -126,7 +126,7 @@ class SwarmClientCertificateTest extends TestWithManager {
     }
 
     @Test
-    void saysWhyItCannotRenew() throws Exception {
+    void reportsWhyRenewalFails() throws Exception {
         Path file = directory.resolve("notes");
         assertThat(mure("swarm", "client-certificate", "--renew", file.toString()).err())
                 .isEqualTo("mure: can't renew " + file + ": no such file\n");
@@ -138,10 +138,10 @@ class SwarmClientCertificateTest extends TestWithManager {
     }
 
     @Test
-    void writesTheFilesOfDockersClientAndSaysWhatToType() throws Exception {
-        manager.answer("GetSwarmStatus",
+    void writesDockerClientFilesAndPrintsSetupCommands() throws Exception {
+        manager.respond("GetSwarmStatus",
                 GetSwarmStatusResponse.newBuilder().setHttpAddress("manager1:7372").build());
-        manager.answer("IssueClientCertificate", IssueClientCertificateResponse.newBuilder()
+        manager.respond("IssueClientCertificate", IssueClientCertificateResponse.newBuilder()
                 .setCertificate(ByteString.copyFromUtf8("cert")).setRootCertificate(ByteString.copyFromUtf8("root"))
                 .build());
         Path docker = directory.resolve("my certificates");
@@ -163,8 +163,8 @@ class SwarmClientCertificateTest extends TestWithManager {
     }
 
     @Test
-    void givesNothingForDockersClientWhereNoManagerWouldServeIt() {
-        manager.answer("GetSwarmStatus", GetSwarmStatusResponse.getDefaultInstance());
+    void issuesNoDockerCertificateWithoutAnHttpPort() {
+        manager.respond("GetSwarmStatus", GetSwarmStatusResponse.getDefaultInstance());
         assertThat(
                 mure("swarm", "client-certificate", "--docker", directory.resolve("alice").toString(), "alice").err())
                 .startsWith("mure: this manager does not accept remote clients: start it with --http-port 7372");
@@ -177,19 +177,19 @@ class SwarmClientCertificateTest extends TestWithManager {
      * because the key would otherwise cause a parse error.
      */
     @Test
-    void javaProgramsFindTheCertificatesInFrontOfTheKey() throws Exception {
-        manager.answer("IssueClientCertificate", IssueClientCertificateResponse.newBuilder()
+    void javaCanParseTheCertificatesBeforeTheKey() throws Exception {
+        manager.respond("IssueClientCertificate", IssueClientCertificateResponse.newBuilder()
                 .setCertificate(ByteString.copyFrom(Base64.getMimeDecoder().decode(ALICE)))
                 .setRootCertificate(ByteString.copyFrom(Base64.getMimeDecoder().decode(ROOT)))
                 .build());
         String file = mure("swarm", "client-certificate", "alice").out();
         CertificateFactory factory = CertificateFactory.getInstance("X.509");
 
-        InputStream whole = new ByteArrayInputStream(file.getBytes(StandardCharsets.US_ASCII));
-        assertThat(List.of(factory.generateCertificate(whole), factory.generateCertificate(whole)))
+        InputStream wholeFile = new ByteArrayInputStream(file.getBytes(StandardCharsets.US_ASCII));
+        assertThat(List.of(factory.generateCertificate(wholeFile), factory.generateCertificate(wholeFile)))
                 .extracting(SwarmClientCertificateTest::subject).containsExactly("CN=alice", "CN=root");
-        String cut = file.substring(0, file.indexOf("-----BEGIN PRIVATE KEY"));
-        assertThat(factory.generateCertificates(new ByteArrayInputStream(cut.getBytes(StandardCharsets.US_ASCII))))
+        String withoutKey = file.substring(0, file.indexOf("-----BEGIN PRIVATE KEY"));
+        assertThat(factory.generateCertificates(new ByteArrayInputStream(withoutKey.getBytes(StandardCharsets.US_ASCII))))
                 .extracting(SwarmClientCertificateTest::subject).containsExactly("CN=alice", "CN=root");
     }
 
@@ -199,7 +199,7 @@ class SwarmClientCertificateTest extends TestWithManager {
 
     @Test
     void listsAndRevokes() throws IOException {
-        manager.answer("GetCluster", GetClusterResponse.newBuilder().setCluster(Cluster.newBuilder()
+        manager.respond("GetCluster", GetClusterResponse.newBuilder().setCluster(Cluster.newBuilder()
                 .addClientCertificates(certificate("0123456789ab", "alice", 3_600)
                         .setRole(OperatorRole.OPERATOR_ROLE_ADMIN).setGivenBy("bob"))
                 .addClientCertificates(certificate("fedcba987654", "carol", 3_600).setRevoked(true))
@@ -212,7 +212,7 @@ class SwarmClientCertificateTest extends TestWithManager {
                         """);
         assertThat(mure("swarm", "client-certificate", "--list", "-q").out())
                 .isEqualTo("0123456789ab\nfedcba987654\naaaaaaaaaaaa\n");
-        manager.answer("RevokeClientCertificate",
+        manager.respond("RevokeClientCertificate",
                 RevokeClientCertificateResponse.newBuilder().setName("alice").build());
         assertThat(mure("swarm", "client-certificate", "--revoke", "0123"))
                 .isEqualTo(new CliRun(ExitCode.OK, "alice\n", ""));
@@ -229,7 +229,7 @@ class SwarmClientCertificateTest extends TestWithManager {
     }
 
     @Test
-    void refusesARoleThatThereIsNot() {
+    void rejectsAnUnknownRoleOrAMissingName() {
         assertThat(mure("swarm", "client-certificate", "--role", "root", "alice").err())
                 .startsWith("mure: unknown role root: expected admin or read-only");
         assertThat(mure("swarm", "client-certificate").err()).startsWith("mure: missing argument: NAME");

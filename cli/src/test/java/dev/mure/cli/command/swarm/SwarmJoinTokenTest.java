@@ -20,14 +20,14 @@ import org.junit.jupiter.params.provider.CsvSource;
 class SwarmJoinTokenTest extends TestWithManager {
 
     @BeforeEach
-    void answerToken() {
-        manager.answer("GetJoinToken", GetJoinTokenResponse.newBuilder().setToken("MURETKN-1-d-s")
+    void stubTokenCalls() {
+        manager.respond("GetJoinToken", GetJoinTokenResponse.newBuilder().setToken("MURETKN-1-d-s")
                 .addManagerAddresses("10.99.0.1:7370").addManagerAddresses("10.99.0.2:7370").build());
-        manager.answer("RotateJoinToken", RotateJoinTokenResponse.newBuilder().setIndex(7).build());
+        manager.respond("RotateJoinToken", RotateJoinTokenResponse.newBuilder().setIndex(7).build());
     }
 
     @Test
-    void printsTheCommandForAWorker() throws IOException {
+    void printsTheWorkerJoinCommand() throws IOException {
         assertThat(mure("swarm", "join-token", "worker")).isEqualTo(new CliRun(ExitCode.OK, """
                 To add a worker to this swarm, run the following command:
 
@@ -39,7 +39,7 @@ class SwarmJoinTokenTest extends TestWithManager {
     }
 
     @Test
-    void printsTheCommandForAManagerAfterItRotatedTheToken() throws IOException {
+    void printsTheManagerJoinCommandAfterRotatingTheToken() throws IOException {
         assertThat(mure("swarm", "join-token", "--rotate", "manager")).isEqualTo(new CliRun(ExitCode.OK, """
                 Successfully rotated manager join token.
 
@@ -54,7 +54,7 @@ class SwarmJoinTokenTest extends TestWithManager {
     }
 
     @Test
-    void printsTheTokenAlone() {
+    void quietPrintsOnlyTheToken() {
         assertThat(mure("swarm", "join-token", "-q", "--rotate", "worker"))
                 .isEqualTo(new CliRun(ExitCode.OK, "MURETKN-1-d-s\n", ""));
     }
@@ -64,7 +64,7 @@ class SwarmJoinTokenTest extends TestWithManager {
         "swarm join-token boss;unknown role boss: expected worker or manager",
         "swarm join-token;missing argument: worker|manager"
     })
-    void tellsWrongUsageInOneLine(String arguments, String message) {
+    void reportsUsageErrorsInOneLine(String arguments, String message) {
         CliRun run = mure(arguments.split(" "));
         assertThat(run.exitCode()).isEqualTo(ExitCode.WRONG_USAGE);
         assertThat(run.err()).startsWith("mure: " + message).endsWith("; see 'mure swarm join-token --help'\n");

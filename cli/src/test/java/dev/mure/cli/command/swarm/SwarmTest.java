@@ -31,7 +31,7 @@ class SwarmTest extends TestWithManager {
 
     @Test
     void showsALeaderAndItsFollowers() {
-        manager.answer("GetSwarmStatus", GetSwarmStatusResponse.newBuilder().setClusterId("c1").setTerm(4)
+        manager.respond("GetSwarmStatus", GetSwarmStatusResponse.newBuilder().setClusterId("c1").setTerm(4)
                 .setLeaderSince(secondsAgo(125)).setNeeded(2).setOnline(2)
                 .addManagers(manager("m1").setLeader(true).setSelf(true).setLag(0).setMureVersion("0.2.0"))
                 .addManagers(manager("m2").setLag(17))
@@ -53,8 +53,8 @@ class SwarmTest extends TestWithManager {
     }
 
     @Test
-    void showsHowLongCertificatesAreGoodAndHowFarTheRootIsReplaced() {
-        manager.answer("GetSwarmStatus", GetSwarmStatusResponse.newBuilder().setClusterId("c1").setNeeded(1)
+    void showsCertificateLifetimeAndRootRotationProgress() {
+        manager.respond("GetSwarmStatus", GetSwarmStatusResponse.newBuilder().setClusterId("c1").setNeeded(1)
                 .setOnline(1)
                 .addManagers(manager("m1").setLeader(true))
                 .setCertificateLifetime(Duration.newBuilder().setSeconds(7_200))
@@ -68,18 +68,18 @@ class SwarmTest extends TestWithManager {
     }
 
     @Test
-    void showsWhatTheClusterUsesAndWhoKeepsItFromMore() {
-        assertThat(level(2, 2, 2)).contains("Level:   2\n");
-        assertThat(level(1, 2, 2)).contains("Level:   1, 2 as soon as a new feature is used\n");
-        assertThat(level(1, 2, 0)).contains("Level:   1, 2 is possible when m2 has a newer version\n");
-        assertThat(level(0, 0, 0)).doesNotContain("Level:");
+    void showsTheFeatureLevelAndWhichManagerLimitsIt() {
+        assertThat(statusWithLevels(2, 2, 2)).contains("Level:   2\n");
+        assertThat(statusWithLevels(1, 2, 2)).contains("Level:   1, 2 as soon as a new feature is used\n");
+        assertThat(statusWithLevels(1, 2, 0)).contains("Level:   1, 2 is possible when m2 has a newer version\n");
+        assertThat(statusWithLevels(0, 0, 0)).doesNotContain("Level:");
     }
 
-    private String level(int ofCluster, int ofFirst, int ofSecond) {
-        manager.answer("GetSwarmStatus", GetSwarmStatusResponse.newBuilder()
-                .setFeatureLevel(ofCluster)
-                .addManagers(manager("m1").setLeader(true).setFeatureLevel(ofFirst))
-                .addManagers(manager("m2").setFeatureLevel(ofSecond))
+    private String statusWithLevels(int clusterLevel, int firstManagerLevel, int secondManagerLevel) {
+        manager.respond("GetSwarmStatus", GetSwarmStatusResponse.newBuilder()
+                .setFeatureLevel(clusterLevel)
+                .addManagers(manager("m1").setLeader(true).setFeatureLevel(firstManagerLevel))
+                .addManagers(manager("m2").setFeatureLevel(secondManagerLevel))
                 .build());
         mure("swarm", "status", "-q");
         return mure("swarm", "status").out();
@@ -87,7 +87,7 @@ class SwarmTest extends TestWithManager {
 
     @Test
     void showsThatThereIsNoLeader() {
-        manager.answer("GetSwarmStatus", GetSwarmStatusResponse.newBuilder().setClusterId("c1").setTerm(9)
+        manager.respond("GetSwarmStatus", GetSwarmStatusResponse.newBuilder().setClusterId("c1").setTerm(9)
                 .setNoLeaderSince(Timestamp.newBuilder().setSeconds(1_000)).setNeeded(2).setOnline(1)
                 .addManagers(manager("m1").setSelf(true)).addManagers(manager("m2").setReachable(false))
                 .addManagers(manager("m3").setReachable(false)).build());
@@ -100,8 +100,8 @@ class SwarmTest extends TestWithManager {
     }
 
     @Test
-    void leaves() throws IOException {
-        manager.answer("LeaveSwarm", LeaveSwarmResponse.getDefaultInstance());
+    void leavesTheSwarm() throws IOException {
+        manager.respond("LeaveSwarm", LeaveSwarmResponse.getDefaultInstance());
         assertThat(mure("swarm", "leave")).isEqualTo(new CliRun(ExitCode.OK, "Node left the swarm.\n", ""));
         mure("swarm", "leave", "--force");
         assertThat(LeaveSwarmRequest.parseFrom(manager.bodies("LeaveSwarm").getFirst()).getForce()).isFalse();
@@ -109,7 +109,7 @@ class SwarmTest extends TestWithManager {
     }
 
     @Test
-    void leavesOnlyAManagerThatIsNamed() {
+    void leaveRequiresExactlyOneHost() {
         CliRun run = mure("--host", manager.address(), "--host", "http://127.0.0.1:1", "swarm", "leave");
         assertThat(run.exitCode()).isEqualTo(ExitCode.WRONG_USAGE);
         assertThat(run.err()).contains("'swarm leave' applies to one manager");

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 
 class SwarmUnlockTest extends TestWithManager {
 
-    private static final String HOW = """
+    private static final String UNLOCK_INSTRUCTIONS = """
             To unlock a swarm manager after it restarts, run the `mure swarm unlock`
             command and provide the following key:
 
@@ -30,31 +30,31 @@ class SwarmUnlockTest extends TestWithManager {
             """;
 
     @BeforeEach
-    void answerRotations() {
-        manager.answer("RotateUnlockKey", RotateUnlockKeyResponse.newBuilder().setIndex(7).build());
-        manager.answer("RotateDataKey", RotateDataKeyResponse.newBuilder().setDataKeyId(2).setIndex(7).build());
+    void stubRotations() {
+        manager.respond("RotateUnlockKey", RotateUnlockKeyResponse.newBuilder().setIndex(7).build());
+        manager.respond("RotateDataKey", RotateDataKeyResponse.newBuilder().setDataKeyId(2).setIndex(7).build());
     }
 
-    private void answerKey(String key) {
-        manager.answer("GetUnlockKey", GetUnlockKeyResponse.newBuilder().setUnlockKey(key).build());
+    private void stubUnlockKey(String key) {
+        manager.respond("GetUnlockKey", GetUnlockKeyResponse.newBuilder().setUnlockKey(key).build());
     }
 
-    private void answerAutolock(boolean changed) {
-        manager.answer("SetAutolock", SetAutolockResponse.newBuilder().setChanged(changed).setIndex(7).build());
+    private void stubAutolock(boolean changed) {
+        manager.respond("SetAutolock", SetAutolockResponse.newBuilder().setChanged(changed).setIndex(7).build());
     }
 
     @Test
-    void printsHowManagersAreUnlocked() {
-        answerKey("MUREKEY-1-k");
-        assertThat(mure("swarm", "unlock-key")).isEqualTo(new CliRun(ExitCode.OK, HOW, ""));
+    void printsUnlockInstructions() {
+        stubUnlockKey("MUREKEY-1-k");
+        assertThat(mure("swarm", "unlock-key")).isEqualTo(new CliRun(ExitCode.OK, UNLOCK_INSTRUCTIONS, ""));
         assertThat(mure("swarm", "unlock-key", "-q")).isEqualTo(new CliRun(ExitCode.OK, "MUREKEY-1-k\n", ""));
     }
 
     @Test
     void rotatesTheKeyFirst() throws IOException {
-        answerKey("MUREKEY-1-k");
+        stubUnlockKey("MUREKEY-1-k");
         assertThat(mure("swarm", "unlock-key", "--rotate")).isEqualTo(
-                new CliRun(ExitCode.OK, "Successfully rotated manager unlock key.\n\n" + HOW, ""));
+                new CliRun(ExitCode.OK, "Successfully rotated manager unlock key.\n\n" + UNLOCK_INSTRUCTIONS, ""));
         assertThat(RotateUnlockKeyRequest.parseFrom(manager.bodies("RotateUnlockKey").getFirst())).isEqualTo(
                 RotateUnlockKeyRequest.newBuilder().setRequest(RequestId.newBuilder().setId("request-1")).build());
         assertThat(mure("swarm", "unlock-key", "-q", "--rotate"))
@@ -62,25 +62,25 @@ class SwarmUnlockTest extends TestWithManager {
     }
 
     @Test
-    void saysThatThereIsNone() {
-        answerKey("");
+    void failsIfNoUnlockKeyIsSet() {
+        stubUnlockKey("");
         assertThat(mure("swarm", "unlock-key")).isEqualTo(
                 new CliRun(ExitCode.FAILURE, "", "mure: no unlock key is set\n"));
     }
 
     @Test
     void turnsAutolockOnAndShowsTheKey() throws IOException {
-        answerKey("MUREKEY-1-k");
-        answerAutolock(true);
+        stubUnlockKey("MUREKEY-1-k");
+        stubAutolock(true);
         assertThat(mure("swarm", "update", "--autolock"))
-                .isEqualTo(new CliRun(ExitCode.OK, "Swarm updated.\n" + HOW, ""));
+                .isEqualTo(new CliRun(ExitCode.OK, "Swarm updated.\n" + UNLOCK_INSTRUCTIONS, ""));
         assertThat(SetAutolockRequest.parseFrom(manager.bodies("SetAutolock").getFirst()).getEnabled()).isTrue();
     }
 
     @Test
     void turnsAutolockOff() throws IOException {
-        answerKey("MUREKEY-1-k");
-        answerAutolock(true);
+        stubUnlockKey("MUREKEY-1-k");
+        stubAutolock(true);
         assertThat(mure("swarm", "update", "--autolock=false"))
                 .isEqualTo(new CliRun(ExitCode.OK, "Swarm updated.\n", ""));
         assertThat(SetAutolockRequest.parseFrom(manager.bodies("SetAutolock").getFirst()).getEnabled()).isFalse();
@@ -88,15 +88,15 @@ class SwarmUnlockTest extends TestWithManager {
     }
 
     @Test
-    void showsNoKeyWhereNothingChanged() {
-        answerKey("MUREKEY-1-k");
-        answerAutolock(false);
+    void showsNoKeyIfNothingChanged() {
+        stubUnlockKey("MUREKEY-1-k");
+        stubAutolock(false);
         assertThat(mure("swarm", "update", "--autolock=true"))
                 .isEqualTo(new CliRun(ExitCode.OK, "Swarm updated.\n", ""));
     }
 
     @Test
-    void exchangesTheDataKey() throws IOException {
+    void rotatesTheDataKey() throws IOException {
         assertThat(mure("swarm", "update", "--rotate-data-key"))
                 .isEqualTo(new CliRun(ExitCode.OK, "Swarm updated.\n", ""));
         assertThat(RotateDataKeyRequest.parseFrom(manager.bodies("RotateDataKey").getFirst()).getRequest().getId())
@@ -104,7 +104,7 @@ class SwarmUnlockTest extends TestWithManager {
     }
 
     @Test
-    void anUpdateOfNothingIsWrongUsage() {
+    void updateWithoutFlagsIsAUsageError() {
         CliRun run = mure("swarm", "update");
         assertThat(run.exitCode()).isEqualTo(ExitCode.WRONG_USAGE);
         assertThat(run.err())

@@ -11,7 +11,7 @@ import java.util.Optional;
 /** A sample cluster with at least one service or node in each status group. */
 final class SampleCluster {
 
-    static final WatchClusterResponse WHOLE = parse(WatchClusterResponse.newBuilder(), """
+    static final WatchClusterResponse FULL_UPDATE = parse(WatchClusterResponse.newBuilder(), """
             whole: true clock_millis: 100000
             cluster {
               broken: 2 waiting: 1 rolling_out: 1 services: 5 desired_tasks: 51 running_tasks: 49 nodes: 2
@@ -71,16 +71,16 @@ final class SampleCluster {
 
     private SampleCluster() {}
 
-    static TopSnapshot sight(WatchClusterResponse... news) {
-        ClusterSnapshot picture = ClusterWatch.EMPTY.apply(WHOLE);
-        for (WatchClusterResponse each : news) {
-            picture = picture.apply(each);
+    static TopSnapshot snapshot(WatchClusterResponse... updates) {
+        ClusterSnapshot cluster = ClusterWatch.EMPTY.apply(FULL_UPDATE);
+        for (WatchClusterResponse update : updates) {
+            cluster = cluster.apply(update);
         }
-        TopSnapshot sight = TopSnapshot.of(picture, Duration.ZERO);
-        return sight.with(sight.details().withUsage(Optional.of(USAGE)));
+        TopSnapshot snapshot = TopSnapshot.of(cluster, Duration.ZERO);
+        return snapshot.with(snapshot.details().withUsage(Optional.of(USAGE)));
     }
 
-    static WatchClusterResponse news(String text) {
+    static WatchClusterResponse update(String text) {
         return parse(WatchClusterResponse.newBuilder(), text).build();
     }
 

@@ -24,32 +24,32 @@ class ScreenFrameTest {
             "\033[15~");
 
     /** Returns the view state after the key presses; empty if they quit the program. */
-    private static Optional<ViewState> after(TopSnapshot sight, String keys, int rows, int columns) {
+    private static Optional<ViewState> stateAfter(TopSnapshot snapshot, String keys, int rows, int columns) {
         Optional<ViewState> view = Optional.of(ViewState.INITIAL);
-        for (String word : keys.split(" ", -1)) {
-            for (KeyPress key : KeyPress.parse(KEYS.getOrDefault(word, word))) {
-                view = view.flatMap(before -> new ScreenFrame(sight, before, rows, columns).handleKey(key));
+        for (String keyName : keys.split(" ", -1)) {
+            for (KeyPress key : KeyPress.parse(KEYS.getOrDefault(keyName, keyName))) {
+                view = view.flatMap(before -> new ScreenFrame(snapshot, before, rows, columns).handleKey(key));
             }
         }
         return view;
     }
 
-    private static String screen(TopSnapshot sight, String keys, int rows, int columns) {
-        return text(new ScreenFrame(sight, after(sight, keys, rows, columns).orElseThrow(), rows, columns).lines());
+    private static String screen(TopSnapshot snapshot, String keys, int rows, int columns) {
+        return text(new ScreenFrame(snapshot, stateAfter(snapshot, keys, rows, columns).orElseThrow(), rows, columns).lines());
     }
 
     private static String text(List<StyledLine> lines) {
         return lines.stream().map(line -> line.print(false) + '\n').collect(Collectors.joining());
     }
 
-    private static String chosen(String screen) {
+    private static String selectedRow(String screen) {
         return screen.lines().filter(line -> line.startsWith("▌")).map(line -> line.split(" ", -1)[1]).findFirst()
                 .orElse("");
     }
 
     @Test
-    void whatNeedsSomebodyComesFirst() {
-        assertThat(screen(SampleCluster.sight(), "", 21, 120)).isEqualTo("""
+    void listsItemsThatNeedAttentionFirst() {
+        assertThat(screen(SampleCluster.snapshot(), "", 21, 120)).isEqualTo("""
                 2 things are broken, 1 is waiting for you.
                 49 of 51 tasks running, on 1 of 2 nodes. In use: 2.2 GiB, 1.30 CPU, excluding w4 (it is down).
 
@@ -75,8 +75,8 @@ class ScreenFrameTest {
     }
 
     @Test
-    void onANarrowScreenTheWordsStandBelowAndTheRestIsCounted() {
-        assertThat(screen(SampleCluster.sight(), "j", 12, 72)).isEqualTo("""
+    void narrowScreenShowsExplanationsBelowAndCountsHiddenLines() {
+        assertThat(screen(SampleCluster.snapshot(), "j", 12, 72)).isEqualTo("""
                 2 things are broken, 1 is waiting for you.
                 49 of 51 tasks running, on 1 of 2 nodes. In use: 2.2 GiB, 1.30 CPU,
                 excluding w4 (it is down).
@@ -93,8 +93,8 @@ class ScreenFrameTest {
     }
 
     @Test
-    void nodesAreOneLineEachTheWorstFirst() {
-        assertThat(screen(SampleCluster.sight(), "n", 10, 80)).isEqualTo("""
+    void listsNodesOnePerLineWorstFirst() {
+        assertThat(screen(SampleCluster.snapshot(), "n", 10, 80)).isEqualTo("""
                 2 things are broken, 1 is waiting for you.
                 49 of 51 tasks running, on 1 of 2 nodes. In use: 2.2 GiB, 1.30 CPU, excluding
                 w4 (it is down).
@@ -109,15 +109,15 @@ class ScreenFrameTest {
     }
 
     @Test
-    void anOpenedServiceHasItsTasksWithWhatTheyUse() {
-        TopSnapshot sight = SampleCluster.sight();
-        sight = sight.with(sight.details().withTasks(Optional.of(SampleCluster.parse(ListTasksResponse.newBuilder(), """
+    void serviceDetailsShowTasksWithTheirUsage() {
+        TopSnapshot snapshot = SampleCluster.snapshot();
+        snapshot = snapshot.with(snapshot.details().withTasks(Optional.of(SampleCluster.parse(ListTasksResponse.newBuilder(), """
                 tasks { task { id: "t10" slot: 10 } service_name: "web" node_name: "w1" cell: CELL_OLDER }
                 tasks { task { id: "t2" slot: 2 } service_name: "web" cell: CELL_WAITING }
                 tasks { task { id: "history" slot: 2 } service_name: "web" node_name: "w4" }
                 """).build())));
 
-        assertThat(screen(sight, "/web enter", 11, 100)).isEqualTo("""
+        assertThat(screen(snapshot, "/web enter", 11, 100)).isEqualTo("""
                 web  ■■◧□□  5/5
                 web:1.10.0, revision 2. In use: 2.2 GiB, 1.30 CPU, excluding w4 (it is down).
 
@@ -133,8 +133,8 @@ class ScreenFrameTest {
     }
 
     @Test
-    void anOpenedTroubleIsToldAsByExplain() {
-        assertThat(screen(SampleCluster.sight(), "j enter", 24, 100)).contains("""
+    void problemDetailsMatchTheExplainOutput() {
+        assertThat(screen(SampleCluster.snapshot(), "j enter", 24, 100)).contains("""
                 importer.1: task: non-zero exit (1); crash loop: 12 restarts in a row
                   | connecting
                   | 530 Login incorrect
@@ -167,42 +167,42 @@ class ScreenFrameTest {
             tab /1              | w1
             n j esc             | w4
             """)
-    void keysLeadToARowWhichIsSeen(String keys, String row) {
-        assertThat(chosen(screen(SampleCluster.sight(), keys, 12, 120))).isEqualTo(row);
+    void keysSelectAVisibleRow(String keys, String row) {
+        assertThat(selectedRow(screen(SampleCluster.snapshot(), keys, 12, 120))).isEqualTo(row);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"q", "ctrl-c", "enter q", "/web ctrl-c", "n q", "/web enter q"})
-    void keysLeadOut(String keys) {
-        assertThat(after(SampleCluster.sight(), keys, 24, 80)).isEmpty();
+    void quitKeysExit(String keys) {
+        assertThat(stateAfter(SampleCluster.snapshot(), keys, 24, 80)).isEmpty();
     }
 
     @Test
-    void anOpenedRowScrollsToItsEndAndNoFurther() {
-        assertThat(screen(SampleCluster.sight(), "j enter G j j k j", 7, 100)).contains("Loading tasks")
+    void detailsDoNotScrollPastTheEnd() {
+        assertThat(screen(SampleCluster.snapshot(), "j enter G j j k j", 7, 100)).contains("Loading tasks")
                 .doesNotContain("connecting");
     }
 
     @Test
-    void theChosenRowIsFollowedIntoAnotherGroupAndLeftWhenItIsGone() {
-        ViewState importer = after(SampleCluster.sight(), "j", 10, 120).orElseThrow();
-        ViewState opened = after(SampleCluster.sight(), "j enter", 10, 120).orElseThrow();
-        TopSnapshot mended = SampleCluster
-                .sight(SampleCluster.news("services { id: 'importer' name: 'importer' group: GROUP_RUNS }"));
-        TopSnapshot removed = SampleCluster.sight(SampleCluster.news("removed_service_ids: 'importer'"));
+    void selectionFollowsARowToAnotherGroupAndResetsOnRemoval() {
+        ViewState importerSelected = stateAfter(SampleCluster.snapshot(), "j", 10, 120).orElseThrow();
+        ViewState importerOpened = stateAfter(SampleCluster.snapshot(), "j enter", 10, 120).orElseThrow();
+        TopSnapshot recovered = SampleCluster
+                .snapshot(SampleCluster.update("services { id: 'importer' name: 'importer' group: GROUP_RUNS }"));
+        TopSnapshot removed = SampleCluster.snapshot(SampleCluster.update("removed_service_ids: 'importer'"));
 
-        assertThat(chosen(text(new ScreenFrame(mended, importer, 10, 120).lines()))).isEqualTo("importer");
-        assertThat(chosen(text(new ScreenFrame(removed, importer, 10, 120).lines()))).isEqualTo("w4");
-        assertThat(text(new ScreenFrame(removed, opened, 10, 120).lines())).startsWith("It was removed.");
+        assertThat(selectedRow(text(new ScreenFrame(recovered, importerSelected, 10, 120).lines()))).isEqualTo("importer");
+        assertThat(selectedRow(text(new ScreenFrame(removed, importerSelected, 10, 120).lines()))).isEqualTo("w4");
+        assertThat(text(new ScreenFrame(removed, importerOpened, 10, 120).lines())).startsWith("It was removed.");
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"", "G", "n", "j enter", "enter G", "/日本語"})
-    void everySizeIsFilledAndNeverExceeded(String keys) {
+    void fillsEveryScreenSizeWithoutOverflow(String keys) {
         for (int rows : new int[]{1, 2, 3, 5, 24, 100}) {
             for (int columns : new int[]{2, 3, 5, 10, 20, 40, 80, 300}) {
-                assertThat(new ScreenFrame(SampleCluster.sight(),
-                        after(SampleCluster.sight(), keys, rows, columns).orElseThrow(), rows,
+                assertThat(new ScreenFrame(SampleCluster.snapshot(),
+                        stateAfter(SampleCluster.snapshot(), keys, rows, columns).orElseThrow(), rows,
                         columns).lines()).hasSize(rows).allMatch(line -> line.width() < columns);
             }
         }
@@ -210,8 +210,8 @@ class ScreenFrameTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", "n", "enter", "/x enter", "n enter"})
-    void whatUsersWroteGivesTheTerminalNoOrders(String keys) {
-        TopSnapshot sight = SampleCluster.sight(SampleCluster.news("""
+    void sanitizesControlCharactersInUserInput(String keys) {
+        TopSnapshot snapshot = SampleCluster.snapshot(SampleCluster.update("""
                 whole: true stale: true staleness { reason: EVIL }
                 cluster { managers { name: EVIL } explanations { summary: EVIL details: EVIL } }
                 nodes { id: "n" name: EVIL agent: true group: GROUP_WAITS explanation { summary: EVIL step: EVIL } }
@@ -221,15 +221,15 @@ class ScreenFrameTest {
                 }
                 """.replace("EVIL", "'x\\033]0;title\\007\\r\\n\\302\\2332J\\342\\200\\256'")));
 
-        assertThat(new ScreenFrame(sight, after(sight, keys, 40, 200).orElseThrow(), 40, 200).lines())
+        assertThat(new ScreenFrame(snapshot, stateAfter(snapshot, keys, 40, 200).orElseThrow(), 40, 200).lines())
                 .extracting(line -> line.print(true).replaceAll("\033\\[[0-9;]*m", ""))
                 .anyMatch(line -> line.contains("x?]0;title?  ?2J?"))
                 .noneMatch(line -> line.matches("(?s).*[\\p{Cc}\\p{Cf}].*"));
     }
 
     @Test
-    void aLostManagerIsMentionedAfterTwoSecondsAndNoLongerWhenOneAnswers() {
-        TopSnapshot lost = SampleCluster.sight().at(Duration.ofSeconds(1)).withLostManager("");
+    void warnsOfALostManagerAfterTwoSecondsUntilReconnected() {
+        TopSnapshot lost = SampleCluster.snapshot().at(Duration.ofSeconds(1)).withLostManager("");
         TopSnapshot later =
                 lost.withLostManager("this manager is locked").at(Duration.ofSeconds(3)).withLostManager("");
 
@@ -242,12 +242,12 @@ class ScreenFrameTest {
     }
 
     @Test
-    void soIsALostLeader() {
+    void warnsOfALostLeaderAfterTwoSeconds() {
         ClusterSnapshot stale =
-                SampleCluster.sight(
-                        SampleCluster.news("stale: true staleness { reason: '2 of 3 managers are unreachable' }"))
+                SampleCluster.snapshot(
+                        SampleCluster.update("stale: true staleness { reason: '2 of 3 managers are unreachable' }"))
                         .cluster();
-        TopSnapshot first = SampleCluster.sight().withUpdate(stale);
+        TopSnapshot first = SampleCluster.snapshot().withUpdate(stale);
 
         assertThat(first.stalenessWarning()).isEmpty();
         assertThat(first.at(Duration.ofSeconds(2)).withUpdate(stale).stalenessWarning())
@@ -264,7 +264,7 @@ class ScreenFrameTest {
             services: 8                | All 8 services are running.
             nodes: 1                   | No services yet.
             """)
-    void theHeadingIsASentence(String cluster, String heading) {
+    void headingSummarizesTheCluster(String cluster, String heading) {
         assertThat(TopText.heading(SampleCluster.parse(ClusterSummary.newBuilder(), cluster).build()))
                 .isEqualTo(heading);
     }
@@ -275,14 +275,14 @@ class ScreenFrameTest {
             runs: 50 older: 49 starting: 1 | ██████▄░░░░░
             waiting: 25                    | ◌◌◌◌◌◌◌◌◌◌◌◌
             """)
-    void manyCellsAreABarInWhichNoKindVanishes(String cells, String bar) {
+    void manyCellsCollapseIntoABarThatShowsEveryKind(String cells, String bar) {
         assertThat(TaskGlyphs.of(SampleCluster.parse(Cells.newBuilder(), cells).build(), 24).print(false))
                 .isEqualTo(bar);
     }
 
     @ParameterizedTest
     @CsvSource({"abcdef, 6, abcdef", "abcdef, 5, abcd…", "日本語です, 6, 日本…", "a🚀b🚀c, 4, a🚀…", "abc, 0, ''"})
-    void linesAreCutByColumns(String text, int width, String cut) {
-        assertThat(StyledLine.of(text).truncate(width).print(false)).isEqualTo(cut);
+    void truncatesLinesByDisplayWidth(String text, int width, String truncated) {
+        assertThat(StyledLine.of(text).truncate(width).print(false)).isEqualTo(truncated);
     }
 }

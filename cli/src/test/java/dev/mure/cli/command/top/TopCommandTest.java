@@ -19,19 +19,19 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Tests {@code mure top} without a real terminal; {@code TopIT} uses one. */
 class TopCommandTest extends TestWithManager {
 
-    private static final String OLDER = "{\"error\":{\"code\":\"unimplemented\"}}";
+    private static final String UNIMPLEMENTED_ERROR = "{\"error\":{\"code\":\"unimplemented\"}}";
 
     @BeforeEach
-    void isThere() {
-        manager.answer("GetCluster", GetClusterResponse.getDefaultInstance());
+    void stubGetCluster() {
+        manager.respond("GetCluster", GetClusterResponse.getDefaultInstance());
     }
 
     @Test
-    void printsTheWholePictureOnceAndWithoutColours() {
-        manager.answer("WatchCluster",
-                StubHttpManager.openStream(List.of(SampleCluster.WHOLE.toBuilder().setMore(true).build(),
-                        SampleCluster.news("services { id: 'z' name: 'zebra' group: GROUP_RUNS }"))));
-        manager.answer("GetUsage", SampleCluster.USAGE);
+    void printsTheFullOverviewOnceWithoutColours() {
+        manager.respond("WatchCluster",
+                StubHttpManager.openStream(List.of(SampleCluster.FULL_UPDATE.toBuilder().setMore(true).build(),
+                        SampleCluster.update("services { id: 'z' name: 'zebra' group: GROUP_RUNS }"))));
+        manager.respond("GetUsage", SampleCluster.USAGE);
 
         CliRun run = mure("top");
 
@@ -44,7 +44,7 @@ class TopCommandTest extends TestWithManager {
     @ParameterizedTest
     @CsvSource({"NO_COLOR, 1, false", "TERM, dumb, false", "NO_COLOR, '', true"})
     void coloursCanBeTurnedOff(String variable, String value, boolean coloured) {
-        manager.answer("WatchCluster", StubHttpManager.openStream(List.of(SampleCluster.WHOLE))).answer("GetUsage",
+        manager.respond("WatchCluster", StubHttpManager.openStream(List.of(SampleCluster.FULL_UPDATE))).respond("GetUsage",
                 SampleCluster.USAGE);
 
         CliRun run = CliRun.onTerminal(Map.of("MURE_HOST", manager.address(), variable, value), 100, "top", "--once");
@@ -54,11 +54,11 @@ class TopCommandTest extends TestWithManager {
     }
 
     @Test
-    void goesPastAnOlderManagerAndDoesWithoutWhatTasksUse() throws IOException {
-        manager.answer("WatchCluster", StubHttpManager.stream(List.of(), OLDER));
+    void skipsAnOlderManagerAndWorksWithoutUsageData() throws IOException {
+        manager.respond("WatchCluster", StubHttpManager.stream(List.of(), UNIMPLEMENTED_ERROR));
         try (StubHttpManager newer = StubHttpManager.onUnixSocket(directory.resolve("newer.sock"))) {
-            newer.answer("WatchCluster", StubHttpManager.openStream(List.of(SampleCluster.WHOLE)))
-                    .refuse("GetUsage", 501, "unimplemented", "no such method");
+            newer.respond("WatchCluster", StubHttpManager.openStream(List.of(SampleCluster.FULL_UPDATE)))
+                    .reject("GetUsage", 501, "unimplemented", "no such method");
 
             CliRun run =
                     CliRun.of(Map.of("MURE_HOST", manager.address() + ',' + newer.address()), new FakeTime(), "top");
@@ -68,8 +68,8 @@ class TopCommandTest extends TestWithManager {
     }
 
     @Test
-    void saysWhenAllManagersAreOlder() {
-        manager.answer("WatchCluster", StubHttpManager.stream(List.of(), OLDER));
+    void failsIfAllManagersAreTooOld() {
+        manager.respond("WatchCluster", StubHttpManager.stream(List.of(), UNIMPLEMENTED_ERROR));
 
         CliRun run = mure("top");
 

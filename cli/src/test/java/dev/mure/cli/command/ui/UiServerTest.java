@@ -32,14 +32,14 @@ class UiServerTest extends TestWithManager {
     private static final String STREAM = "HTTP/1.1 200 OK\r\nContent-Type: application/connect+json\r\n\r\n" + MESSAGE;
 
     private UiServer server;
-    private String withKey;
+    private String headersWithKey;
 
     @BeforeEach
     void start() throws IOException {
         List<Endpoint> managers = List.of(new Endpoint.UnixSocket(directory.resolve("dead.sock")),
                 new Endpoint.UnixSocket(directory.resolve("mure.sock")));
         server = UiServer.start(0, new ControlClient(managers, new FakeTime()), "shop", List.of("--context", "shop"));
-        withKey = headersFor(server.address());
+        headersWithKey = headersFor(server.address());
     }
 
     @AfterEach
@@ -51,21 +51,21 @@ class UiServerTest extends TestWithManager {
         return "Host: 127.0.0.1\r\nMure-Key: " + address.substring(address.indexOf("#key=") + 5);
     }
 
-    private Socket send(String line, String headers, String body) throws IOException {
+    private Socket send(String requestLine, String headers, String body) throws IOException {
         Socket socket = new Socket(InetAddress.ofLiteral("127.0.0.1"), server.port());
         socket.setSoTimeout(30_000);
-        socket.getOutputStream().write((line + " HTTP/1.1\r\n" + headers + "\r\nConnection: close\r\nContent-Length: "
+        socket.getOutputStream().write((requestLine + " HTTP/1.1\r\n" + headers + "\r\nConnection: close\r\nContent-Length: "
                 + body.length() + "\r\n\r\n" + body).getBytes(ISO_8859_1));
         return socket;
     }
 
-    private String ask(String line, String headers, String body) throws IOException {
-        try (Socket socket = send(line, headers, body)) {
+    private String exchange(String requestLine, String headers, String body) throws IOException {
+        try (Socket socket = send(requestLine, headers, body)) {
             return new String(socket.getInputStream().readAllBytes(), ISO_8859_1);
         }
     }
 
-    private static StubHttpManager.Answer saying(String text) {
+    private static StubHttpManager.Response rawResponse(String text) {
         return (out, _) -> out.write(text.getBytes(ISO_8859_1));
     }
 
@@ -74,37 +74,37 @@ class UiServerTest extends TestWithManager {
         "/, mure.example, 403", "/, 127.0.0.1.mure.example, 403", "/../Ui.class, localhost, 404",
         "/%2e%2e/htm/LICENSE, localhost, 404", "/nothing.js, localhost, 404",
         "/mure.v1.Control/ListServices, localhost, 404"})
-    void hasItsFilesAtItsOwnNames(String path, String host, int status) throws IOException {
-        assertThat(ask("GET " + path, "Host: " + host, "")).startsWith("HTTP/1.1 " + status)
+    void servesOnlyItsOwnFilesAndOnlyForLoopbackHosts(String path, String host, int status) throws IOException {
+        assertThat(exchange("GET " + path, "Host: " + host, "")).startsWith("HTTP/1.1 " + status)
                 .containsIgnoringCase(
                         "Content-Security-Policy: default-src 'none'; script-src 'self'; style-src 'self';");
     }
 
     @Test
-    void passesNothingOnWithoutTheKey() throws IOException {
-        assertThat(ask(LIST, "Host: 127.0.0.1", "{}")).startsWith("HTTP/1.1 401");
-        assertThat(ask(LIST, withKey + "0", "{}")).startsWith("HTTP/1.1 401");
-        assertThat(ask(LIST, headersFor(server.oneTimeAddress()), "{}")).startsWith("HTTP/1.1 401");
-        assertThat(ask("POST /shell/start?id=1&task=web&word=sh&rows=9&columns=9", "Host: 127.0.0.1", ""))
+    void forwardsNothingWithoutTheKey() throws IOException {
+        assertThat(exchange(LIST, "Host: 127.0.0.1", "{}")).startsWith("HTTP/1.1 401");
+        assertThat(exchange(LIST, headersWithKey + "0", "{}")).startsWith("HTTP/1.1 401");
+        assertThat(exchange(LIST, headersFor(server.oneTimeAddress()), "{}")).startsWith("HTTP/1.1 401");
+        assertThat(exchange("POST /shell/start?id=1&task=web&word=sh&rows=9&columns=9", "Host: 127.0.0.1", ""))
                 .startsWith("HTTP/1.1 401");
-        assertThat(ask(LIST, withKey.replace("127.0.0.1", "mure.example"), "{}")).startsWith("HTTP/1.1 403");
+        assertThat(exchange(LIST, headersWithKey.replace("127.0.0.1", "mure.example"), "{}")).startsWith("HTTP/1.1 403");
         assertThat(manager.requests()).isEmpty();
     }
 
     @Test
-    void theAddressOnABrowsersCommandLineIsGoodOnce() throws IOException {
-        String once = headersFor(server.oneTimeAddress());
-        assertThat(ask("POST /session", once, "")).endsWith("{\"key\":\"" + server.address().replaceAll(".*=", "")
+    void oneTimeAddressIsValidOnlyOnce() throws IOException {
+        String oneTimeHeaders = headersFor(server.oneTimeAddress());
+        assertThat(exchange("POST /session", oneTimeHeaders, "")).endsWith("{\"key\":\"" + server.address().replaceAll(".*=", "")
                 + "\",\"context\":\"shop\",\"flags\":[\"--context\",\"shop\"]}");
-        assertThat(ask("POST /session", once, "")).startsWith("HTTP/1.1 401");
-        assertThat(ask("POST /session", withKey, "")).startsWith("HTTP/1.1 200");
+        assertThat(exchange("POST /session", oneTimeHeaders, "")).startsWith("HTTP/1.1 401");
+        assertThat(exchange("POST /session", headersWithKey, "")).startsWith("HTTP/1.1 200");
     }
 
     @Test
-    void passesOnTheBodyAloneToAManagerThatAnswers() throws IOException {
-        manager.answer("ListServices",
-                saying("HTTP/1.1 200 OK\r\nContent-Type: application/json\r\n\r\n{\"index\":\"7\"}"));
-        assertThat(ask(LIST, withKey + "\r\nOrigin: http://127.0.0.1\r\nCookie: a=b", "{\"names\":[\"web\"]}"))
+    void forwardsOnlyTheBodyToAReachableManager() throws IOException {
+        manager.respond("ListServices",
+                rawResponse("HTTP/1.1 200 OK\r\nContent-Type: application/json\r\n\r\n{\"index\":\"7\"}"));
+        assertThat(exchange(LIST, headersWithKey + "\r\nOrigin: http://127.0.0.1\r\nCookie: a=b", "{\"names\":[\"web\"]}"))
                 .startsWith("HTTP/1.1 200").endsWith("{\"index\":\"7\"}");
         StubHttpManager.Request request = manager.requests().getFirst();
         assertThat(request.body().toStringUtf8()).isEqualTo("{\"names\":[\"web\"]}");
@@ -113,40 +113,40 @@ class UiServerTest extends TestWithManager {
     }
 
     @Test
-    void tellsWhatALivingManagerSaidAndNotThatAnotherIsDead() throws IOException {
-        manager.answer("ListServices", StubHttpManager.quorumLost("2 of 3 managers are unreachable"));
-        manager.answer("WatchEvents", StubHttpManager.quorumLost("2 of 3 managers are unreachable"));
-        String said = "{\"code\":\"unavailable\",\"message\":\"2 of 3 managers are unreachable\"}";
-        assertThat(ask(LIST, withKey, "{}")).startsWith("HTTP/1.1 503").endsWith(said);
-        assertThat(ask(WATCH, withKey, MESSAGE)).endsWith(said);
-        assertThat(ask(WATCH + "?elsewhere=yes", withKey, MESSAGE)).endsWith(said);
+    void prefersALiveManagersErrorToAConnectionFailure() throws IOException {
+        manager.respond("ListServices", StubHttpManager.quorumLost("2 of 3 managers are unreachable"));
+        manager.respond("WatchEvents", StubHttpManager.quorumLost("2 of 3 managers are unreachable"));
+        String errorBody = "{\"code\":\"unavailable\",\"message\":\"2 of 3 managers are unreachable\"}";
+        assertThat(exchange(LIST, headersWithKey, "{}")).startsWith("HTTP/1.1 503").endsWith(errorBody);
+        assertThat(exchange(WATCH, headersWithKey, MESSAGE)).endsWith(errorBody);
+        assertThat(exchange(WATCH + "?elsewhere=yes", headersWithKey, MESSAGE)).endsWith(errorBody);
     }
 
     @Test
-    void endsAStreamThatBrokeWithAnError() throws IOException {
-        manager.answer("WatchEvents", saying(STREAM));
-        assertThat(ask(WATCH, withKey, MESSAGE)).containsSubsequence(MESSAGE, "{\"error\":{\"code\":\"unavailable\"");
+    void endsABrokenStreamWithAnError() throws IOException {
+        manager.respond("WatchEvents", rawResponse(STREAM));
+        assertThat(exchange(WATCH, headersWithKey, MESSAGE)).containsSubsequence(MESSAGE, "{\"error\":{\"code\":\"unavailable\"");
     }
 
     @Test
-    void endsASilentStreamWhenTheBrowserHasGone() throws Exception {
-        CountDownLatch ended = new CountDownLatch(1);
-        manager.answer("WatchEvents", (out, in) -> {
-            saying(STREAM).send(out, in);
+    void closesAnIdleStreamWhenTheBrowserDisconnects() throws Exception {
+        CountDownLatch closed = new CountDownLatch(1);
+        manager.respond("WatchEvents", (out, in) -> {
+            rawResponse(STREAM).send(out, in);
             out.flush();
             if (in.read() < 0) {
-                ended.countDown();
+                closed.countDown();
             }
         });
-        try (Socket socket = send(WATCH, withKey, MESSAGE)) {
+        try (Socket socket = send(WATCH, headersWithKey, MESSAGE)) {
             assertThat(socket.getInputStream().read()).isPositive();
         }
-        assertThat(ended.await(30, TimeUnit.SECONDS)).isTrue();
+        assertThat(closed.await(30, TimeUnit.SECONDS)).isTrue();
     }
 
     @Test
-    void saysThatItsPortIsTaken() {
-        manager.answer("GetSwarmStatus", GetSwarmStatusResponse.getDefaultInstance());
+    void reportsThatItsPortIsInUse() {
+        manager.respond("GetSwarmStatus", GetSwarmStatusResponse.getDefaultInstance());
         CliRun run = mure("ui", "--no-open", "--port", Integer.toString(server.port()));
         assertThat(run.exitCode()).isEqualTo(ExitCode.FAILURE);
         assertThat(run.err()).contains("can't listen on 127.0.0.1:" + server.port(), "--port").hasLineCount(1);

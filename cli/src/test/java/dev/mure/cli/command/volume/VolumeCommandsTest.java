@@ -35,7 +35,7 @@ class VolumeCommandsTest {
     @BeforeEach
     void start() throws IOException {
         manager = StubHttpManager.onTcp();
-        manager.answer("ListVolumes", ListVolumesResponse.newBuilder()
+        manager.respond("ListVolumes", ListVolumesResponse.newBuilder()
                 .addVolumes(volume("dbdata").addNodes(READY).addNodes(DOWN))
                 .addVolumes(volume("old").addNodes(DELETING))
                 .build());
@@ -68,13 +68,13 @@ class VolumeCommandsTest {
     @CsvSource(delimiter = '|', value = {"-q | dbdata,old", "-q -f dangling=true | old", "-q -f node=n2 | dbdata",
         "-q -f label=for=old | old", "-q -f name=bda | dbdata", "-q -f driver=nfs | ''",
         "-f node=n2 --format {{.Name}}@{{.Node}} | dbdata@n2"})
-    void showsOnlyWhatIsAskedFor(String flags, String lines) {
+    void appliesFiltersAndFormat(String flags, String lines) {
         assertThat(CliRun.of(manager, ("volume ls " + flags).split(" ")).out().strip().replace("\n", ","))
                 .isEqualTo(lines);
     }
 
     @Test
-    void inspectsAsDockerDoes() {
+    void inspectsInDockersFormat() {
         CliRun run = CliRun.of(manager, "volume", "inspect", "dbdata", "none", "--format", "json");
         assertThat(run.out()).isEqualTo("[{\"CreatedAt\":\"2023-11-14T22:13:20Z\",\"Driver\":\"local\","
                 + "\"Labels\":{\"for\":\"dbdata\"},\"Name\":\"dbdata\",\"Options\":{},\"Scope\":\"local\",\"Nodes\":["
@@ -86,24 +86,24 @@ class VolumeCommandsTest {
     }
 
     @Test
-    void namesTheNodesThatDeleteItLater() {
-        manager.answer("RemoveVolume", RemoveVolumeResponse.newBuilder().addAwaitedNodes("n2").build());
+    void removeListsNodesWhereDeletionIsPending() {
+        manager.respond("RemoveVolume", RemoveVolumeResponse.newBuilder().addAwaitedNodes("n2").build());
         assertThat(CliRun.of(manager, "volume", "rm", "dbdata"))
                 .isEqualTo(
                         new CliRun(ExitCode.OK, "dbdata\n", "mure: dbdata remains on n2 (down), and will be deleted once the node is back\n"));
     }
 
     @Test
-    void forceTakesAMissingOneForRemoved() {
-        manager.refuse("RemoveVolume", 404, "not_found", "no such volume: x");
+    void forcedRemoveIgnoresAMissingVolume() {
+        manager.reject("RemoveVolume", 404, "not_found", "no such volume: x");
         assertThat(CliRun.of(manager, "volume", "rm", "x"))
                 .isEqualTo(new CliRun(ExitCode.FAILURE, "", "mure: no such volume: x\n"));
         assertThat(CliRun.of(manager, "volume", "rm", "-f", "x")).isEqualTo(new CliRun(ExitCode.OK, "", ""));
     }
 
     @Test
-    void releases() {
-        manager.answer("ReleaseVolume", ReleaseVolumeResponse.getDefaultInstance());
+    void releasesAVolume() {
+        manager.respond("ReleaseVolume", ReleaseVolumeResponse.getDefaultInstance());
         assertThat(CliRun.of(manager, "volume", "release", "dbdata"))
                 .isEqualTo(new CliRun(ExitCode.OK, "dbdata\n", ""));
     }

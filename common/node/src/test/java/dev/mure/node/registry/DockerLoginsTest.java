@@ -25,7 +25,7 @@ class DockerLoginsTest {
     private static final String HOST = "127.0.0.1:5000";
     /** Base64 of {@code me:pass}. */
     private static final String AUTH = "bWU6cGFzcw==";
-    private static final StoredLogin ME = new StoredLogin("me", "pass", "");
+    private static final StoredLogin LOGIN = new StoredLogin("me", "pass", "");
 
     @TempDir
     private Path directory;
@@ -33,29 +33,29 @@ class DockerLoginsTest {
 
     @BeforeEach
     void open() {
-        logins = with("", Duration.ofSeconds(30));
+        logins = createLogins("", Duration.ofSeconds(30));
     }
 
-    private DockerLogins with(String variable, Duration helperLimit) {
-        return new DockerLogins(directory, variable,
+    private DockerLogins createLogins(String authConfig, Duration helperTimeout) {
+        return new DockerLogins(directory, authConfig,
                 Map.of("HOME", "/home/me", "PATH", "/nonexistent:" + directory + ":" + System.getenv("PATH")),
-                helperLimit);
+                helperTimeout);
     }
 
-    static Stream<Arguments> files() {
+    static Stream<Arguments> configFiles() {
         return Stream.of(
                 Arguments.of("nothing", "", Optional.empty()),
                 Arguments.of("no logins", "{}", Optional.empty()),
                 Arguments.of("another's", "{'auths': {'127.0.0.1:5001': {'auth': '" + AUTH + "'}}}", Optional.empty()),
-                Arguments.of("a login", "{'auths': {'127.0.0.1:5000': {'auth': '" + AUTH + "'}}}", Optional.of(ME)),
+                Arguments.of("a login", "{'auths': {'127.0.0.1:5000': {'auth': '" + AUTH + "'}}}", Optional.of(LOGIN)),
                 Arguments.of("beside other things",
                         "{'HttpHeaders': {'A': ['b']}, 'auths': {'127.0.0.1:5000': {'email': null, 'auth': '" + AUTH
                                 + "'}}, 'proxies': {'default': {}}}",
-                        Optional.of(ME)),
+                        Optional.of(LOGIN)),
                 Arguments.of("an old client's", "{'auths': {'http://127.0.0.1:5000/v1/': {'auth': '" + AUTH + "'}}}",
-                        Optional.of(ME)),
+                        Optional.of(LOGIN)),
                 Arguments.of("in clear", "{'auths': {'127.0.0.1:5000': {'username': 'me', 'password': 'pass'}}}",
-                        Optional.of(ME)),
+                        Optional.of(LOGIN)),
                 Arguments.of("a token", "{'auths': {'127.0.0.1:5000': {'identitytoken': 'abc'}}}",
                         Optional.of(new StoredLogin("", "", "abc"))),
                 // "me:a:b": the second colon is part of the password.
@@ -65,36 +65,36 @@ class DockerLoginsTest {
                 Arguments.of("logged out", "{'auths': null}", Optional.empty()),
                 Arguments.of("a helper that is gone",
                         "{'credsStore': 'gone', 'auths': {'127.0.0.1:5000': {'auth': '" + AUTH + "'}}}",
-                        Optional.of(ME)));
+                        Optional.of(LOGIN)));
     }
 
     @ParameterizedTest(name = "{0}")
-    @MethodSource("files")
-    void findsWhatTheFileHas(String name, String file, Optional<StoredLogin> login) throws Exception {
-        save(file);
+    @MethodSource("configFiles")
+    void findsTheLoginInTheConfigFile(String name, String file, Optional<StoredLogin> login) throws Exception {
+        writeConfig(file);
         assertThat(logins.find(HOST)).isEqualTo(login);
     }
 
     @Test
-    void knowsNobodyWithoutAFile() throws Exception {
+    void findsNoLoginWithoutAFile() throws Exception {
         assertThat(logins.find(HOST)).isEmpty();
     }
 
     @Test
-    void readsWhatEditorsSave() throws Exception {
+    void readsFilesWithAByteOrderMark() throws Exception {
         String text = "{\r\n\"auths\": {\"" + HOST + "\": {\"auth\": \"" + AUTH + "\"}}}\r\n";
         Files.write(directory.resolve("config.json"), ("\uFEFF" + text).getBytes(StandardCharsets.UTF_8));
-        assertThat(logins.find(HOST)).contains(ME);
+        assertThat(logins.find(HOST)).contains(LOGIN);
         Files.write(directory.resolve("config.json"), ("\uFEFF" + text).getBytes(StandardCharsets.UTF_16LE));
-        assertThat(logins.find(HOST)).contains(ME);
+        assertThat(logins.find(HOST)).contains(LOGIN);
     }
 
     @Test
-    void readsTheFileAnewEachTime() throws Exception {
-        save("{}");
+    void rereadsTheFileOnEveryLookup() throws Exception {
+        writeConfig("{}");
         assertThat(logins.find(HOST)).isEmpty();
-        save("{'auths': {'127.0.0.1:5000': {'auth': '" + AUTH + "'}}}");
-        assertThat(logins.find(HOST)).contains(ME);
+        writeConfig("{'auths': {'127.0.0.1:5000': {'auth': '" + AUTH + "'}}}");
+        assertThat(logins.find(HOST)).contains(LOGIN);
     }
 
     @ParameterizedTest
@@ -106,8 +106,8 @@ class DockerLoginsTest {
             {'credsStore': 'gone'} | docker-credential-gone is not installed: install it
             {'credHelpers': {'127.0.0.1:5000': 'gone'}} | docker-credential-gone is not installed: install it
             """)
-    void saysWhatIsWrongWithAFile(String file, String expected) throws IOException {
-        save(file);
+    void reportsAnInvalidFileWithoutLeakingSecrets(String file, String expected) throws IOException {
+        writeConfig(file);
         assertThatIOException().isThrownBy(() -> logins.find(HOST))
                 .withMessageStartingWith(directory.resolve("config.json") + ": ")
                 .withMessageContaining(expected)
@@ -116,27 +116,27 @@ class DockerLoginsTest {
     }
 
     @Test
-    void asksTheRegistrysOwnHelperBeforeTheOneForAll() throws Exception {
-        helper("own", "read host; test \"$1 $host\" = \"get 127.0.0.1:5000\" &&"
+    void prefersTheRegistrysHelperToTheDefaultStore() throws Exception {
+        installHelper("own", "read host; test \"$1 $host\" = \"get 127.0.0.1:5000\" &&"
                 + " echo '{\"ServerURL\":\"x\",\"Username\":\"me\",\"Secret\":\"pass\"}'");
-        helper("all", "echo '{\"Username\":\"<token>\",\"Secret\":\"abc\"}'");
-        save("{'credsStore': 'all', 'credHelpers': {'127.0.0.1:5000': 'own'}}");
-        assertThat(logins.find(HOST)).contains(ME);
+        installHelper("all", "echo '{\"Username\":\"<token>\",\"Secret\":\"abc\"}'");
+        writeConfig("{'credsStore': 'all', 'credHelpers': {'127.0.0.1:5000': 'own'}}");
+        assertThat(logins.find(HOST)).contains(LOGIN);
         assertThat(logins.find("127.0.0.1:5001")).contains(new StoredLogin("", "", "abc"));
     }
 
     @Test
-    void asksForDockerHubUnderItsOldName() throws Exception {
-        helper("all", "read host; echo \"{\\\"Username\\\":\\\"$host\\\",\\\"Secret\\\":\\\"pass\\\"}\"");
-        save("{'credsStore': 'all'}");
+    void queriesDockerHubByItsLegacyUrl() throws Exception {
+        installHelper("all", "read host; echo \"{\\\"Username\\\":\\\"$host\\\",\\\"Secret\\\":\\\"pass\\\"}\"");
+        writeConfig("{'credsStore': 'all'}");
         assertThat(logins.find(RegistryName.of("web:1")))
                 .contains(new StoredLogin("https://index.docker.io/v1/", "pass", ""));
     }
 
     @Test
     void aHelperMayHaveNoLogin() throws Exception {
-        helper("all", "echo credentials not found in native keychain; exit 1");
-        save("{'credsStore': 'all', 'auths': {'127.0.0.1:5000': {}}}");
+        installHelper("all", "echo credentials not found in native keychain; exit 1");
+        writeConfig("{'credsStore': 'all', 'auths': {'127.0.0.1:5000': {}}}");
         assertThat(logins.find(HOST)).isEmpty();
     }
 
@@ -145,32 +145,32 @@ class DockerLoginsTest {
             echo locked; exit 1 | docker-credential-all failed: it says: locked
             echo secret         | docker-credential-all failed: its response is not JSON
             """)
-    void saysWhichHelperFailed(String script, String expected) throws Exception {
-        helper("all", script);
-        save("{'credsStore': 'all'}");
+    void reportsWhichHelperFailed(String script, String expected) throws Exception {
+        installHelper("all", script);
+        writeConfig("{'credsStore': 'all'}");
         assertThatIOException().isThrownBy(() -> logins.find(HOST)).withMessageContaining(expected)
                 .satisfies(failure -> assertThat(failure.getMessage()).doesNotContain("secret"));
     }
 
     /** Matches the behaviour of the Docker CLI. */
     @Test
-    void whatAHelperDoesNotGiveTheFileMay() throws Exception {
-        helper("all", "echo locked; exit 1");
-        save("{'credsStore': 'all', 'auths': {'127.0.0.1:5000': {'auth': '" + AUTH + "'}}}");
-        assertThat(logins.find(HOST)).contains(ME);
+    void fallsBackToTheFileWhenTheHelperFails() throws Exception {
+        installHelper("all", "echo locked; exit 1");
+        writeConfig("{'credsStore': 'all', 'auths': {'127.0.0.1:5000': {'auth': '" + AUTH + "'}}}");
+        assertThat(logins.find(HOST)).contains(LOGIN);
     }
 
     @Test
-    void aVariableWithLoginsGoesFirst() throws Exception {
-        save("{'auths': {'127.0.0.1:5000': {'username': 'other', 'password': 'x'}, '127.0.0.1:5001': {'auth': '" + AUTH
+    void authConfigVariableTakesPrecedence() throws Exception {
+        writeConfig("{'auths': {'127.0.0.1:5000': {'username': 'other', 'password': 'x'}, '127.0.0.1:5001': {'auth': '" + AUTH
                 + "'}}}");
         DockerLogins both =
-                with("{\"auths\": {\"127.0.0.1:5000\": {\"auth\": \"" + AUTH + "\"}}}", Duration.ofSeconds(30));
-        assertThat(both.find(HOST)).contains(ME);
-        assertThat(both.find("127.0.0.1:5001")).contains(ME);
+                createLogins("{\"auths\": {\"127.0.0.1:5000\": {\"auth\": \"" + AUTH + "\"}}}", Duration.ofSeconds(30));
+        assertThat(both.find(HOST)).contains(LOGIN);
+        assertThat(both.find("127.0.0.1:5001")).contains(LOGIN);
         assertThat(both.find("127.0.0.1:5002")).isEmpty();
-        DockerLogins broken = with("{", Duration.ofSeconds(30));
-        assertThat(broken.find("127.0.0.1:5001")).contains(ME);
+        DockerLogins broken = createLogins("{", Duration.ofSeconds(30));
+        assertThat(broken.find("127.0.0.1:5001")).contains(LOGIN);
         assertThatIOException().isThrownBy(() -> broken.find("127.0.0.1:5002"))
                 .withMessageStartingWith("$DOCKER_AUTH_CONFIG: it is not a valid Docker config file");
     }
@@ -180,37 +180,37 @@ class DockerLoginsTest {
      * neither a home directory nor a usable path.
      */
     @Test
-    void aHelperHasAHomeAndAPathAlsoInAService() throws Exception {
-        helper("all", "test \"$HOME\" = '" + System.getProperty("user.home") + "' && command -v ls >&2"
+    void helperGetsHomeAndPathWhenRunAsAService() throws Exception {
+        installHelper("all", "test \"$HOME\" = '" + System.getProperty("user.home") + "' && command -v ls >&2"
                 + " && echo \"{\\\"Username\\\":\\\"me\\\",\\\"Secret\\\":\\\"pass\\\"}\"");
-        save("{'credsStore': 'all'}");
-        DockerLogins ofService =
+        writeConfig("{'credsStore': 'all'}");
+        DockerLogins serviceLogins =
                 DockerLogins.of(Map.of("DOCKER_CONFIG", directory.toString(), "PATH", directory.toString()));
-        assertThat(ofService.find(HOST)).contains(ME);
+        assertThat(serviceLogins.find(HOST)).contains(LOGIN);
     }
 
     @Test
-    void doesNotWaitForAHelperForEver() throws Exception {
-        helper("all", "exec sleep 600");
-        save("{'credsStore': 'all'}");
-        DockerLogins impatient = with("", Duration.ofMillis(50));
-        assertThatIOException().isThrownBy(() -> impatient.find(HOST))
+    void timesOutAHangingHelper() throws Exception {
+        installHelper("all", "exec sleep 600");
+        writeConfig("{'credsStore': 'all'}");
+        DockerLogins shortTimeout = createLogins("", Duration.ofMillis(50));
+        assertThatIOException().isThrownBy(() -> shortTimeout.find(HOST))
                 .withMessageContaining("docker-credential-all failed: no response within");
     }
 
     @Test
-    void theDirectoryIsThatOfTheUsersEnvironment() throws Exception {
+    void locatesTheConfigDirectoryFromTheEnvironment() throws Exception {
         Path home = Files.createDirectories(directory.resolve("home/.docker"));
         Files.writeString(home.resolve("config.json"), "{\"auths\":{\"" + HOST + "\":{\"auth\":\"" + AUTH + "\"}}}");
-        save("{}");
-        assertThat(DockerLogins.of(Map.of("HOME", directory.resolve("home").toString())).find(HOST)).contains(ME);
+        writeConfig("{}");
+        assertThat(DockerLogins.of(Map.of("HOME", directory.resolve("home").toString())).find(HOST)).contains(LOGIN);
         assertThat(DockerLogins.of(Map.of("HOME", directory.resolve("home").toString(), "DOCKER_CONFIG",
                 directory.toString())).find(HOST)).isEmpty();
     }
 
     @Test
-    void aLoginIsNeverPrinted() {
-        assertThat(ME).hasToString("login of me");
+    void toStringHidesTheSecret() {
+        assertThat(LOGIN).hasToString("login of me");
         assertThat(new StoredLogin("", "", "abc")).hasToString("login with a token");
     }
 
@@ -218,15 +218,15 @@ class DockerLoginsTest {
     @CsvSource({"web, docker.io", "web:1, docker.io", "team/web, docker.io", "index.docker.io/team/web, docker.io",
         "localhost/web, localhost", "127.0.0.1:5000/team/web:1, 127.0.0.1:5000", "Registry/web, Registry",
         "registry.test/web@sha256:abc, registry.test"})
-    void anImagesNameSaysItsRegistry(String image, String registry) {
+    void derivesTheRegistryFromTheImageName(String image, String registry) {
         assertThat(RegistryName.of(image)).isEqualTo(registry);
     }
 
-    private void save(String json) throws IOException {
+    private void writeConfig(String json) throws IOException {
         Files.writeString(directory.resolve("config.json"), json.replace('\'', '"'));
     }
 
-    private void helper(String name, String script) throws IOException {
+    private void installHelper(String name, String script) throws IOException {
         Path program = directory.resolve("docker-credential-" + name);
         Files.writeString(program, "#!/bin/sh\n" + script + "\n");
         Files.setPosixFilePermissions(program, PosixFilePermissions.fromString("rwx------"));

@@ -17,7 +17,7 @@ class ImageNameTest {
             web@sha256:9,                   web,                   sha256:9, web@sha256:9
             web:2@sha256:9,                 web,                   sha256:9, web:2@sha256:9
             """)
-    void isTakenApart(String reference, String name, String version, String pinned) {
+    void parsesAReference(String reference, String name, String version, String pinned) {
         ImageName image = ImageName.parse(reference);
         assertThat(image.reference()).isEqualTo(reference);
         assertThat(image.name()).isEqualTo(name);
@@ -30,9 +30,9 @@ class ImageNameTest {
         "index.docker.io/library/web, web, true", "team/web, docker.io/team/web, true", "team/web, web, false",
         "localhost/web, web, false", "localhost/web:3, localhost/web, true", "r.example:5000/web, r.example/web, false",
         "r.example/web, r.example/web:7, true", "web, web2, false"})
-    void namesOfOneRepositoryAreKnown(String one, String other, boolean same) {
-        assertThat(ImageName.parse(one).hasSameRepository(ImageName.parse(other))).isEqualTo(same);
-        assertThat(ImageName.parse(other).hasSameRepository(ImageName.parse(one))).isEqualTo(same);
+    void recognizesNamesOfTheSameRepository(String first, String second, boolean same) {
+        assertThat(ImageName.parse(first).hasSameRepository(ImageName.parse(second))).isEqualTo(same);
+        assertThat(ImageName.parse(second).hasSameRepository(ImageName.parse(first))).isEqualTo(same);
     }
 
     @ParameterizedTest
@@ -42,13 +42,13 @@ class ImageNameTest {
         "web, localhost/web, false", "web, registry:5000/web, false",
         "registry:5000/web, registry:5000/library/web, false", "Registry/web, docker.io/Registry/web, false",
         "web, web@sha256:0123456789abcdef0123456789abcdef, false"})
-    void namesOfOneImageAreKnown(String one, String other, boolean same) {
-        assertThat(ImageName.isSameImage(one, other)).isEqualTo(same);
-        assertThat(ImageName.isSameImage(other, one)).isEqualTo(same);
+    void recognizesNamesOfTheSameImage(String first, String second, boolean same) {
+        assertThat(ImageName.isSameImage(first, second)).isEqualTo(same);
+        assertThat(ImageName.isSameImage(second, first)).isEqualTo(same);
     }
 
     @Test
-    void aHostIsToldFromAUserEverywhere() {
+    void distinguishesARegistryHostFromAUserName() {
         assertThat(ImageName.parse("Registry/app:1").registry()).isEqualTo("Registry");
         assertThat(ImageName.parse("Registry/app").hasSameRepository(ImageName.parse("docker.io/Registry/app")))
                 .isFalse();

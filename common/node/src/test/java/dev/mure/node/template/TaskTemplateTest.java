@@ -17,7 +17,7 @@ class TaskTemplateTest {
     private static final TaskTemplate.Task TASK = new TaskTemplate.Task("s1", "web", Map.of("com.x", "y", "team", "a"),
             new TaskTemplate.Node("n1", "host1", "linux", "x86_64"), "t1", "web.2.t1", 2);
 
-    private static final class Database implements TaskTemplate.Lookup {
+    private static final class StubLookup implements TaskTemplate.Lookup {
         @Override
         public Optional<String> variable(String name) {
             return Optional.of("5432").filter(port -> name.equals("PORT"));
@@ -34,8 +34,8 @@ class TaskTemplateTest {
         }
     }
 
-    private static String fillIn(String template) {
-        return TaskTemplate.parse(template).render(TASK, new Database());
+    private static String render(String template) {
+        return TaskTemplate.parse(template).render(TASK, new StubLookup());
     }
 
     @ParameterizedTest
@@ -50,8 +50,8 @@ class TaskTemplateTest {
         "{{join \",\" \"a\" .Task.ID}}|a,t1",
         "a\\tb\\n|a\\tb\\n"
     })
-    void isFilledInAsDockerDoes(String template, String text) {
-        assertThat(fillIn(template)).isEqualTo(text);
+    void rendersLikeDocker(String template, String text) {
+        assertThat(render(template)).isEqualTo(text);
     }
 
     @ParameterizedTest
@@ -61,10 +61,10 @@ class TaskTemplateTest {
         "~{{if .Task.Slot}}\n{{.Slot}}{{end}}~|2|no field .Slot (there are: .Service, .Node, .Task)",
         "~\n\n{{.Task.ID~|3|'{{' without '}}'"
     })
-    void whatNoTaskCanHaveIsRefused(String template, long line, String message) {
-        TemplateException fault = catchThrowableOfType(TemplateException.class, () -> TaskTemplate.parse(template));
-        assertThat(fault).hasMessageContaining(message);
-        assertThat(fault.line()).isEqualTo(line);
+    void rejectsInvalidTemplatesAtParseTime(String template, long line, String message) {
+        TemplateException exception = catchThrowableOfType(TemplateException.class, () -> TaskTemplate.parse(template));
+        assertThat(exception).hasMessageContaining(message);
+        assertThat(exception.line()).isEqualTo(line);
     }
 
     @ParameterizedTest
@@ -75,12 +75,12 @@ class TaskTemplateTest {
         "{{env}}|'env' needs one name",
         "{{index (secret \"db\") 1}}|a function or field in it does not fit the value that it is used on"
     })
-    void whatATaskLacksIsSaidWithoutASecret(String template, String message) {
-        assertThatThrownBy(() -> fillIn(template)).isInstanceOf(RenderException.class).hasMessage(message);
+    void reportsMissingValuesWithoutLeakingSecrets(String template, String message) {
+        assertThatThrownBy(() -> render(template)).isInstanceOf(RenderException.class).hasMessage(message);
     }
 
     @Test
-    void aTextWithoutActionsStaysAsItIs() {
-        assertThat(fillIn("a\r\n{ü}\n")).isEqualTo("a\r\n{ü}\n");
+    void textWithoutActionsIsUnchanged() {
+        assertThat(render("a\r\n{ü}\n")).isEqualTo("a\r\n{ü}\n");
     }
 }

@@ -32,7 +32,7 @@ class TemplateTest {
         "{{join .Spec.Args \", \"}}|a, b",
         "{{json \"x\"}}|\"x\""
     })
-    void fillsIn(String template, String text) {
+    void rendersFieldsAndFunctions(String template, String text) {
         assertThat(Template.parse(template).render(DATA)).isEqualTo(text);
     }
 
@@ -62,7 +62,7 @@ class TemplateTest {
         "{{print .State .Count}}{{println .State .Count}}|~paused3paused 3\n~",
         "{{json `a\"b`}}|\"a\\\"b\""
     })
-    void saysWhatGoSays(String template, String text) {
+    void rendersLikeGo(String template, String text) {
         TemplateObject document = new TemplateObject().put("State", "paused").put("Count", 3)
                 .put("Args", List.of("a", "b"))
                 .put("Labels", Map.of("com.x", "y")).put("Delay", Duration.ofSeconds(90))
@@ -82,7 +82,7 @@ class TemplateTest {
         "{{range .Name}}x{{end}}|'range' can't iterate over redis",
         "{{$x}}|no variable $x"
     })
-    void refusesWhatTheDataDoesNotHave(String template, String message) {
+    void rejectsTemplatesThatDoNotMatchTheData(String template, String message) {
         TemplateObject document = new TemplateObject().put("Name", "redis").putOmittedObject("Spec",
                 new TemplateObject().put("Delay", 1));
 
@@ -91,7 +91,7 @@ class TemplateTest {
     }
 
     @Test
-    void passesResultsThroughPipes() {
+    void supportsPipelines() {
         assertThat(Template.parse("{{.Name | upper | json}}").render(DATA)).isEqualTo("\"REDIS\"");
         assertThat(Template.parse("{{split \"a=b\" \"=\" | json}}").render(DATA)).isEqualTo("[\"a\",\"b\"]");
     }
@@ -102,7 +102,7 @@ class TemplateTest {
     }
 
     @Test
-    void printsTheWhole() {
+    void rendersTheRootObject() {
         assertThat(Template.parse("{{json .}}").render(Map.of("a", 1))).isEqualTo("{\"a\":1}");
     }
 
@@ -120,12 +120,12 @@ class TemplateTest {
         "{{json \"x}}|'{{' without '}}'",
         "{{.A..B}}|'.A..B' is not a field"
     })
-    void saysWhatIsWrong(String template, String message) {
+    void reportsSyntaxErrors(String template, String message) {
         assertThatIllegalArgumentException().isThrownBy(() -> Template.parse(template)).withMessage(message);
     }
 
     @Test
-    void saysWhichArgumentsAreMissing() {
+    void reportsMissingOrInvalidArguments() {
         assertThatIllegalArgumentException().isThrownBy(() -> Template.parse("{{truncate .ID}}").render(DATA))
                 .withMessage("'truncate' needs more arguments");
         assertThatIllegalArgumentException().isThrownBy(() -> Template.parse("{{truncate .ID .Name}}").render(DATA))

@@ -22,7 +22,7 @@ public final class FakeState implements AppliedState {
 
     private ClusterState state = ClusterState.empty();
     private long nowMillis = 1;
-    private final List<FakeChanges> followers = new ArrayList<>();
+    private final List<FakeChanges> subscribers = new ArrayList<>();
 
     /** Applies mutations as the next transaction. */
     public synchronized ClusterState apply(Mutation... mutations) {
@@ -47,12 +47,12 @@ public final class FakeState implements AppliedState {
     /** Replaces the state with that of another member, as replication does on a follower. */
     public synchronized void set(ClusterState next, StateDelta delta) {
         state = next;
-        followers.forEach(follower -> follower.offer(next, delta));
+        subscribers.forEach(subscriber -> subscriber.offer(next, delta));
         notifyAll();
     }
 
-    public synchronized void advance(Duration time) {
-        nowMillis += time.toMillis();
+    public synchronized void advance(Duration duration) {
+        nowMillis += duration.toMillis();
     }
 
     @Override
@@ -70,11 +70,11 @@ public final class FakeState implements AppliedState {
             throws InterruptedException, TimeoutException {
         long deadline = System.nanoTime() + timeout.toNanos();
         while (state.index() < index) {
-            long left = TimeUnit.NANOSECONDS.toMillis(deadline - System.nanoTime());
-            if (left <= 0) {
+            long remainingMillis = TimeUnit.NANOSECONDS.toMillis(deadline - System.nanoTime());
+            if (remainingMillis <= 0) {
                 throw new TimeoutException("at index " + state.index() + ", waited for " + index);
             }
-            wait(left);
+            wait(remainingMillis);
         }
         return state;
     }
@@ -85,26 +85,26 @@ public final class FakeState implements AppliedState {
     }
 
     @Override
-    public synchronized ChangeSubscription subscribe(String name, Predicate<StateDelta> concern) {
-        FakeChanges follower = new FakeChanges(name, concern);
-        followers.add(follower);
-        return follower;
+    public synchronized ChangeSubscription subscribe(String name, Predicate<StateDelta> filter) {
+        FakeChanges subscriber = new FakeChanges(name, filter);
+        subscribers.add(subscriber);
+        return subscriber;
     }
 
     /** Returns true if there is an open subscription with the given name. */
-    public synchronized boolean isFollowed(String name) {
-        return followers.stream().anyMatch(follower -> follower.name.equals(name) && !follower.isClosed());
+    public synchronized boolean hasSubscriber(String name) {
+        return subscribers.stream().anyMatch(subscriber -> subscriber.name.equals(name) && !subscriber.isClosed());
     }
 
     private static final class FakeChanges implements ChangeSubscription {
         private final String name;
-        private final Predicate<StateDelta> concern;
+        private final Predicate<StateDelta> filter;
         private @Nullable Change pending;
         private boolean closed;
 
-        FakeChanges(String name, Predicate<StateDelta> concern) {
+        FakeChanges(String name, Predicate<StateDelta> filter) {
             this.name = name;
-            this.concern = concern;
+            this.filter = filter;
         }
 
         synchronized boolean isClosed() {
@@ -112,11 +112,11 @@ public final class FakeState implements AppliedState {
         }
 
         synchronized void offer(ClusterState state, StateDelta delta) {
-            if (!concern.test(delta)) {
+            if (!filter.test(delta)) {
                 return;
             }
-            Change before = pending;
-            pending = new Change(state, before == null ? delta : before.delta().merge(delta));
+            Change previous = pending;
+            pending = new Change(state, previous == null ? delta : previous.delta().merge(delta));
             notifyAll();
         }
 
@@ -129,15 +129,15 @@ public final class FakeState implements AppliedState {
         public synchronized Optional<Change> next(Duration timeout) throws InterruptedException {
             long deadline = System.nanoTime() + timeout.toNanos();
             while (pending == null && !closed) {
-                long left = TimeUnit.NANOSECONDS.toMillis(deadline - System.nanoTime());
-                if (left <= 0) {
+                long remainingMillis = TimeUnit.NANOSECONDS.toMillis(deadline - System.nanoTime());
+                if (remainingMillis <= 0) {
                     return Optional.empty();
                 }
-                wait(left);
+                wait(remainingMillis);
             }
-            Optional<Change> taken = Optional.ofNullable(pending);
+            Optional<Change> change = Optional.ofNullable(pending);
             pending = null;
-            return taken;
+            return change;
         }
 
         @Override

@@ -25,31 +25,31 @@ import org.junit.jupiter.api.Test;
 class HealthReasonInterceptorTest {
 
     private final HealthStatusManager health = new HealthStatusManager();
-    private final List<Runnable> ends = new ArrayList<>();
-    private Optional<String> obstacle = Optional.empty();
+    private final List<Runnable> cleanups = new ArrayList<>();
+    private Optional<String> notReadyReason = Optional.empty();
 
     @AfterEach
-    void end() {
-        ends.forEach(Runnable::run);
+    void tearDown() {
+        cleanups.forEach(Runnable::run);
     }
 
     @Test
-    void tellsInATrailerWhyItDoesNotServe() throws IOException {
-        obstacle = Optional.of("2 of 3 managers are unreachable: größe (10.0.0.2:7370) since 12:01:05");
+    void sendsTheReasonInATrailerWhenNotServing() throws IOException {
+        notReadyReason = Optional.of("2 of 3 managers are unreachable: größe (10.0.0.2:7370) since 12:01:05");
         health.setStatus("", ServingStatus.NOT_SERVING);
         assertThat(check(Caller.LOCAL_OPERATOR))
                 .isEqualTo("NOT_SERVING 2 of 3 managers are unreachable: gr??e (10.0.0.2:7370) since 12:01:05");
     }
 
     @Test
-    void saysNothingWhileItServes() throws IOException {
+    void sendsNoReasonWhenServing() throws IOException {
         health.setStatus("", ServingStatus.SERVING);
         assertThat(check(Caller.LOCAL_OPERATOR)).isEqualTo("SERVING ");
     }
 
     @Test
-    void whoIsNobodyDoesNotHearTheReason() throws IOException {
-        obstacle = Optional.of("2 of 3 managers are unreachable: …");
+    void hidesTheReasonFromAnonymousCallers() throws IOException {
+        notReadyReason = Optional.of("2 of 3 managers are unreachable: …");
         health.setStatus("", ServingStatus.NOT_SERVING);
         assertThat(check(Caller.NOBODY)).isEqualTo("NOT_SERVING ");
     }
@@ -59,13 +59,13 @@ class HealthReasonInterceptorTest {
         Server server = InProcessServerBuilder.forName(name)
                 .addService(ServerInterceptors.interceptForward(
                         ServerInterceptors.intercept(health.getHealthService(),
-                                new HealthReasonInterceptor(() -> obstacle)),
+                                new HealthReasonInterceptor(() -> notReadyReason)),
                         AccessControl.callerFromHeader()))
                 .build()
                 .start();
         ManagedChannel channel = InProcessChannelBuilder.forName(name).build();
-        ends.add(server::shutdownNow);
-        ends.add(channel::shutdownNow);
+        cleanups.add(server::shutdownNow);
+        cleanups.add(channel::shutdownNow);
         AtomicReference<Metadata> trailers = new AtomicReference<>();
         ServingStatus status = HealthGrpc.newBlockingStub(channel)
                 .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(caller.headers()),

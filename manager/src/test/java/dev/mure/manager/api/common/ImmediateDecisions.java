@@ -19,8 +19,8 @@ public final class ImmediateDecisions implements Decisions {
 
     private final FakeState state;
     private volatile boolean leading = true;
-    private volatile boolean refusing;
-    private volatile boolean losing;
+    private volatile boolean rejectCommits;
+    private volatile boolean loseOutcomes;
     private final List<List<Mutation>> transactions = new ArrayList<>();
 
     public ImmediateDecisions(FakeState state) {
@@ -32,13 +32,13 @@ public final class ImmediateDecisions implements Decisions {
     }
 
     /** If true, still claims leadership but rejects every commit with {@link NotLeadingException}. */
-    public void refusing(boolean refusing) {
-        this.refusing = refusing;
+    public void rejectCommits(boolean rejectCommits) {
+        this.rejectCommits = rejectCommits;
     }
 
     /** If true, applies each decision and then throws {@link OutcomeUnknownException}. */
-    public void losing(boolean losing) {
-        this.losing = losing;
+    public void loseOutcomes(boolean loseOutcomes) {
+        this.loseOutcomes = loseOutcomes;
     }
 
     /** Returns the mutations of each transaction committed so far. */
@@ -54,17 +54,17 @@ public final class ImmediateDecisions implements Decisions {
     @Override
     public synchronized <R> R commit(Decision<R> decision, Duration timeout)
             throws RejectedException, NotLeadingException, OutcomeUnknownException {
-        if (!leading || refusing) {
+        if (!leading || rejectCommits) {
             throw new NotLeadingException("told so by the test");
         }
-        DecisionResult<R> decided = decision.decide(state.current(), state.nowMillis());
-        if (!decided.mutations().isEmpty()) {
-            transactions.add(decided.mutations());
-            state.apply(decided.mutations(), decided.request(), decided.author());
+        DecisionResult<R> result = decision.decide(state.current(), state.nowMillis());
+        if (!result.mutations().isEmpty()) {
+            transactions.add(result.mutations());
+            state.apply(result.mutations(), result.request(), result.author());
         }
-        if (losing) {
+        if (loseOutcomes) {
             throw new OutcomeUnknownException("told so by the test");
         }
-        return decided.response();
+        return result.response();
     }
 }

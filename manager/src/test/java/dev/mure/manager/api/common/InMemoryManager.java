@@ -94,29 +94,29 @@ public final class InMemoryManager implements AutoCloseable {
     public final String id;
     public final FakeState state;
     public final ImmediateDecisions decisions;
-    private final RouteAcks routes = new RouteAcks();
+    private final RouteAcks routeAcks = new RouteAcks();
     public final FakeLeadership leadership = new FakeLeadership();
     public final FakeQuorum quorum = new FakeQuorum();
-    public final FakeDeparture departure;
+    public final FakeLeaveActions leaveActions;
     public final Set<String> voters = ConcurrentHashMap.newKeySet();
     public final List<AdmitManagerRequest> admitted = new ArrayList<>();
-    public final LeaderClient link;
-    public final LeaderReporter reports;
+    public final LeaderClient leaderClient;
+    public final LeaderReporter reporter;
     public final ServiceWatches watches;
     public final EventWatches events;
     public final ClusterWatches overview;
     public final List<ServerServiceDefinition> services;
     private final ManagerChannels channels;
-    private final GrpcServer door;
+    private final GrpcServer server;
 
     /** Handles agent queries. By default every query fails, as if no agent were connected. */
-    public volatile AgentQueries agents = (nodeId, question, timeout) -> {
+    public volatile AgentQueries agents = (nodeId, query, timeout) -> {
         throw Status.UNAVAILABLE.withDescription("no agent of " + nodeId).asException();
     };
 
-    private AgentAnswer ask(String nodeId, AgentQuestion question, Duration timeout)
+    private AgentAnswer queryAgent(String nodeId, AgentQuestion query, Duration timeout)
             throws StatusException, InterruptedException {
-        return agents.query(nodeId, question, timeout);
+        return agents.query(nodeId, query, timeout);
     }
 
     /** Reports the leader that the test sets. */
@@ -140,16 +140,16 @@ public final class InMemoryManager implements AutoCloseable {
     }
 
     /** Records the actions of a manager that leaves the cluster. */
-    public static final class FakeDeparture implements LeaveActions {
-        public volatile boolean begun;
+    public static final class FakeLeaveActions implements LeaveActions {
+        public volatile boolean started;
         public volatile boolean last;
-        public volatile Optional<String> obstacle = Optional.empty();
-        public volatile Runnable handingOver = () -> {};
-        public final List<String> done = new CopyOnWriteArrayList<>();
+        public volatile Optional<String> rejectionReason = Optional.empty();
+        public volatile Runnable onHandOver = () -> {};
+        public final List<String> calls = new CopyOnWriteArrayList<>();
 
         @Override
         public void markLeaving() {
-            begun = true;
+            started = true;
         }
 
         @Override
@@ -159,18 +159,18 @@ public final class InMemoryManager implements AutoCloseable {
 
         @Override
         public Optional<String> reasonToStay() {
-            return obstacle;
+            return rejectionReason;
         }
 
         @Override
         public void transferLeadership() {
-            done.add("hand over");
-            handingOver.run();
+            calls.add("hand over");
+            onHandOver.run();
         }
 
         @Override
         public void scheduleExit() {
-            done.add("end");
+            calls.add("end");
         }
     }
 
@@ -179,7 +179,7 @@ public final class InMemoryManager implements AutoCloseable {
         public volatile Optional<String> lost = Optional.empty();
         public volatile Optional<Instant> leaderlessSince = Optional.empty();
         /** The error with which removing a voter is rejected; empty to allow removals. */
-        public volatile String removal = "";
+        public volatile String removalError = "";
 
         @Override
         public Optional<String> lossReason() {
@@ -202,27 +202,27 @@ public final class InMemoryManager implements AutoCloseable {
         this(id, state, timeout, 0);
     }
 
-    public InMemoryManager(String id, FakeState state, Duration patience, int port) throws IOException {
+    public InMemoryManager(String id, FakeState state, Duration leaderTimeout, int port) throws IOException {
         this.id = id;
         this.state = state;
         NodeTls tls = new NodeTls(TRUST.credentials(id, NodeRole.MANAGER));
         channels = new ManagerChannels(GrpcTls.client(tls), System::nanoTime);
         decisions = new ImmediateDecisions(state);
-        link = new LeaderClient(id, leadership, state, channels);
-        reports = new LeaderReporter(decisions, link, routes);
+        leaderClient = new LeaderClient(id, leadership, state, channels);
+        reporter = new LeaderReporter(decisions, leaderClient, routeAcks);
         ReadIndex readIndex = timeout -> {
             if (!decisions.isLeader()) {
                 throw new NotLeadingException("told so by the test");
             }
             return state.current().index();
         };
-        LeaderChangeSignal news = new LeaderChangeSignal();
-        LeaderReads reads = new LeaderReads(decisions, readIndex, link, news, state, quorum, patience);
+        LeaderChangeSignal leaderChanges = new LeaderChangeSignal();
+        LeaderReads reads = new LeaderReads(decisions, readIndex, leaderClient, leaderChanges, state, quorum, leaderTimeout);
         watches = new ServiceWatches(state, reads, quorum, 3);
         overview = new ClusterWatches(id, reads, leadership, quorum, Duration.ofMillis(20));
         events = new EventWatches(state, reads, InstantSource.system());
-        AtomicInteger next = new AtomicInteger();
-        IdSource ids = () -> "%025d".formatted(next.incrementAndGet());
+        AtomicInteger nextId = new AtomicInteger();
+        IdSource ids = () -> "%025d".formatted(nextId.incrementAndGet());
         Membership membership = new Membership() {
             @Override
             public String groupId() {
@@ -256,26 +256,26 @@ public final class InMemoryManager implements AutoCloseable {
 
             @Override
             public void removeVoter(String raftPeerId, Duration timeout) throws RejectedException {
-                if (!quorum.removal.isEmpty()) {
-                    throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, quorum.removal);
+                if (!quorum.removalError.isEmpty()) {
+                    throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, quorum.removalError);
                 }
                 voters.remove(raftPeerId);
             }
         };
-        departure = new FakeDeparture();
+        leaveActions = new FakeLeaveActions();
         LeaveSwarm leave = new LeaveSwarm(ReleaseManagerRequest.newBuilder().setClusterId(CLUSTER_ID).setNodeId(id)
-                .setRaftPeerId(id + "-1").build(), departure, decisions, state, link, quorum);
-        AgentStreams streams = new AgentStreams(id, state, this::ask, ids);
-        Forecaster forecasts = new Forecaster(decisions);
+                .setRaftPeerId(id + "-1").build(), leaveActions, decisions, state, leaderClient, quorum);
+        AgentStreams streams = new AgentStreams(id, state, this::queryAgent, ids);
+        Forecaster forecaster = new Forecaster(decisions);
         ServerServiceDefinition control = ControlMethods.of(decisions, reads,
-                new ServiceCalls(forecasts, reads, ids, state::nowMillis, watches, this::ask),
-                new StackCalls(decisions, reads, ids, state::nowMillis, this::ask),
+                new ServiceCalls(forecaster, reads, ids, state::nowMillis, watches, this::queryAgent),
+                new StackCalls(decisions, reads, ids, state::nowMillis, this::queryAgent),
                 new FileCalls(ids), new VolumeCalls(), new NetworkCalls(ids, state),
-                new UsageCalls(state, new UsageQuery(state, this::ask, () -> state.nowMillis() * 1_000_000)),
+                new UsageCalls(state, new UsageQuery(state, this::queryAgent, () -> state.nowMillis() * 1_000_000)),
                 new ImportCalls(ids, state::nowMillis),
-                new NodeCalls(decisions, forecasts, new NodeViews(id, leadership, link, quorum), leadership, membership,
+                new NodeCalls(decisions, forecaster, new NodeViews(id, leadership, leaderClient, quorum), leadership, membership,
                         leave),
-                new SwarmCalls(reads, leadership, leave, new DescribeSwarm(link,
+                new SwarmCalls(reads, leadership, leave, new DescribeSwarm(leaderClient,
                         () -> GetSwarmStatusResponse.newBuilder().setClusterId("seen by " + id).build())),
                 new TrustCalls(decisions, state::nowMillis, new JoinTokens(id, new Random(1)),
                         new ClientCertificates(TRUST.random, InstantSource.system()),
@@ -283,19 +283,19 @@ public final class InMemoryManager implements AutoCloseable {
                 new StreamCalls(state, streams), events, overview,
                 new ExplainCalls(reads, state::nowMillis, quorum));
         PeerService peer = new PeerService(decisions, state, readIndex, membership,
-                () -> KEYS, this::ask, routes);
-        LeaderForwarding forwarding = new LeaderForwarding(decisions, link, news, quorum, patience);
+                () -> KEYS, this::queryAgent, routeAcks);
+        LeaderForwarding forwarding = new LeaderForwarding(decisions, leaderClient, leaderChanges, quorum, leaderTimeout);
         services = List.of(ServerInterceptors.intercept(control, forwarding, new RequestLimits()),
                 ServerInterceptors.intercept(peer, forwarding),
                 ServerInterceptors.intercept(
                         new EnrolmentService(decisions, TRUST.random, InstantSource.system()), forwarding));
-        door = new GrpcServer(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), GrpcTls.server(tls),
+        server = new GrpcServer(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), GrpcTls.server(tls),
                 new AccessControl(state, InstantSource.system(), System::nanoTime), Optional::empty, services);
-        door.start();
+        server.start();
     }
 
     public String address() {
-        return "127.0.0.1:" + door.port();
+        return "127.0.0.1:" + server.port();
     }
 
     /** Opens a channel to this manager, authenticated with its own certificate. */
@@ -316,14 +316,14 @@ public final class InMemoryManager implements AutoCloseable {
     /** Creates the cluster, with this manager as its leader. */
     public void initialise() {
         state.apply(Mutation.newBuilder()
-                .setPutCluster(Cluster.newBuilder().setId(CLUSTER_ID).setEpoch(1).setTrust(TRUST.inState()))
+                .setPutCluster(Cluster.newBuilder().setId(CLUSTER_ID).setEpoch(1).setTrust(TRUST.toClusterTrust()))
                 .build());
-        listManager(this);
+        registerManager(this);
         leadership.leader = Optional.of(id);
     }
 
     /** Adds a manager and its gRPC address to the state. */
-    public void listManager(InMemoryManager other) {
+    public void registerManager(InMemoryManager other) {
         state.apply(
                 Mutation.newBuilder()
                         .setPutNode(PutNode.newBuilder()
@@ -346,7 +346,7 @@ public final class InMemoryManager implements AutoCloseable {
         watches.close();
         events.close();
         overview.close();
-        door.close();
+        server.close();
         channels.close();
     }
 }

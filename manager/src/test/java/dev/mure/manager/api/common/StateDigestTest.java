@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 class StateDigestTest {
 
     @Test
-    void statesThatDifferInAnythingHaveOtherDigests() {
+    void anyDifferenceInStateChangesTheDigest() {
         ClusterState state = withNode("n1", 1000);
         ClusterState restored = ClusterState.restore(state.snapshotHeader().build(), state.records().iterator());
         assertThat(StateDigest.of(restored).size()).isEqualTo(32);

@@ -9,14 +9,14 @@ import org.junit.jupiter.api.Test;
 class StreamThreadTest {
 
     @Test
-    void anAnswerThatOutlivesTheServerEndsQuietly() {
+    void responseThatOutlivesTheServerEndsQuietly() {
         assertThatCode(StreamThread.ignoringServerShutdown(() -> {
             throw new RejectedExecutionException("event executor terminated");
         })::run).doesNotThrowAnyException();
     }
 
     @Test
-    void aMistakeIsNotHidden() {
+    void propagatesOtherExceptions() {
         assertThatThrownBy(StreamThread.ignoringServerShutdown(() -> {
             throw new IllegalStateException("a mistake");
         })::run).hasMessage("a mistake");

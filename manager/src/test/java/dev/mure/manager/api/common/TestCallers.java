@@ -19,12 +19,12 @@ public final class TestCallers {
     }
 
     /** Returns an interceptor that derives the caller from the request headers. */
-    public static ServerInterceptor by(Function<Metadata, Caller> who) {
+    public static ServerInterceptor fromHeaders(Function<Metadata, Caller> resolver) {
         return new ServerInterceptor() {
             @Override
             public <Q, R> ServerCall.Listener<Q> interceptCall(ServerCall<Q, R> call, Metadata headers,
                     ServerCallHandler<Q, R> next) {
-                return Contexts.interceptCall(Context.current().withValue(Caller.CONTEXT_KEY, who.apply(headers)), call,
+                return Contexts.interceptCall(Context.current().withValue(Caller.CONTEXT_KEY, resolver.apply(headers)), call,
                         headers, next);
             }
         };

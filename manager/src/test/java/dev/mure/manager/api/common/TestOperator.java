@@ -30,24 +30,24 @@ public record TestOperator(KeyPair keys, X509Certificate certificate, RootCertif
     }
 
     /** Returns a JDK TLS context that trusts the cluster's CA. */
-    public SSLContext jdk() {
+    public SSLContext jdkSslContext() {
         try {
-            return jdk(trust().getTrustManagers());
+            return jdkSslContext(trustManagerFactory().getTrustManagers());
         } catch (GeneralSecurityException | IOException e) {
             throw new IllegalStateException(e);
         }
     }
 
     /** Returns a JDK TLS context with the given trust managers. */
-    public SSLContext jdk(TrustManager... accepted) {
+    public SSLContext jdkSslContext(TrustManager... trustManagers) {
         try {
             SSLContext context = SSLContext.getInstance("TLSv1.3");
-            KeyManagerFactory own = KeyManagerFactory.getInstance("PKIX");
+            KeyManagerFactory keyManagers = KeyManagerFactory.getInstance("PKIX");
             KeyStore store = KeyStore.getInstance("PKCS12");
             store.load(null, null);
             store.setKeyEntry("operator", keys.getPrivate(), new char[0], new Certificate[]{certificate});
-            own.init(store, new char[0]);
-            context.init(own.getKeyManagers(), accepted, null);
+            keyManagers.init(store, new char[0]);
+            context.init(keyManagers.getKeyManagers(), trustManagers, null);
             return context;
         } catch (GeneralSecurityException | IOException e) {
             throw new IllegalStateException(e);
@@ -55,23 +55,23 @@ public record TestOperator(KeyPair keys, X509Certificate certificate, RootCertif
     }
 
     /** Returns a TLS context for gRPC. */
-    public SslContext grpc() {
+    public SslContext grpcSslContext() {
         try {
             return GrpcSslContexts.forClient()
                     .keyManager(keys.getPrivate(), certificate)
-                    .trustManager(trust())
+                    .trustManager(trustManagerFactory())
                     .build();
         } catch (GeneralSecurityException | IOException e) {
             throw new IllegalStateException(e);
         }
     }
 
-    private TrustManagerFactory trust() throws GeneralSecurityException, IOException {
+    private TrustManagerFactory trustManagerFactory() throws GeneralSecurityException, IOException {
         KeyStore store = KeyStore.getInstance("PKCS12");
         store.load(null, null);
         store.setCertificateEntry("root", root.certificate());
-        TrustManagerFactory trust = TrustManagerFactory.getInstance("PKIX");
-        trust.init(store);
-        return trust;
+        TrustManagerFactory factory = TrustManagerFactory.getInstance("PKIX");
+        factory.init(store);
+        return factory;
     }
 }

@@ -29,7 +29,7 @@ public final class TestTrust {
     }
 
     /** Returns the CA and the join secrets as the cluster state stores them. */
-    public ClusterTrust inState() {
+    public ClusterTrust toClusterTrust() {
         return ClusterTrust.newBuilder()
                 .setRootCertificate(ByteString.copyFrom(authority.root().encoded()))
                 .setRootKey(ByteString.copyFrom(authority.encodedKey()))

@@ -53,32 +53,32 @@ class ClusterBackupTest {
     }
 
     @Test
-    void theStateIsThatOfTheCallWhateverIsWrittenMeanwhile() throws IOException {
-        fill(400);
-        Iterator<BackUpClusterResponse> parts = control.backUpCluster(BackUpClusterRequest.getDefaultInstance());
-        BackUpClusterResponse header = parts.next();
+    void backupIsUnaffectedByConcurrentWrites() throws IOException {
+        addNodes(400);
+        Iterator<BackUpClusterResponse> chunks = control.backUpCluster(BackUpClusterRequest.getDefaultInstance());
+        BackUpClusterResponse header = chunks.next();
         ClusterState before = manager.state.current();
         control.createService(CreateServiceRequest.newBuilder().setSpec(SpecSamples.redis("web", "redis:3")).build());
         List<ByteString> content = new ArrayList<>();
-        parts.forEachRemaining(part -> content.add(part.getContent()));
+        chunks.forEachRemaining(chunk -> content.add(chunk.getContent()));
 
         assertThat(header.getHeader().getIndex()).isEqualTo(before.index());
-        assertThat(content).hasSizeGreaterThan(1).allMatch(part -> part.size() <= 1 << 16);
+        assertThat(content).hasSizeGreaterThan(1).allMatch(chunk -> chunk.size() <= 1 << 16);
         ClusterState saved = BackupContent.read(header.getHeader(), ByteString.copyFrom(content).newInput());
         assertThat(saved.records().toList()).isEqualTo(before.records().toList());
-        assertThat(saved.cluster().orElseThrow().getTrust()).isEqualTo(InMemoryManager.TRUST.inState());
+        assertThat(saved.cluster().orElseThrow().getTrust()).isEqualTo(InMemoryManager.TRUST.toClusterTrust());
     }
 
     @Test
-    void thereIsNoneWithoutALeader() {
+    void failsWithoutALeader() {
         manager.decisions.leading(false);
         assertThatThrownBy(() -> control.backUpCluster(BackUpClusterRequest.getDefaultInstance()).next())
                 .hasMessageStartingWith("UNAVAILABLE: no leader");
     }
 
     @Test
-    void thereAreFewAtATimeAndOneThatIsCancelledMakesRoom() {
-        fill(20_000);
+    void limitsConcurrentBackupsAndFreesTheSlotOnCancellation() {
+        addNodes(20_000);
         Context.CancellableContext context = Context.current().withCancellation();
         context.run(() -> {
             for (int i = 0; i < ClusterBackups.MAX_CONCURRENT; i++) {
@@ -92,7 +92,7 @@ class ClusterBackupTest {
                 () -> control.backUpCluster(BackUpClusterRequest.getDefaultInstance()).next().hasHeader());
     }
 
-    private void fill(int nodes) {
+    private void addNodes(int nodes) {
         for (int i = 0; i < nodes; i++) {
             manager.state.apply(Mutation.newBuilder()
                     .setPutNode(PutNode.newBuilder()

@@ -23,54 +23,54 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** Tests the calls that read the cluster and its nodes. */
-class ClusterReadsTest extends KnownServices {
+class ClusterReadsTest extends SampleServicesFixture {
 
     @Test
-    void theClusterIsShownWithoutItsSecrets() {
+    void omitsTheClusterSecrets() {
         assertThat(control.getCluster(GetClusterRequest.getDefaultInstance()).getCluster().hasTrust()).isFalse();
     }
 
     @Test
-    void tellsOfTheCluster() {
-        GetClusterResponse answer = control.getCluster(GetClusterRequest.getDefaultInstance());
-        assertThat(answer.getCluster().getId()).isEqualTo(InMemoryManager.CLUSTER_ID);
-        assertThat(answer.getLeaderId()).isEqualTo("m1");
-        assertThat(answer.getTerm()).isEqualTo(7);
-        assertThat(answer.getStateDigest()).isEmpty();
+    void returnsTheClusterIdLeaderAndTerm() {
+        GetClusterResponse response = control.getCluster(GetClusterRequest.getDefaultInstance());
+        assertThat(response.getCluster().getId()).isEqualTo(InMemoryManager.CLUSTER_ID);
+        assertThat(response.getLeaderId()).isEqualTo("m1");
+        assertThat(response.getTerm()).isEqualTo(7);
+        assertThat(response.getStateDigest()).isEmpty();
     }
 
     @Test
-    void tellsTheDigestOfTheStateWhenAsked() {
-        GetClusterResponse answer =
+    void returnsTheStateDigestOnRequest() {
+        GetClusterResponse response =
                 control.getCluster(GetClusterRequest.newBuilder().setStateDigest(true).build());
-        assertThat(answer.getStateDigest()).isEqualTo(StateDigest.of(manager.state.current()));
-        assertThat(answer.getIndex()).isEqualTo(manager.state.current().index());
+        assertThat(response.getStateDigest()).isEqualTo(StateDigest.of(manager.state.current()));
+        assertThat(response.getIndex()).isEqualTo(manager.state.current().index());
     }
 
     @Test
-    void joinTokensComeWithTheAddressesOfManagers() {
-        GetJoinTokenResponse answer = control.getJoinToken(
+    void returnsJoinTokensWithManagerAddresses() {
+        GetJoinTokenResponse response = control.getJoinToken(
                 GetJoinTokenRequest.newBuilder().setRole(CertificateRole.CERTIFICATE_ROLE_MANAGER).build());
-        assertThat(answer.getToken()).isEqualTo(InMemoryManager.TRUST.token(NodeRole.MANAGER).text());
-        assertThat(answer.getManagerAddressesList()).containsExactly(manager.address());
+        assertThat(response.getToken()).isEqualTo(InMemoryManager.TRUST.token(NodeRole.MANAGER).text());
+        assertThat(response.getManagerAddressesList()).containsExactly(manager.address());
         assertThatThrownBy(() -> control.getJoinToken(GetJoinTokenRequest.getDefaultInstance()))
                 .hasMessage("INVALID_ARGUMENT: role: must be WORKER or MANAGER");
     }
 
     @Test
-    void listsNodesWithTheirManagers() {
-        node("n2", "beta");
+    void listsNodesWithTheirManagerStatus() {
+        addNode("n2", "beta");
         manager.state.apply(Mutation.newBuilder()
                 .setSetManagerRole(SetManagerRole.newBuilder().setNodeId("n2")
                         .setRole(ManagerRole.newBuilder().setRaftPeerId("p")))
                 .build());
-        node("silent", "gamma");
+        addNode("silent", "gamma");
         manager.state.apply(Mutation.newBuilder()
                 .setSetManagerRole(
                         SetManagerRole.newBuilder().setNodeId("silent")
                                 .setRole(ManagerRole.newBuilder().setRaftPeerId("q")))
                 .build());
-        node("n4", "delta");
+        addNode("n4", "delta");
         ListNodesResponse nodes = control.listNodes(ListNodesRequest.getDefaultInstance());
         assertThat(nodes.getNodesList()).extracting(view -> view.getNode().getName())
                 .containsExactly("beta", "delta", "gamma", "host-m1");
@@ -81,16 +81,16 @@ class ClusterReadsTest extends KnownServices {
     }
 
     @Test
-    void showsAManagerWithoutAnAgentReadyWhileItIsReachable() {
-        node("n2", "beta");
-        node("silent", "gamma");
+    void showsAManagerWithoutAnAgentAsReadyWhileReachable() {
+        addNode("n2", "beta");
+        addNode("silent", "gamma");
         for (String id : List.of("n2", "silent")) {
             manager.state.apply(Mutation.newBuilder()
                     .setSetManagerRole(SetManagerRole.newBuilder().setNodeId(id)
                             .setRole(ManagerRole.newBuilder().setRaftPeerId(id)))
                     .build());
         }
-        node("n4", "delta");
+        addNode("n4", "delta");
         assertThat(control.listNodes(ListNodesRequest.getDefaultInstance()).getNodesList())
                 .extracting(view -> view.getNode().getName(), view -> view.getNode().getState())
                 .containsExactly(tuple("beta", NodeState.NODE_STATE_READY),

@@ -61,19 +61,19 @@ abstract class ControlApiFixture {
         String name = manager.state.current().services().iterator().next().getName();
         return control.updateService(UpdateServiceRequest.newBuilder()
                 .setService(name)
-                .setSpecVersion(version(name))
+                .setSpecVersion(specVersion(name))
                 .setSpec(spec)
                 .build());
     }
 
-    long version(String name) {
+    long specVersion(String name) {
         return manager.state.current().serviceByName(name).orElseThrow().getSpecVersion();
     }
 
-    static void assertRefused(Runnable call, Status.Code code, String... lines) {
-        StatusRuntimeException refusal = catchThrowableOfType(StatusRuntimeException.class, call::run);
-        assertThat(refusal).isNotNull();
-        assertThat(refusal.getStatus().getCode()).isEqualTo(code);
-        assertThat(refusal.getStatus().getDescription()).contains(lines).hasLineCount(1);
+    static void assertRejected(Runnable call, Status.Code code, String... fragments) {
+        StatusRuntimeException rejection = catchThrowableOfType(StatusRuntimeException.class, call::run);
+        assertThat(rejection).isNotNull();
+        assertThat(rejection.getStatus().getCode()).isEqualTo(code);
+        assertThat(rejection.getStatus().getDescription()).contains(fragments).hasLineCount(1);
     }
 }

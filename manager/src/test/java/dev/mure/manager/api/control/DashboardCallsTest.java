@@ -63,18 +63,18 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(120)
 class DashboardCallsTest extends ControlApiFixture {
 
-    private static final String LOST = "2 of 3 managers are unreachable";
+    private static final String QUORUM_LOST = "2 of 3 managers are unreachable";
 
     private final Scenario web = Scenario.nodes(2).create("v1", 4).settleFor(10_000);
 
     /** Sets the manager's state and clock to those of the scenario. */
-    private void applied(Scenario cluster) {
+    private void applyScenario(Scenario cluster) {
         manager.state.advance(Duration.ofMillis(cluster.now() - manager.state.nowMillis()));
         manager.state.set(cluster.state(), StateDelta.RESTORED);
     }
 
-    private void atCanary() {
-        applied(web.policy(policy -> policy.setCanary(Share.newBuilder().setCount(1))
+    private void pauseAtCanary() {
+        applyScenario(web.updatePolicy(policy -> policy.setCanary(Share.newBuilder().setCount(1))
                 .addPauseAfter(Share.newBuilder().setCount(3))).update("v2").settleFor(10_000));
     }
 
@@ -82,11 +82,11 @@ class DashboardCallsTest extends ControlApiFixture {
         manager.decisions.leading(false);
         manager.leadership.leader = Optional.empty();
         manager.quorum.leaderlessSince = Optional.of(Instant.ofEpochSecond(77));
-        manager.quorum.lost = Optional.of(LOST);
+        manager.quorum.lost = Optional.of(QUORUM_LOST);
     }
 
-    private static <R> R next(Iterator<R> stream, Predicate<R> wanted) {
-        return Stream.generate(stream::next).filter(wanted).findFirst().orElseThrow();
+    private static <R> R nextMatching(Iterator<R> stream, Predicate<R> condition) {
+        return Stream.generate(stream::next).filter(condition).findFirst().orElseThrow();
     }
 
     // ---- the cluster
@@ -96,8 +96,8 @@ class DashboardCallsTest extends ControlApiFixture {
     }
 
     @Test
-    void theClusterComesWholeThenWhatChangedAndSignsOfLife() {
-        applied(web);
+    void clusterWatchSendsASnapshotThenDeltasAndHeartbeats() {
+        applyScenario(web);
         Iterator<WatchClusterResponse> watch = watchCluster();
         WatchClusterResponse first = watch.next();
         assertThat(first.getWhole()).isTrue();
@@ -106,21 +106,21 @@ class DashboardCallsTest extends ControlApiFixture {
         assertThat(watch.next()).isEqualTo(
                 first.toBuilder().clearWhole().clearServices().clearNodes().clearCluster().build());
 
-        atCanary();
+        pauseAtCanary();
 
-        WatchClusterResponse changed = next(watch, message -> message.getServicesCount() > 0);
+        WatchClusterResponse changed = nextMatching(watch, message -> message.getServicesCount() > 0);
         assertThat(changed.getServices(0).getGroup()).isEqualTo(Group.GROUP_WAITS);
         assertThat(changed.getCluster().getWaiting()).isEqualTo(1);
         assertThat(changed.getIndex()).isEqualTo(web.state().index());
     }
 
     @Test
-    void withoutALeaderTheClusterIsShownAsStale() {
+    void clusterWatchIsStaleWithoutALeader() {
         loseQuorum();
         Iterator<WatchClusterResponse> watch = watchCluster();
         WatchClusterResponse first = watch.next();
         assertThat(first.getStale()).isTrue();
-        assertThat(first.getStaleness().getReason()).isEqualTo(LOST);
+        assertThat(first.getStaleness().getReason()).isEqualTo(QUORUM_LOST);
         assertThat(first.getStaleness().getNoLeaderSince().getSeconds()).isEqualTo(77);
         assertThat(first.getCluster().getExplanations(0).getCause()).isEqualTo("quorum-lost");
         assertThat(first.getCluster().getManagers(0).getLeader()).isFalse();
@@ -129,12 +129,12 @@ class DashboardCallsTest extends ControlApiFixture {
         manager.quorum.leaderlessSince = Optional.empty();
         manager.leadership.leader = Optional.of("m1");
 
-        assertThat(next(watch, message -> message.getCluster().getManagersList().stream()
-                .anyMatch(one -> one.getLeader() && one.getSelf())).getStale()).isFalse();
+        assertThat(nextMatching(watch, message -> message.getCluster().getManagersList().stream()
+                .anyMatch(member -> member.getLeader() && member.getSelf())).getStale()).isFalse();
     }
 
     @Test
-    void aWatchEndsWithItsClientOrItsManager() {
+    void watchEndsOnClientCancellationOrManagerShutdown() {
         Context.CancellableContext context = Context.current().withCancellation();
         context.run(() -> watchCluster().next());
         context.cancel(null);
@@ -142,21 +142,21 @@ class DashboardCallsTest extends ControlApiFixture {
 
         Iterator<WatchClusterResponse> watch = watchCluster();
         manager.overview.close();
-        assertRefused(() -> next(watch, _ -> false), Status.Code.UNAVAILABLE, "this manager is stopping");
+        assertRejected(() -> nextMatching(watch, _ -> false), Status.Code.UNAVAILABLE, "this manager is stopping");
     }
 
     @Test
-    void theCallerIsToldWhoItIsWithoutALeaderToo() {
+    void getCallerWorksWithoutALeader() {
         loseQuorum();
-        ManagedChannel reader = NettyChannelBuilder.forTarget("dns:///" + manager.address())
-                .sslContext(InMemoryManager.TRUST.operator("ann", dev.mure.trust.OperatorRole.READ_ONLY).grpc())
+        ManagedChannel readOnlyChannel = NettyChannelBuilder.forTarget("dns:///" + manager.address())
+                .sslContext(InMemoryManager.TRUST.operator("ann", dev.mure.trust.OperatorRole.READ_ONLY).grpcSslContext())
                 .overrideAuthority(NodeRole.MANAGER.unit()).build();
         try {
-            assertThat(ControlGrpc.newBlockingStub(reader).getCaller(GetCallerRequest.getDefaultInstance())).isEqualTo(
+            assertThat(ControlGrpc.newBlockingStub(readOnlyChannel).getCaller(GetCallerRequest.getDefaultInstance())).isEqualTo(
                     GetCallerResponse.newBuilder().setName("ann").setRole(OperatorRole.OPERATOR_ROLE_READ_ONLY)
                             .build());
         } finally {
-            reader.shutdownNow();
+            readOnlyChannel.shutdownNow();
         }
         assertThat(control.getCaller(GetCallerRequest.getDefaultInstance()).getRole())
                 .isEqualTo(OperatorRole.OPERATOR_ROLE_ADMIN);
@@ -170,44 +170,44 @@ class DashboardCallsTest extends ControlApiFixture {
     }
 
     @Test
-    void aServiceComesWholeThenWhatChanged() {
-        applied(web);
+    void serviceWatchSendsASnapshotThenDeltas() {
+        applyScenario(web);
         Iterator<ServiceProgress> watch = watchChanges();
         ServiceProgress first = watch.next();
         assertThat(first.getPartial()).isFalse();
         assertThat(first.getTasksList()).extracting(TaskView::getCell).hasSize(4).containsOnly(Cell.CELL_RUNS);
 
-        applied(web.scale(3).settle());
-        ServiceProgress fewer = next(watch, ServiceProgress::hasService);
-        assertThat(fewer.getPartial()).isTrue();
-        assertThat(fewer.getTasksList()).isEmpty();
-        assertThat(fewer.getRemovedSlotsList()).containsExactly(4);
-        assertThat(fewer.getSummary().getDesired()).isEqualTo(3);
+        applyScenario(web.scale(3).settle());
+        ServiceProgress scaledDown = nextMatching(watch, ServiceProgress::hasService);
+        assertThat(scaledDown.getPartial()).isTrue();
+        assertThat(scaledDown.getTasksList()).isEmpty();
+        assertThat(scaledDown.getRemovedSlotsList()).containsExactly(4);
+        assertThat(scaledDown.getSummary().getDesired()).isEqualTo(3);
 
-        atCanary();
-        ServiceProgress paused = next(watch, ServiceProgress::hasCourse);
+        pauseAtCanary();
+        ServiceProgress paused = nextMatching(watch, ServiceProgress::hasCourse);
         assertThat(paused.getCourse().getSlotsCount()).isEqualTo(3);
         assertThat(paused.getRollout().getPausedAt()).isEqualTo(web.rollout().getPausedAt());
         assertThat(paused.getRollout().getRollout().getSlotsList()).isEmpty();
     }
 
     @Test
-    void aServiceIsWatchedWithoutALeaderAndGivesSignsOfLife() {
-        applied(web);
+    void serviceWatchSendsHeartbeatsWithoutALeader() {
+        applyScenario(web);
         loseQuorum();
         Iterator<ServiceProgress> watch = watchChanges();
-        assertThat(watch.next().getStaleness().getReason()).isEqualTo(LOST);
+        assertThat(watch.next().getStaleness().getReason()).isEqualTo(QUORUM_LOST);
 
-        ServiceProgress alive = watch.next();
-        assertThat(alive.getStale()).isTrue();
-        assertThat(alive.hasService() || alive.hasSummary() || alive.getTasksCount() > 0).isFalse();
+        ServiceProgress heartbeat = watch.next();
+        assertThat(heartbeat.getStale()).isTrue();
+        assertThat(heartbeat.hasService() || heartbeat.hasSummary() || heartbeat.getTasksCount() > 0).isFalse();
     }
 
     // ---- lists
 
     @Test
-    void listsSayWhenTheyWereMadeAndHistoryHasNoCell() {
-        atCanary();
+    void listsIncludeTheCurrentTimeAndHistoricalTasksHaveNoCell() {
+        pauseAtCanary();
         ListTasksResponse tasks = control.listTasks(ListTasksRequest.getDefaultInstance());
         assertThat(tasks.getClockMillis()).isEqualTo(web.now());
         assertThat(tasks.getNow()).isEqualTo(StateTime.wallTime(web.state(), web.now()));
@@ -222,8 +222,8 @@ class DashboardCallsTest extends ControlApiFixture {
     }
 
     @Test
-    void revisionsSayWhatTheyChanged() {
-        applied(web.update(spec -> {
+    void revisionsListTheirChanges() {
+        applyScenario(web.update(spec -> {
             spec.getContainerBuilder().setImage("v2").addEnv("MODE=fast");
             return spec;
         }));
@@ -248,8 +248,8 @@ class DashboardCallsTest extends ControlApiFixture {
     }
 
     @Test
-    void everyWordToARolloutHasAPlanThatChangesNothing() {
-        atCanary();
+    void plansEachRolloutActionWithoutChangingState() {
+        pauseAtCanary();
         assertThat(waves(plan(ControlRolloutRequest.newBuilder().setPromote(PromoteRollout.getDefaultInstance()))))
                 .isEqualTo("2, 3, 4");
         assertThat(waves(plan(ControlRolloutRequest.newBuilder().setResume(ResumeRollout.getDefaultInstance()))))
@@ -272,25 +272,25 @@ class DashboardCallsTest extends ControlApiFixture {
     }
 
     @Test
-    void aPlanIsRefusedAsItsDeedWouldBe() {
-        applied(web);
-        assertRefused(() -> plan(ControlRolloutRequest.newBuilder().setPromote(PromoteRollout.getDefaultInstance())),
+    void rejectsAPlanWhoseActionWouldBeRejected() {
+        applyScenario(web);
+        assertRejected(() -> plan(ControlRolloutRequest.newBuilder().setPromote(PromoteRollout.getDefaultInstance())),
                 Status.Code.FAILED_PRECONDITION, "service web has no paused rollout that could be promoted");
-        assertRefused(() -> control.planRollout(PlanRolloutRequest.getDefaultInstance()), Status.Code.INVALID_ARGUMENT,
+        assertRejected(() -> control.planRollout(PlanRolloutRequest.getDefaultInstance()), Status.Code.INVALID_ARGUMENT,
                 "change: specify what to plan");
-        assertRefused(() -> drain("n9"), Status.Code.NOT_FOUND, "n9");
+        assertRejected(() -> planDrain("n9"), Status.Code.NOT_FOUND, "n9");
     }
 
-    private List<PlannedDeparture> drain(String node) {
+    private List<PlannedDeparture> planDrain(String node) {
         return control.planNodeUpdate(PlanNodeUpdateRequest.newBuilder()
                 .setUpdate(UpdateNodeRequest.newBuilder().setNode(node).setAvailability(Node.Availability.DRAIN))
                 .build()).getTasksList();
     }
 
     @Test
-    void aDrainHasAPlan() {
-        applied(web);
-        assertThat(drain("n1")).extracting(PlannedDeparture::getName, PlannedDeparture::getToNodeName)
+    void plansADrain() {
+        applyScenario(web);
+        assertThat(planDrain("n1")).extracting(PlannedDeparture::getName, PlannedDeparture::getToNodeName)
                 .containsExactly(tuple("web.1", "n2"), tuple("web.3", "n2"));
         assertThat(manager.decisions.transactions()).isEmpty();
     }

@@ -56,17 +56,17 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests the validation of specs against what their images declare, through a real gRPC server and stubbed agents. */
 class ImageDetailsTest {
 
-    private static final String PUSHED = "127.0.0.1:5000/web:1";
-    private static final String LOADED = "web:1";
-    private static final String FIRST = "sha256:" + "1".repeat(64);
-    private static final String SECOND = "sha256:" + "2".repeat(64);
+    private static final String REGISTRY_IMAGE = "127.0.0.1:5000/web:1";
+    private static final String LOCAL_IMAGE = "web:1";
+    private static final String FIRST_DIGEST = "sha256:" + "1".repeat(64);
+    private static final String SECOND_DIGEST = "sha256:" + "2".repeat(64);
     private static final String ARM_ON_AMD = " is for linux/arm64, but the nodes are linux/amd64; nothing was changed";
 
     /** The digest that the tag resolves to in the registry; empty until the image is pushed. */
     private volatile String pushedDigest = "";
     /** Image details, keyed by digest for pushed images and by node id for local ones. */
     private final Map<String, ImageDetails> images = new ConcurrentHashMap<>();
-    private final AtomicInteger questions = new AtomicInteger();
+    private final AtomicInteger queryCount = new AtomicInteger();
     private InMemoryManager manager;
     private ManagedChannel channel;
     private ControlGrpc.ControlBlockingStub control;
@@ -75,8 +75,8 @@ class ImageDetailsTest {
     void open() throws IOException {
         manager = new InMemoryManager("m1", new FakeState(), Duration.ofSeconds(5));
         manager.initialise();
-        manager.agents = (nodeId, question, _) -> answer(nodeId, question);
-        node("n1", "x86_64");
+        manager.agents = (nodeId, query, _) -> handleQuery(nodeId, query);
+        addNode("n1", "x86_64");
         channel = manager.connect();
         control = ControlGrpc.newBlockingStub(channel);
     }
@@ -88,75 +88,75 @@ class ImageDetailsTest {
     }
 
     @Test
-    void anImageForAnotherArchitectureIsRefusedByEveryRequest() {
-        push(FIRST, image("arm64"));
-        assertRefused(() -> create(spec(PUSHED)), PUSHED + ARM_ON_AMD, "--platform linux/amd64", "--no-resolve-image");
-        assertRefused(() -> control.deployStack(stack(PUSHED)), "shop_web", ARM_ON_AMD, "--resolve-image never");
-        assertRefused(() -> control.planStack(PlanStackRequest.newBuilder().setDeployment(stack(PUSHED)).build()),
+    void everyRequestRejectsAnImageForAnotherArchitecture() {
+        push(FIRST_DIGEST, image("arm64"));
+        assertRejected(() -> create(spec(REGISTRY_IMAGE)), REGISTRY_IMAGE + ARM_ON_AMD, "--platform linux/amd64", "--no-resolve-image");
+        assertRejected(() -> control.deployStack(stack(REGISTRY_IMAGE)), "shop_web", ARM_ON_AMD, "--resolve-image never");
+        assertRejected(() -> control.planStack(PlanStackRequest.newBuilder().setDeployment(stack(REGISTRY_IMAGE)).build()),
                 ARM_ON_AMD);
         assertThat(manager.state.current().services()).isEmpty();
 
-        create(spec(LOADED));
-        UpdateServiceRequest update = request(spec(PUSHED), ImageChoice.IMAGE_CHOICE_LOOK_UP).build();
-        assertRefused(() -> control.planUpdate(PlanUpdateRequest.newBuilder().setUpdate(update).build()), ARM_ON_AMD);
-        assertRefused(() -> control.updateService(update), ARM_ON_AMD);
-        assertRefused(() -> control.updateService(update.toBuilder().setImageDigest(FIRST).build()), ARM_ON_AMD);
-        assertRefused(() -> update(spec(PUSHED + '@' + FIRST), ImageChoice.IMAGE_CHOICE_LOOK_UP), ARM_ON_AMD);
-        assertThat(current().getNumber()).isOne();
+        create(spec(LOCAL_IMAGE));
+        UpdateServiceRequest update = request(spec(REGISTRY_IMAGE), ImageChoice.IMAGE_CHOICE_LOOK_UP).build();
+        assertRejected(() -> control.planUpdate(PlanUpdateRequest.newBuilder().setUpdate(update).build()), ARM_ON_AMD);
+        assertRejected(() -> control.updateService(update), ARM_ON_AMD);
+        assertRejected(() -> control.updateService(update.toBuilder().setImageDigest(FIRST_DIGEST).build()), ARM_ON_AMD);
+        assertRejected(() -> update(spec(REGISTRY_IMAGE + '@' + FIRST_DIGEST), ImageChoice.IMAGE_CHOICE_LOOK_UP), ARM_ON_AMD);
+        assertThat(currentRevision().getNumber()).isOne();
 
-        update(spec(PUSHED), ImageChoice.IMAGE_CHOICE_UNSPECIFIED);
-        assertThat(current().getNumber()).as("unchecked on request").isEqualTo(2);
+        update(spec(REGISTRY_IMAGE), ImageChoice.IMAGE_CHOICE_UNSPECIFIED);
+        assertThat(currentRevision().getNumber()).as("unchecked on request").isEqualTo(2);
     }
 
     @Test
-    void aForcedUpdateChecksAnImageThatWasLoadedAgain() {
+    void forcedUpdateChecksAReloadedImage() {
         images.put("n1", image("amd64"));
-        create(spec(LOADED));
+        create(spec(LOCAL_IMAGE));
         images.put("n1", image("arm64"));
-        assertRefused(() -> update(forced(LOADED), ImageChoice.IMAGE_CHOICE_KEEP), LOADED + ARM_ON_AMD);
+        assertRejected(() -> update(forced(LOCAL_IMAGE), ImageChoice.IMAGE_CHOICE_KEEP), LOCAL_IMAGE + ARM_ON_AMD);
     }
 
     @Test
-    void nodesThatEmulateOrAreOfThatArchitectureCountUnlessConstraintsExcludeThem() {
-        node("n2", "x86_64", "arm64");
-        push(FIRST, image("arm64"));
-        ServiceSpec.Builder onFirst = spec(PUSHED).toBuilder();
-        onFirst.getTaskBuilder().getPlacementBuilder().addConstraints("node.id==n1");
-        assertRefused(() -> create(onFirst.build()), "the nodes that meet the constraints are linux/amd64");
-        create(spec(PUSHED));
-        assertThat(current().getImageDetails()).isEqualTo(image("arm64"));
-        assertRefused(() -> update(onFirst.build(), ImageChoice.IMAGE_CHOICE_KEEP), "is for linux/arm64");
+    void nativeAndEmulatingNodesQualifyUnlessConstraintsExcludeThem() {
+        addNode("n2", "x86_64", "arm64");
+        push(FIRST_DIGEST, image("arm64"));
+        ServiceSpec.Builder onFirstNode = spec(REGISTRY_IMAGE).toBuilder();
+        onFirstNode.getTaskBuilder().getPlacementBuilder().addConstraints("node.id==n1");
+        assertRejected(() -> create(onFirstNode.build()), "the nodes that meet the constraints are linux/amd64");
+        create(spec(REGISTRY_IMAGE));
+        assertThat(currentRevision().getImageDetails()).isEqualTo(image("arm64"));
+        assertRejected(() -> update(onFirstNode.build(), ImageChoice.IMAGE_CHOICE_KEEP), "is for linux/arm64");
     }
 
     @Test
-    void buildsOnFurtherNodesWidenThePlatformsWithoutReplacingTasks() {
-        node("n2", "aarch64");
+    void localBuildsOnMoreNodesAddPlatformsWithoutReplacingTasks() {
+        addNode("n2", "aarch64");
         images.put("n1", image("amd64"));
-        create(spec(LOADED));
-        assertThat(Platforms.format(current().getImageDetails().getPlatformsList())).isEqualTo("linux/amd64");
+        create(spec(LOCAL_IMAGE));
+        assertThat(Platforms.format(currentRevision().getImageDetails().getPlatformsList())).isEqualTo("linux/amd64");
         images.put("n2", image("arm64"));
-        update(spec(LOADED), ImageChoice.IMAGE_CHOICE_LOOK_UP);
-        assertThat(current().getNumber()).isOne();
-        assertThat(Platforms.format(current().getImageDetails().getPlatformsList()))
+        update(spec(LOCAL_IMAGE), ImageChoice.IMAGE_CHOICE_LOOK_UP);
+        assertThat(currentRevision().getNumber()).isOne();
+        assertThat(Platforms.format(currentRevision().getImageDetails().getPlatformsList()))
                 .isEqualTo("linux/amd64, linux/arm64");
     }
 
     @Test
-    void aGlobalServiceWarnsOfTheNodesThatItLeaves() {
-        node("n2", "aarch64");
-        push(FIRST, image("amd64"));
-        create(spec(LOADED).toBuilder().setGlobal(GlobalMode.getDefaultInstance()).build());
-        assertThat(update(spec(PUSHED).toBuilder().setGlobal(GlobalMode.getDefaultInstance()).build(),
+    void warnsWhenAGlobalServiceWouldStopRunningOnSomeNodes() {
+        addNode("n2", "aarch64");
+        push(FIRST_DIGEST, image("amd64"));
+        create(spec(LOCAL_IMAGE).toBuilder().setGlobal(GlobalMode.getDefaultInstance()).build());
+        assertThat(update(spec(REGISTRY_IMAGE).toBuilder().setGlobal(GlobalMode.getDefaultInstance()).build(),
                 ImageChoice.IMAGE_CHOICE_LOOK_UP).getWarningsList())
                 .containsExactly("the image is for linux/amd64: the service stops running on the linux/arm64 nodes");
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {PUSHED, LOADED})
-    void everyRequestWarnsOfAVolumeWithoutAMount(String name) {
+    @ValueSource(strings = {REGISTRY_IMAGE, LOCAL_IMAGE})
+    void everyRequestWarnsAboutAVolumeWithoutAMount(String name) {
         ImageDetails withVolume = image("amd64").toBuilder().addVolumes("/data").build();
-        push(FIRST, withVolume);
-        node("n2", "x86_64");
+        push(FIRST_DIGEST, withVolume);
+        addNode("n2", "x86_64");
         images.put("n2", withVolume);
         List<List<String>> warnings = List.of(
                 create(spec(name)).getWarningsList(),
@@ -174,66 +174,66 @@ class ImageDetailsTest {
     }
 
     @Test
-    void scalingAsksNoAgent() {
-        push(FIRST, image("amd64"));
-        create(spec(PUSHED));
-        push(SECOND, image("arm64"));
-        questions.set(0);
+    void scalingQueriesNoAgent() {
+        push(FIRST_DIGEST, image("amd64"));
+        create(spec(REGISTRY_IMAGE));
+        push(SECOND_DIGEST, image("arm64"));
+        queryCount.set(0);
         control.updateService(request(scaled(5), ImageChoice.IMAGE_CHOICE_KEEP).setRefreshImage(true).build());
-        control.updateService(request(scaled(6), ImageChoice.IMAGE_CHOICE_LOOK_UP).setImageDigest(FIRST).build());
-        assertThat(questions).hasValue(0);
-        assertThat(current().getImageDigest()).isEqualTo(FIRST);
+        control.updateService(request(scaled(6), ImageChoice.IMAGE_CHOICE_LOOK_UP).setImageDigest(FIRST_DIGEST).build());
+        assertThat(queryCount).hasValue(0);
+        assertThat(currentRevision().getImageDigest()).isEqualTo(FIRST_DIGEST);
     }
 
     @Test
-    void aRefreshLooksTheTagUpOnlyWhereAllTasksAreReplaced() {
-        push(FIRST, image("amd64"));
-        create(spec(PUSHED));
-        push(SECOND, image("amd64"));
-        ServiceSpec.Builder constrained = spec(PUSHED).toBuilder();
+    void refreshResolvesTheTagOnlyWhenAllTasksAreReplaced() {
+        push(FIRST_DIGEST, image("amd64"));
+        create(spec(REGISTRY_IMAGE));
+        push(SECOND_DIGEST, image("amd64"));
+        ServiceSpec.Builder constrained = spec(REGISTRY_IMAGE).toBuilder();
         constrained.getTaskBuilder().getPlacementBuilder().addConstraints("node.id==n1");
         refresh(constrained.build());
-        assertThat(current().getImageDigest()).isEqualTo(FIRST);
-        refresh(forced(PUSHED));
-        assertThat(current().getImageDigest()).isEqualTo(SECOND);
+        assertThat(currentRevision().getImageDigest()).isEqualTo(FIRST_DIGEST);
+        refresh(forced(REGISTRY_IMAGE));
+        assertThat(currentRevision().getImageDigest()).isEqualTo(SECOND_DIGEST);
     }
 
     @Test
-    void aRefreshThatFailsKeepsThePinAndSaysSo() {
-        push(FIRST, image("amd64"));
-        create(spec(PUSHED));
+    void failedRefreshKeepsThePinnedDigestAndWarns() {
+        push(FIRST_DIGEST, image("amd64"));
+        create(spec(REGISTRY_IMAGE));
         pushedDigest = "";
-        assertThat(refresh(forced(PUSHED)).getWarningsList()).singleElement().asString()
-                .contains("could not be looked up", FIRST, "No such image");
-        assertThat(current().getImageDigest()).isEqualTo(FIRST);
+        assertThat(refresh(forced(REGISTRY_IMAGE)).getWarningsList()).singleElement().asString()
+                .contains("could not be looked up", FIRST_DIGEST, "No such image");
+        assertThat(currentRevision().getImageDigest()).isEqualTo(FIRST_DIGEST);
     }
 
     @Test
-    void aRefreshDropsThePinOfATagThatIsNowALocalBuild() {
-        control.createService(CreateServiceRequest.newBuilder().setSpec(spec(LOADED))
-                .setImageChoice(ImageChoice.IMAGE_CHOICE_LOOK_UP).setImageDigest(FIRST).build());
-        assertThat(refresh(forced(LOADED)).getWarningsList()).isEmpty();
-        assertThat(current().getImageDigest()).isEmpty();
+    void refreshUnpinsATagThatIsNowALocalBuild() {
+        control.createService(CreateServiceRequest.newBuilder().setSpec(spec(LOCAL_IMAGE))
+                .setImageChoice(ImageChoice.IMAGE_CHOICE_LOOK_UP).setImageDigest(FIRST_DIGEST).build());
+        assertThat(refresh(forced(LOCAL_IMAGE)).getWarningsList()).isEmpty();
+        assertThat(currentRevision().getImageDigest()).isEmpty();
     }
 
-    private AgentAnswer answer(String nodeId, AgentQuestion question) {
-        questions.incrementAndGet();
-        AgentAnswer.Builder answer = AgentAnswer.newBuilder();
-        if (question.hasDescribeImage()) {
+    private AgentAnswer handleQuery(String nodeId, AgentQuestion query) {
+        queryCount.incrementAndGet();
+        AgentAnswer.Builder response = AgentAnswer.newBuilder();
+        if (query.hasDescribeImage()) {
             Optional.ofNullable(images.get(
-                    ImageName.parse(question.getDescribeImage().getImage()).digest().orElse(nodeId)))
-                    .ifPresent(answer::setImageDetails);
-        } else if (question.getLookUpImage().getImage().equals(LOADED)) {
-            answer.setImageFound(ImageFound.getDefaultInstance());
+                    ImageName.parse(query.getDescribeImage().getImage()).digest().orElse(nodeId)))
+                    .ifPresent(response::setImageDetails);
+        } else if (query.getLookUpImage().getImage().equals(LOCAL_IMAGE)) {
+            response.setImageFound(ImageFound.getDefaultInstance());
         } else if (pushedDigest.isEmpty()) {
-            answer.setError("No such image").setFailure(FailureKind.FAILURE_KIND_IMAGE);
+            response.setError("No such image").setFailure(FailureKind.FAILURE_KIND_IMAGE);
         } else {
-            answer.setImageFound(ImageFound.newBuilder().setDigest(pushedDigest));
+            response.setImageFound(ImageFound.newBuilder().setDigest(pushedDigest));
         }
-        return answer.build();
+        return response.build();
     }
 
-    private void node(String id, String architecture, String... emulated) {
+    private void addNode(String id, String architecture, String... emulated) {
         NodeDescription.Builder description = NodeDescription.newBuilder().setRuntime("docker").setOs("linux")
                 .setArchitecture(architecture).addAllEmulatedArchitectures(List.of(emulated))
                 .setFeatureLevel(FeatureLevel.CURRENT);
@@ -267,7 +267,7 @@ class ImageDetailsTest {
     }
 
     private static ServiceSpec scaled(int replicas) {
-        return spec(PUSHED).toBuilder().setReplicated(ReplicatedMode.newBuilder().setReplicas(replicas)).build();
+        return spec(REGISTRY_IMAGE).toBuilder().setReplicated(ReplicatedMode.newBuilder().setReplicas(replicas)).build();
     }
 
     private static DeployStackRequest stack(String image) {
@@ -296,12 +296,12 @@ class ImageDetailsTest {
                 .setSpecVersion(manager.state.current().serviceByName("web").orElseThrow().getSpecVersion());
     }
 
-    private Revision current() {
+    private Revision currentRevision() {
         return manager.state.current().serviceByName("web").flatMap(manager.state.current()::currentRevision)
                 .orElseThrow();
     }
 
-    private static void assertRefused(Runnable call, String... message) {
+    private static void assertRejected(Runnable call, String... message) {
         assertThatExceptionOfType(StatusRuntimeException.class).isThrownBy(call::run)
                 .withMessageStartingWith("FAILED_PRECONDITION").withMessageContainingAll(message);
     }

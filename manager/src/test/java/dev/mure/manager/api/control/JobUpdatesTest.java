@@ -45,7 +45,7 @@ class JobUpdatesTest {
     }
 
     @Test
-    void onlyAChangeOfWhatRunsBeginsAnotherRun() throws RejectedException {
+    void placementAndRestartChangesContinueTheRunAndOthersStartANewOne() throws RejectedException {
         state.apply(Mutation.newBuilder().setPutCluster(Cluster.newBuilder().setId("c")).build());
         ServiceSpec.Builder spec = SpecSamples.redis("seed", "redis:1").toBuilder().clearUpdate().clearRollback();
         spec.getReplicatedJobBuilder().setTotalCompletions(1).setMaxConcurrent(1);

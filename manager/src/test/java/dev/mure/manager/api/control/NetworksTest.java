@@ -65,7 +65,7 @@ class NetworksTest {
         manager.close();
     }
 
-    private void machine(String node, String interfaceName, String subnet) {
+    private void addNodeWithSubnet(String node, String interfaceName, String subnet) {
         state.apply(NodeMutations.node(node), Mutation.newBuilder()
                 .setOpenSession(OpenSession.newBuilder().setNodeId(node).setSessionId("s-" + node).setManagerId("m1")
                         .setDescription(NodeDescription.newBuilder()
@@ -81,9 +81,9 @@ class NetworksTest {
     }
 
     private List<NamedObject> list(String... networks) {
-        ListNetworksResponse answer = control.listNetworks(
+        ListNetworksResponse response = control.listNetworks(
                 ListNetworksRequest.newBuilder().addAllNetworks(List.of(networks)).build());
-        return answer.getNetworksList().stream().map(NetworkView::getNetwork).toList();
+        return response.getNetworksList().stream().map(NetworkView::getNetwork).toList();
     }
 
     private String subnet(String network) {
@@ -91,9 +91,9 @@ class NetworksTest {
     }
 
     @Test
-    void aNetworkGetsAFreeRangeAndTheFirstOneBringsTheMesh() {
-        machine("h2", "eth1", "10.64.70.0/24");
-        machine("h3", "eth0", "0.0.0.0/0");
+    void allocatesFreeSubnetsAndTheMeshSubnetWithTheFirstNetwork() {
+        addNodeWithSubnet("h2", "eth1", "10.64.70.0/24");
+        addNodeWithSubnet("h3", "eth0", "0.0.0.0/0");
         create("web", "");
         create("db", "");
         create("given", "10.127.0.0/17");
@@ -104,16 +104,16 @@ class NetworksTest {
     }
 
     @Test
-    void whoUsesAllAddressesWith10GetsOthers() {
-        machine("h2", "tun0", "10.0.0.0/8");
-        machine("h3", "docker0", "172.17.0.0/16");
+    void fallsBackToAnotherRangeWhenAHostUsesAllOf10Slash8() {
+        addNodeWithSubnet("h2", "tun0", "10.0.0.0/8");
+        addNodeWithSubnet("h3", "docker0", "172.17.0.0/16");
         create("web", "");
         assertThat(subnet("web")).isEqualTo("172.16.0.0/18");
         assertThat(state.current().cluster().orElseThrow().getMeshSubnet()).isEqualTo("172.31.240.0/20");
     }
 
     @Test
-    void whatIsGivenIsKept() {
+    void storesTheRequestedSettings() {
         String id = control.createNetwork(CreateNetworkRequest.newBuilder().setName("Web")
                 .addLabels(Label.newBuilder().setKey("b")).addLabels(Label.newBuilder().setKey("a"))
                 .setNetwork(Network.newBuilder().setSubnet("10.80.3.4/16").setInternal(true).setAttachable(true)
@@ -152,29 +152,29 @@ class NetworksTest {
                 + "|network Host: Docker has a network of that name on every node: use another name",
         "a b||INVALID_ARGUMENT|network: \"a b\" is not a valid name: use 1 to 63 letters, digits and -_.,"
                 + " first and last a letter or digit"})
-    void badInputIsRefusedInOneLineThatNamesTheOther(String name, String subnet, Status.Code code, String why) {
-        machine("h2", "eth0", "10.80.4.0/22");
+    void rejectsInvalidInputInOneLineThatNamesTheConflict(String name, String subnet, Status.Code code, String message) {
+        addNodeWithSubnet("h2", "eth0", "10.80.4.0/22");
         create("there", "10.90.0.0/16");
         assertThatExceptionOfType(StatusRuntimeException.class)
                 .isThrownBy(() -> create(name, subnet == null ? "" : subnet))
                 .satisfies(e -> assertThat(e.getStatus().getCode()).isEqualTo(code))
-                .satisfies(e -> assertThat(e.getStatus().getDescription()).isEqualTo(why));
+                .satisfies(e -> assertThat(e.getStatus().getDescription()).isEqualTo(message));
     }
 
-    private CreateNetworkResponse createWith(String option, String value) {
+    private CreateNetworkResponse createWithOption(String option, String value) {
         return control.createNetwork(CreateNetworkRequest.newBuilder().setName("web").setNetwork(
                 Network.newBuilder().addOptions(Label.newBuilder().setKey(option).setValue(value))).build());
     }
 
     @Test
-    void anOptionIsHeededOrItIsSaidThatItIsNot() {
-        assertThat(createWith("com.docker.network.driver.vlan", "5").getWarningsList())
+    void validatesKnownOptionsAndWarnsAboutIgnoredOnes() {
+        assertThat(createWithOption("com.docker.network.driver.vlan", "5").getWarningsList())
                 .containsExactly("network web: option com.docker.network.driver.vlan is kept and has no effect");
         remove("web");
-        assertThat(createWith("com.docker.network.driver.mtu", "1400").getWarningsList()).isEmpty();
+        assertThat(createWithOption("com.docker.network.driver.mtu", "1400").getWarningsList()).isEmpty();
         remove("web");
         assertThatExceptionOfType(StatusRuntimeException.class)
-                .isThrownBy(() -> createWith("com.docker.network.driver.mtu", "1.4k"))
+                .isThrownBy(() -> createWithOption("com.docker.network.driver.mtu", "1.4k"))
                 .withMessage(
                         "INVALID_ARGUMENT: network web: option com.docker.network.driver.mtu: \"1.4k\" is not a"
                 + " valid packet size: use a number from 576 to 65535");
@@ -185,7 +185,7 @@ class NetworksTest {
     }
 
     @Test
-    void aNetworkGoesWhenTheLastTaskOfARemovedServiceHasStopped() throws Exception {
+    void deletesANetworkAfterTheLastTaskOfARemovedServiceStops() throws Exception {
         String network = create("shop", "");
         state.apply(Mutation.newBuilder().setPutService(Service.newBuilder().setId("s").setName("web").setRevision(1)
                 .setRemoved(true)).build(),
@@ -203,7 +203,7 @@ class NetworksTest {
         assertThat(create("shop", "")).isEqualTo(network);
 
         CompletableFuture<Void> removal = CompletableFuture.runAsync(() -> remove("shop"));
-        await().until(() -> state.isFollowed("network-removal"));
+        await().until(() -> state.hasSubscriber("network-removal"));
         assertThat(removal).isNotDone();
         state.apply(Mutation.newBuilder().setRemoveTask("t").build());
         assertThat(removal).succeedsWithin(Duration.ofSeconds(10));
@@ -211,7 +211,7 @@ class NetworksTest {
     }
 
     @Test
-    void whatIsNotThereIsNotFound() {
+    void unknownNetworkIsNotFound() {
         assertThatExceptionOfType(StatusRuntimeException.class).isThrownBy(() -> list("web"))
                 .withMessage("NOT_FOUND: network web not found");
         assertThatExceptionOfType(StatusRuntimeException.class)

@@ -27,14 +27,14 @@ class ObjectLookupTest {
             .build()).state();
 
     @Test
-    void aNameMeansTheNodeThatIsThere() throws RejectedException {
+    void nameResolvesToTheNodeThatIsNotDown() throws RejectedException {
         assertThat(ObjectLookup.node(STATE, "n2").getId()).isEqualTo("new1");
         assertThat(ObjectLookup.node(STATE, "old1").getId()).isEqualTo("old1");
         assertThat(ObjectLookup.node(STATE, "n3").getId()).isEqualTo("gone1");
     }
 
     @Test
-    void idsAreListedWhereANameDoesNotSayWhich() {
+    void ambiguousNameListsTheMatchingIds() {
         assertThatThrownBy(() -> ObjectLookup.node(STATE, "twin")).isInstanceOf(RejectedException.class)
                 .hasMessage("node twin is ambiguous (2 matches found): use the id, one or two");
         assertThatThrownBy(() -> ObjectLookup.unambiguousNode(STATE, "n2")).isInstanceOf(RejectedException.class)

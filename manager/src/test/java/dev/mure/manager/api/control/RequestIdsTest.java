@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 class RequestIdsTest extends ControlApiFixture {
 
     @Test
-    void repeatsTheAnswerOfAKnownRequestId() {
+    void replaysTheResponseForAKnownRequestId() {
         CreateServiceRequest request = CreateServiceRequest.newBuilder()
                 .setRequest(RequestId.newBuilder().setId("r1"))
                 .setSpec(SpecSamples.redis("web", "redis:3.0.6"))
@@ -44,28 +44,28 @@ class RequestIdsTest extends ControlApiFixture {
     }
 
     @Test
-    void refusesARequestIdThatWasUsedForAnotherRequest() {
+    void rejectsARequestIdReusedForADifferentRequest() {
         create(SpecSamples.redis("redis", "redis:3.0.6"));
         UpdateServiceRequest first = UpdateServiceRequest.newBuilder()
                 .setRequest(RequestId.newBuilder().setId("r1"))
                 .setService("redis")
-                .setSpecVersion(version("redis"))
+                .setSpecVersion(specVersion("redis"))
                 .setSpec(SpecSamples.redis("redis", "redis:3.0.7"))
                 .build();
-        UpdateServiceResponse answer = control.updateService(first);
+        UpdateServiceResponse response = control.updateService(first);
         ClusterState after = manager.state.current();
-        assertRefused(
+        assertRejected(
                 () -> control
                         .updateService(first.toBuilder().setSpec(SpecSamples.redis("redis", "redis:3.0.8")).build()),
                 Status.Code.INVALID_ARGUMENT, "request id: \"r1\" was used for another UpdateService request");
         assertThat(manager.state.current()).isSameAs(after);
-        UpdateServiceRequest.Builder again = first.toBuilder();
-        again.getRequestBuilder().setFirstIndex(after.index());
-        assertThat(control.updateService(again.build())).isEqualTo(answer);
+        UpdateServiceRequest.Builder retry = first.toBuilder();
+        retry.getRequestBuilder().setFirstIndex(after.index());
+        assertThat(control.updateService(retry.build())).isEqualTo(response);
     }
 
     @Test
-    void anIdKeptByAReleasedBuildIsAnsweredWhateverComesWithIt() {
+    void replaysAResponseStoredByAReleasedVersionRegardlessOfPayload() {
         RequestRecord record = RequestRecord.newBuilder()
                 .setId("RemoveService:r1")
                 .setResponse(RemoveServiceResponse.newBuilder().setId("s1").setIndex(3).build().toByteString())
@@ -76,23 +76,23 @@ class RequestIdsTest extends ControlApiFixture {
     }
 
     @Test
-    void refusesARequestThatIsOlderThanTheKeptIds() {
+    void rejectsARequestOlderThanTheRetainedIds() {
         create("old", "first", 0);
         long index = manager.state.current().index();
         manager.state.advance(java.time.Duration.ofMinutes(11));
         create("new", "second", 0);
         assertThat(manager.state.current().requestHorizon()).isEqualTo(index);
-        assertRefused(() -> create("old2", "first", index - 1), Status.Code.UNKNOWN, "outcome unknown: ");
-        StatusRuntimeException forgotten =
+        assertRejected(() -> create("old2", "first", index - 1), Status.Code.UNKNOWN, "outcome unknown: ");
+        StatusRuntimeException rejection =
                 catchThrowableOfType(StatusRuntimeException.class, () -> create("old2", "first", index - 1));
-        assertThat(Objects.requireNonNull(StatusProto.fromThrowable(forgotten)).getDetailsList()).singleElement()
+        assertThat(Objects.requireNonNull(StatusProto.fromThrowable(rejection)).getDetailsList()).singleElement()
                 .matches(detail -> detail.is(AnswerForgotten.class));
         create("old2", "third", index);
     }
 
     @Test
-    void refusesALongRequestId() {
-        assertRefused(() -> create("x", "r".repeat(65), 0), Status.Code.INVALID_ARGUMENT, "longer than 64 characters");
+    void rejectsAnOverlongRequestId() {
+        assertRejected(() -> create("x", "r".repeat(65), 0), Status.Code.INVALID_ARGUMENT, "longer than 64 characters");
     }
 
     private void create(String name, String requestId, long firstIndex) {

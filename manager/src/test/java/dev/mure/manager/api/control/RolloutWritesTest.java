@@ -64,7 +64,7 @@ import org.junit.jupiter.api.Test;
 /** Tests rollbacks, rollout control, update plans and node updates, through a real gRPC server. */
 class RolloutWritesTest {
 
-    private static final Pattern READ = Pattern.compile("Get|List|LookUp|Watch");
+    private static final Pattern READ_METHOD_PREFIX = Pattern.compile("Get|List|LookUp|Watch");
 
     private InMemoryManager manager;
     private ManagedChannel channel;
@@ -90,82 +90,82 @@ class RolloutWritesTest {
 
     @Test
     void rollsBackToTheNewestStableRevision() {
-        stable(1);
+        markStable(1);
         update("redis:4");
-        stable(2);
+        markStable(2);
         update("redis:broken");
         RollbackServiceResponse response = rollback(request -> request);
         assertThat(response.getRevision()).isEqualTo(2);
         assertThat(response.getIndex()).isEqualTo(manager.state.current().index());
         assertThat(response.getUnchanged()).isFalse();
-        assertThat(current()).isEqualTo(2);
+        assertThat(currentRevision()).isEqualTo(2);
         assertThat(rollback(request -> request.setToRevision(3)).getRevision()).isEqualTo(3);
-        assertThat(current()).isEqualTo(3);
+        assertThat(currentRevision()).isEqualTo(3);
     }
 
     @Test
-    void saysWhenThereIsNothingToGoBackTo() {
+    void rejectsARollbackWithoutAValidTarget() {
         update("redis:4");
-        assertRefused(() -> rollback(request -> request), Status.Code.FAILED_PRECONDITION,
+        assertRejected(() -> rollback(request -> request), Status.Code.FAILED_PRECONDITION,
                 "service web has no stable revision to roll back to: specify a retained revision (1, 2) as"
                 + " to_revision (--to)");
-        assertRefused(() -> rollback(request -> request.setToRevision(9)), Status.Code.NOT_FOUND,
+        assertRejected(() -> rollback(request -> request.setToRevision(9)), Status.Code.NOT_FOUND,
                 "service web has no revision 9: the retained revisions are 1, 2");
-        assertRefused(() -> rollback(request -> request.setService("nope")), Status.Code.NOT_FOUND,
+        assertRejected(() -> rollback(request -> request.setService("nope")), Status.Code.NOT_FOUND,
                 "service nope not found");
-        assertRefused(() -> rollback(request -> request.setToRevision(1).setSpecVersion(1)), Status.Code.ABORTED,
+        assertRejected(() -> rollback(request -> request.setToRevision(1).setSpecVersion(1)), Status.Code.ABORTED,
                 "update out of sequence: service web is at version");
     }
 
     @Test
-    void doesNothingWhereItIsAlready() {
+    void rollbackToTheCurrentRevisionChangesNothing() {
         ClusterState before = manager.state.current();
         RollbackServiceResponse response = rollback(request -> request.setToRevision(1));
         assertThat(response.getUnchanged()).isTrue();
         assertThat(response.getRevision()).isEqualTo(1);
         assertThat(manager.state.current()).isSameAs(before);
         update("redis:4");
-        task("t1", id, 1, "n1");
-        assertRefused(() -> rollback(request -> request.setToRevision(2)), Status.Code.FAILED_PRECONDITION,
+        addTask("t1", id, 1, "n1");
+        assertRejected(() -> rollback(request -> request.setToRevision(2)), Status.Code.FAILED_PRECONDITION,
                 "service web is already moving to revision 2: resume its rollout");
     }
 
     @Test
-    void refusesToGoBackWhereTheHostPortIsTaken() {
-        agent("n1", NodeDescription.newBuilder());
+    void rejectsARollbackWhenTheHostPortIsInUse() {
+        addAgent("n1", NodeDescription.newBuilder());
         String old = create("old", task -> task.addPorts(port(8080)));
-        revision(old, 2);
+        addRevision(old, 2);
         setRevision(old, 2);
         String other = create("other", task -> task.addPorts(port(8080)));
-        task("t1", other, 1, "n1");
-        assertRefused(() -> rollback(request -> request.setService("old").setToRevision(1)),
+        addTask("t1", other, 1, "n1");
+        assertRejected(() -> rollback(request -> request.setService("old").setToRevision(1)),
                 Status.Code.FAILED_PRECONDITION,
                 "revision 1 of service old can't run any more: its host ports are in use"
                         + " on every node that it may run on: 8080/tcp on n1 by service other");
-        agent("n2", NodeDescription.newBuilder());
+        addAgent("n2", NodeDescription.newBuilder());
         assertThat(rollback(request -> request.setService("old").setToRevision(1)).getRevision()).isEqualTo(1);
     }
 
     @Test
-    void refusesToGoBackToWhatNoNodeIsLargeEnoughFor() {
-        agent("n1", NodeDescription.newBuilder().setNanoCpus(1_000_000_000).setMemoryBytes(1 << 30));
+    void rejectsARollbackWhenNoNodeIsLargeEnough() {
+        addAgent("n1", NodeDescription.newBuilder().setNanoCpus(1_000_000_000).setMemoryBytes(1 << 30));
         String old = create("old",
                 task -> task.getResourcesBuilder().getReservationsBuilder().setNanoCpus(2_000_000_000));
-        revision(old, 2);
+        addRevision(old, 2);
         setRevision(old, 2);
-        assertRefused(() -> rollback(request -> request.setService("old").setToRevision(1)),
+        assertRejected(() -> rollback(request -> request.setService("old").setToRevision(1)),
                 Status.Code.FAILED_PRECONDITION,
                 "revision 1 of service old can't run any more: no node is large enough for its reservations");
     }
 
     @Test
-    void refusesToGoBackToWhereNoNodeMeetsTheConstraints() {
-        agent("n1", NodeDescription.newBuilder());
+    void rejectsARollbackWhenNoNodeMeetsTheConstraints() {
+        addAgent("n1", NodeDescription.newBuilder());
         String old = create("old",
                 task -> task.getPlacementBuilder().addConstraints("node.labels.zone==a"));
-        revision(old, 2);
+        addRevision(old, 2);
         setRevision(old, 2);
-        assertRefused(() -> rollback(request -> request.setService("old").setToRevision(1)),
+        assertRejected(() -> rollback(request -> request.setService("old").setToRevision(1)),
                 Status.Code.FAILED_PRECONDITION, "revision 1 of service old can't run any more: no node meets its"
                         + " constraints: node.labels.zone==a");
     }
@@ -173,28 +173,28 @@ class RolloutWritesTest {
     // ---- control
 
     @Test
-    void saysWhatCanNotBeDoneToARollout() {
-        assertRefused(() -> control(request -> request), Status.Code.INVALID_ARGUMENT,
+    void rejectsInvalidRolloutActions() {
+        assertRejected(() -> controlRollout(request -> request), Status.Code.INVALID_ARGUMENT,
                 "action: specify pause, resume, step, promote, abort or set");
-        assertRefused(() -> control(request -> request.setStep(StepRollout.newBuilder())), Status.Code.INVALID_ARGUMENT,
+        assertRejected(() -> controlRollout(request -> request.setStep(StepRollout.newBuilder())), Status.Code.INVALID_ARGUMENT,
                 "step: 0 slots is out of range: use 1 to 100000");
-        assertRefused(() -> control(request -> request.setStep(StepRollout.newBuilder().setSlots(-1))),
+        assertRejected(() -> controlRollout(request -> request.setStep(StepRollout.newBuilder().setSlots(-1))),
                 Status.Code.INVALID_ARGUMENT, "step: 4294967295 slots is out of range");
-        assertRefused(() -> control(request -> request.setSet(SetRollout.newBuilder())), Status.Code.INVALID_ARGUMENT,
+        assertRejected(() -> controlRollout(request -> request.setSet(SetRollout.newBuilder())), Status.Code.INVALID_ARGUMENT,
                 "set: specify what to change");
-        assertRefused(
-                () -> control(request -> request
+        assertRejected(
+                () -> controlRollout(request -> request
                         .setSet(SetRollout.newBuilder().setParallelism(Share.newBuilder().setPercent(0)))),
                 Status.Code.INVALID_ARGUMENT, "parallelism: 0% is not possible");
-        assertRefused(() -> control(request -> request.setService("nope").setPause(PauseRollout.newBuilder())),
+        assertRejected(() -> controlRollout(request -> request.setService("nope").setPause(PauseRollout.newBuilder())),
                 Status.Code.NOT_FOUND, "service nope not found");
-        assertRefused(() -> control(request -> request.setPause(PauseRollout.newBuilder())),
+        assertRejected(() -> controlRollout(request -> request.setPause(PauseRollout.newBuilder())),
                 Status.Code.FAILED_PRECONDITION, "");
     }
 
     @Test
-    void steersTheRolloutThatIsThere() {
-        stable(1);
+    void controlsTheCurrentRollout() {
+        markStable(1);
         update("redis:4");
         manager.state.apply(Mutation.newBuilder()
                 .setPutRollout(Rollout.newBuilder()
@@ -204,40 +204,40 @@ class RolloutWritesTest {
                         .setToRevision(2)
                         .setPolicy(SpecDefaults.complete(UpdateConfig.getDefaultInstance())))
                 .build());
-        ControlRolloutResponse paused = control(request -> request.setPause(PauseRollout.newBuilder()));
+        ControlRolloutResponse paused = controlRollout(request -> request.setPause(PauseRollout.newBuilder()));
         assertThat(paused.getServiceId()).isEqualTo(id);
         assertThat(paused.getState()).isEqualTo(RolloutState.ROLLOUT_STATE_PAUSED);
         assertThat(paused.getRevision()).isEqualTo(2);
         assertThat(paused.getIndex()).isEqualTo(manager.state.current().index());
         assertThat(rollout().getState()).isEqualTo(RolloutState.ROLLOUT_STATE_PAUSED);
         ClusterState before = manager.state.current();
-        assertThat(control(request -> request.setPause(PauseRollout.newBuilder())).getIndex())
+        assertThat(controlRollout(request -> request.setPause(PauseRollout.newBuilder())).getIndex())
                 .isEqualTo(before.index());
         assertThat(manager.state.current()).isSameAs(before);
-        assertThat(control(request -> request.setStep(StepRollout.newBuilder().setSlots(2))).getState())
+        assertThat(controlRollout(request -> request.setStep(StepRollout.newBuilder().setSlots(2))).getState())
                 .isEqualTo(RolloutState.ROLLOUT_STATE_UPDATING);
         assertThat(rollout().getStepUntilSlots()).isEqualTo(2);
-        control(request -> request.setPromote(PromoteRollout.newBuilder()));
+        controlRollout(request -> request.setPromote(PromoteRollout.newBuilder()));
         assertThat(rollout().getPromoted()).isTrue();
-        control(request -> request.setSet(SetRollout.newBuilder().setMonitor(Durations.ZERO)
+        controlRollout(request -> request.setSet(SetRollout.newBuilder().setMonitor(Durations.ZERO)
                 .setDelay(Durations.fromSeconds(3))));
         assertThat(rollout().getPolicy().getDelay()).isEqualTo(Durations.fromSeconds(3));
         assertThat(rollout().getPolicy().getMonitor()).isEqualTo(Durations.fromSeconds(5));
-        ControlRolloutResponse aborted = control(request -> request.setAbort(AbortRollout.newBuilder()));
+        ControlRolloutResponse aborted = controlRollout(request -> request.setAbort(AbortRollout.newBuilder()));
         assertThat(aborted.getState()).isEqualTo(RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED);
         assertThat(aborted.getRevision()).isEqualTo(1);
-        assertThat(current()).isEqualTo(1);
+        assertThat(currentRevision()).isEqualTo(1);
     }
 
     @Test
-    void doesNotAbortToWhatCanNotRunAnyMore() {
-        agent("n1", NodeDescription.newBuilder());
+    void rejectsAnAbortToARevisionThatCanNoLongerRun() {
+        addAgent("n1", NodeDescription.newBuilder());
         String old = create("old", task -> task.getPlacementBuilder().addConstraints("node.labels.zone==a"));
         manager.state.apply(Mutation.newBuilder()
                 .setPutRevision(
                         manager.state.current().revision(old, 1).orElseThrow().toBuilder().setStable(true))
                 .build());
-        revision(old, 2);
+        addRevision(old, 2);
         setRevision(old, 2);
         manager.state.apply(Mutation.newBuilder()
                 .setPutRollout(Rollout.newBuilder()
@@ -246,7 +246,7 @@ class RolloutWritesTest {
                         .setFromRevision(1)
                         .setToRevision(2))
                 .build());
-        assertRefused(() -> control(request -> request.setService("old").setAbort(AbortRollout.newBuilder())),
+        assertRejected(() -> controlRollout(request -> request.setService("old").setAbort(AbortRollout.newBuilder())),
                 Status.Code.FAILED_PRECONDITION, "revision 1 of service old can't run any more: no node meets its");
     }
 
@@ -257,9 +257,9 @@ class RolloutWritesTest {
     // ---- plan
 
     @Test
-    void saysWhatAnUpdateWouldDoAndDoesNothing() {
-        agent("n1", NodeDescription.newBuilder());
-        task("t1", id, 1, "n1");
+    void plansAnUpdateWithoutApplyingIt() {
+        addAgent("n1", NodeDescription.newBuilder());
+        addTask("t1", id, 1, "n1");
         ClusterState before = manager.state.current();
         PlanUpdateResponse plan = plan(SpecSamples.redis("web", "redis:4"));
         assertThat(manager.state.current()).isSameAs(before);
@@ -281,8 +281,8 @@ class RolloutWritesTest {
 
     @Test
     void plansNothingForAnEqualSpec() {
-        agent("n1", NodeDescription.newBuilder());
-        task("t1", id, 1, "n1");
+        addAgent("n1", NodeDescription.newBuilder());
+        addTask("t1", id, 1, "n1");
         PlanUpdateResponse plan = plan(SpecSamples.redis("web", "redis:3"));
         assertThat(plan.getEffect()).isEqualTo(UpdateServiceResponse.Effect.UNCHANGED);
         assertThat(plan.getDifferencesList()).isEmpty();
@@ -290,23 +290,23 @@ class RolloutWritesTest {
     }
 
     @Test
-    void saysWhatWouldBlockAnUpdate() {
-        agent("n1", NodeDescription.newBuilder());
-        task("t1", id, 1, "n1");
-        node(request -> request.setAvailability(Node.Availability.PAUSE));
+    void planListsTheBlockersOfAnUpdate() {
+        addAgent("n1", NodeDescription.newBuilder());
+        addTask("t1", id, 1, "n1");
+        updateNode(request -> request.setAvailability(Node.Availability.PAUSE));
         assertThat(plan(SpecSamples.redis("web", "redis:4")).getBlockersList())
                 .containsExactly("web.1: no suitable node (1 node not available for new tasks): n1 is paused");
     }
 
     @Test
-    void refusesToPlanWhatItWouldRefuseToDo() {
-        assertRefused(() -> plan(SpecSamples.redis("web", "Redis:4")), Status.Code.INVALID_ARGUMENT,
+    void rejectsAPlanWhoseUpdateWouldBeRejected() {
+        assertRejected(() -> plan(SpecSamples.redis("web", "Redis:4")), Status.Code.INVALID_ARGUMENT,
                 "image: \"Redis:4\" is not a valid repository/tag");
         manager.decisions.leading(false);
         manager.leadership.leader = Optional.empty();
-        StatusRuntimeException refusal = catchThrowableOfType(StatusRuntimeException.class,
+        StatusRuntimeException rejection = catchThrowableOfType(StatusRuntimeException.class,
                 () -> plan(SpecSamples.redis("web", "redis:4")));
-        assertThat(refusal.getStatus().getCode()).isEqualTo(Status.Code.UNAVAILABLE);
+        assertThat(rejection.getStatus().getCode()).isEqualTo(Status.Code.UNAVAILABLE);
     }
 
     private PlanUpdateResponse plan(ServiceSpec spec) {
@@ -322,7 +322,7 @@ class RolloutWritesTest {
      * Methods that are not forwarded although their names do not mark them as reads: they concern the called manager
      * itself, or only read.
      */
-    private static final Set<String> HERE = Set.of(ControlGrpc.getLeaveSwarmMethod().getFullMethodName(),
+    private static final Set<String> LOCAL_METHODS = Set.of(ControlGrpc.getLeaveSwarmMethod().getFullMethodName(),
             ControlGrpc.getUnlockManagerMethod().getFullMethodName(),
             ControlGrpc.getBackUpClusterMethod().getFullMethodName(),
             ControlGrpc.getExplainMethod().getFullMethodName(), ControlGrpc.getReadLogsMethod().getFullMethodName(),
@@ -331,16 +331,16 @@ class RolloutWritesTest {
             ControlGrpc.getPlanImportMethod().getFullMethodName());
 
     @Test
-    void everythingButReadsGoesToTheLeader() {
+    void forwardsEverythingExceptReadsToTheLeader() {
         assertThat(ControlGrpc.getServiceDescriptor().getMethods())
                 .filteredOn(method -> MethodRules.requiresLeader(MethodSchema.of(method)))
                 .extracting(MethodDescriptor::getFullMethodName)
                 .containsExactlyInAnyOrderElementsOf(ControlGrpc.getServiceDescriptor()
                         .getMethods()
                         .stream()
-                        .filter(method -> !READ.matcher(String.valueOf(method.getBareMethodName())).lookingAt())
+                        .filter(method -> !READ_METHOD_PREFIX.matcher(String.valueOf(method.getBareMethodName())).lookingAt())
                         .map(MethodDescriptor::getFullMethodName)
-                        .filter(name -> !HERE.contains(name))
+                        .filter(name -> !LOCAL_METHODS.contains(name))
                         .toList());
     }
 
@@ -348,9 +348,9 @@ class RolloutWritesTest {
 
     @Test
     void changesAvailabilityAndLabelsOfANode() {
-        agent("n1", NodeDescription.newBuilder().setHostname("alpha"));
-        node(request -> request.addAddLabels(label("zone", "a")).addAddLabels(label("disk", "ssd")));
-        node(request -> request.setAvailability(Node.Availability.DRAIN)
+        addAgent("n1", NodeDescription.newBuilder().setHostname("alpha"));
+        updateNode(request -> request.addAddLabels(label("zone", "a")).addAddLabels(label("disk", "ssd")));
+        updateNode(request -> request.setAvailability(Node.Availability.DRAIN)
                 .addRemoveLabels("disk")
                 .addAddLabels(label("zone", "b")));
         Node changed = manager.state.current().node("n1").orElseThrow();
@@ -358,35 +358,35 @@ class RolloutWritesTest {
         assertThat(changed.getLabelsList()).containsExactly(label("zone", "b"));
         assertThat(changed.getDescription().getHostname()).isEqualTo("alpha");
         ClusterState before = manager.state.current();
-        node(request -> request.setAvailability(Node.Availability.DRAIN));
+        updateNode(request -> request.setAvailability(Node.Availability.DRAIN));
         assertThat(manager.state.current()).isSameAs(before);
     }
 
     @Test
     void findsNodesByIdNameOrPrefix() {
-        put("abc1", "same");
-        put("abc2", "same");
-        put("xyz", "other");
-        assertThat(node(request -> request.setNode("other"))).isEqualTo("xyz");
-        assertThat(node(request -> request.setNode("abc2"))).isEqualTo("abc2");
-        assertThat(node(request -> request.setNode("xy"))).isEqualTo("xyz");
-        assertRefused(() -> node(request -> request.setNode("same")), Status.Code.INVALID_ARGUMENT,
+        putNode("abc1", "same");
+        putNode("abc2", "same");
+        putNode("xyz", "other");
+        assertThat(updateNode(request -> request.setNode("other"))).isEqualTo("xyz");
+        assertThat(updateNode(request -> request.setNode("abc2"))).isEqualTo("abc2");
+        assertThat(updateNode(request -> request.setNode("xy"))).isEqualTo("xyz");
+        assertRejected(() -> updateNode(request -> request.setNode("same")), Status.Code.INVALID_ARGUMENT,
                 "node same is ambiguous (2 matches found): use the id");
-        assertRefused(() -> node(request -> request.setNode("ab")), Status.Code.INVALID_ARGUMENT, "is ambiguous");
-        assertRefused(() -> node(request -> request.setNode("nope")), Status.Code.NOT_FOUND, "node nope not found");
-        assertRefused(() -> node(request -> request.clearNode()), Status.Code.INVALID_ARGUMENT, "node: specify an id, name or id prefix");
+        assertRejected(() -> updateNode(request -> request.setNode("ab")), Status.Code.INVALID_ARGUMENT, "is ambiguous");
+        assertRejected(() -> updateNode(request -> request.setNode("nope")), Status.Code.NOT_FOUND, "node nope not found");
+        assertRejected(() -> updateNode(request -> request.clearNode()), Status.Code.INVALID_ARGUMENT, "node: specify an id, name or id prefix");
     }
 
     @Test
-    void saysWhatIsWrongWithANodesChange() {
-        put("n1", "alpha");
-        assertRefused(() -> node(request -> request.setAvailabilityValue(9)), Status.Code.INVALID_ARGUMENT,
+    void rejectsInvalidNodeUpdates() {
+        putNode("n1", "alpha");
+        assertRejected(() -> updateNode(request -> request.setAvailabilityValue(9)), Status.Code.INVALID_ARGUMENT,
                 "availability: unknown value: use ACTIVE, PAUSE or DRAIN");
-        assertRefused(() -> node(request -> request.addRemoveLabels("zone")), Status.Code.INVALID_ARGUMENT,
+        assertRejected(() -> updateNode(request -> request.addRemoveLabels("zone")), Status.Code.INVALID_ARGUMENT,
                 "label-rm: node alpha has no label \"zone\"");
-        assertRefused(() -> node(request -> request.addAddLabels(label("", "x"))), Status.Code.INVALID_ARGUMENT,
+        assertRejected(() -> updateNode(request -> request.addAddLabels(label("", "x"))), Status.Code.INVALID_ARGUMENT,
                 "label-add: a label needs a key");
-        assertRefused(() -> node(request -> request.addAddLabels(label("a", "1")).addAddLabels(label("a", "2"))),
+        assertRejected(() -> updateNode(request -> request.addAddLabels(label("a", "1")).addAddLabels(label("a", "2"))),
                 Status.Code.INVALID_ARGUMENT, "label-add: \"a\" is given twice");
     }
 
@@ -397,15 +397,15 @@ class RolloutWritesTest {
                 .rollbackService(request.apply(RollbackServiceRequest.newBuilder().setService("web")).build());
     }
 
-    private ControlRolloutResponse control(UnaryOperator<ControlRolloutRequest.Builder> request) {
+    private ControlRolloutResponse controlRollout(UnaryOperator<ControlRolloutRequest.Builder> request) {
         return control.controlRollout(request.apply(ControlRolloutRequest.newBuilder().setService("web")).build());
     }
 
-    private String node(UnaryOperator<UpdateNodeRequest.Builder> request) {
+    private String updateNode(UnaryOperator<UpdateNodeRequest.Builder> request) {
         return control.updateNode(request.apply(UpdateNodeRequest.newBuilder().setNode("n1")).build()).getId();
     }
 
-    private long current() {
+    private long currentRevision() {
         return manager.state.current().service(id).orElseThrow().getRevision();
     }
 
@@ -423,14 +423,14 @@ class RolloutWritesTest {
                 .build());
     }
 
-    private void stable(long number) {
+    private void markStable(long number) {
         manager.state.apply(Mutation.newBuilder()
                 .setPutRevision(
                         manager.state.current().revision(id, number).orElseThrow().toBuilder().setStable(true))
                 .build());
     }
 
-    private void revision(String serviceId, long number) {
+    private void addRevision(String serviceId, long number) {
         manager.state.apply(Mutation.newBuilder()
                 .setPutRevision(Revision.newBuilder()
                         .setServiceId(serviceId)
@@ -446,21 +446,21 @@ class RolloutWritesTest {
                 .build());
     }
 
-    private void put(String nodeId, String name) {
+    private void putNode(String nodeId, String name) {
         manager.state.apply(Mutation.newBuilder()
                 .setPutNode(PutNode.newBuilder().setId(nodeId).setName(name).setAvailability(Node.Availability.ACTIVE))
                 .build());
     }
 
-    private void agent(String nodeId, NodeDescription.Builder description) {
-        put(nodeId, nodeId);
+    private void addAgent(String nodeId, NodeDescription.Builder description) {
+        putNode(nodeId, nodeId);
         manager.state.apply(Mutation.newBuilder()
                 .setOpenSession(
                         OpenSession.newBuilder().setNodeId(nodeId).setSessionId("s").setDescription(description))
                 .build());
     }
 
-    private void task(String taskId, String serviceId, long revision, String nodeId) {
+    private void addTask(String taskId, String serviceId, long revision, String nodeId) {
         manager.state.apply(Mutation.newBuilder()
                 .setCreateTask(Task.newBuilder()
                         .setId(taskId)
@@ -484,10 +484,10 @@ class RolloutWritesTest {
         return Label.newBuilder().setKey(key).setValue(value).build();
     }
 
-    private static void assertRefused(Runnable call, Status.Code code, String... lines) {
-        StatusRuntimeException refusal = catchThrowableOfType(StatusRuntimeException.class, call::run);
-        assertThat(refusal).isNotNull();
-        assertThat(refusal.getStatus().getCode()).isEqualTo(code);
-        assertThat(refusal.getStatus().getDescription()).contains(lines).hasLineCount(1);
+    private static void assertRejected(Runnable call, Status.Code code, String... fragments) {
+        StatusRuntimeException rejection = catchThrowableOfType(StatusRuntimeException.class, call::run);
+        assertThat(rejection).isNotNull();
+        assertThat(rejection.getStatus().getCode()).isEqualTo(code);
+        assertThat(rejection.getStatus().getDescription()).contains(fragments).hasLineCount(1);
     }
 }

@@ -47,7 +47,7 @@ class ServiceNetworksTest {
     private final FakeState state = new FakeState();
 
     @BeforeEach
-    void make() throws RejectedException {
+    void setUp() throws RejectedException {
         state.apply(Mutation.newBuilder().setPutCluster(Cluster.newBuilder().setId("c")).build());
         for (String name : List.of("shop", "back")) {
             decide(new CreateNetwork("id-of-" + name, CreateNetworkRequest.newBuilder().setName(name).build()));
@@ -55,18 +55,18 @@ class ServiceNetworksTest {
     }
 
     private <R> R decide(Decision<R> decision) throws RejectedException {
-        var decided = decision.decide(state.current(), state.current().clockMillis());
-        state.apply(decided.mutations().toArray(Mutation[]::new));
-        return decided.response();
+        var result = decision.decide(state.current(), state.current().clockMillis());
+        state.apply(result.mutations().toArray(Mutation[]::new));
+        return result.response();
     }
 
     /** @param networks {@code NAME[,ALIAS…]} */
     private static ServiceSpec spec(String name, String... networks) {
         ServiceSpec.Builder spec = SpecSamples.redis(name, "redis:3.0.6").toBuilder();
         for (String network : networks) {
-            List<String> words = List.of(network.split(",", -1));
-            spec.getTaskBuilder().addNetworks(NetworkAttachment.newBuilder().setTarget(words.getFirst())
-                    .addAllAliases(words.subList(1, words.size())));
+            List<String> fields = List.of(network.split(",", -1));
+            spec.getTaskBuilder().addNetworks(NetworkAttachment.newBuilder().setTarget(fields.getFirst())
+                    .addAllAliases(fields.subList(1, fields.size())));
         }
         return spec.build();
     }
@@ -90,26 +90,26 @@ class ServiceNetworksTest {
         return state.current().currentRevision(service(name)).orElseThrow().getTask().getNetworksList();
     }
 
-    private void refused(Decision<?> decision, String why) {
-        assertThatExceptionOfType(RejectedException.class).isThrownBy(() -> decide(decision)).withMessage(why);
+    private void assertRejected(Decision<?> decision, String message) {
+        assertThatExceptionOfType(RejectedException.class).isThrownBy(() -> decide(decision)).withMessage(message);
     }
 
     @Test
-    void builtInNetworksNeedNoObjectButANewAgent() throws Exception {
+    void builtInNetworksNeedNoObjectButRequireANewerAgent() throws Exception {
         create(spec("batch", "none"));
         create(spec("plain", "bridge", "shop"));
 
         assertThat(networks("batch")).map(NetworkAttachment::getTarget).containsExactly("none");
         assertThat(networks("plain")).map(NetworkAttachment::getTarget).containsExactly("bridge", "id-of-shop");
-        NewFields wanted = AgentCompatibility.requiredFields(spec("batch", "none").getTask());
+        NewFields required = AgentCompatibility.requiredFields(spec("batch", "none").getTask());
         NodeDescription.Builder agent = NodeDescription.newBuilder();
-        assertThat(AgentCompatibility.check(agent.setFeatureLevel(9).build(), wanted)).isPresent();
-        assertThat(AgentCompatibility.check(agent.setFeatureLevel(10).build(), wanted)).isEmpty();
-        assertThat(AgentCompatibility.check(agent.addUnsupported("networks.target=none").build(), wanted)).isPresent();
+        assertThat(AgentCompatibility.check(agent.setFeatureLevel(9).build(), required)).isPresent();
+        assertThat(AgentCompatibility.check(agent.setFeatureLevel(10).build(), required)).isEmpty();
+        assertThat(AgentCompatibility.check(agent.addUnsupported("networks.target=none").build(), required)).isPresent();
     }
 
     @Test
-    void aSpecKeepsIdsInOrder() throws Exception {
+    void storesNetworksAsSortedIds() throws Exception {
         create(spec("web", "Shop,www,api", "back"));
         assertThat(networks("web")).containsExactly(
                 NetworkAttachment.newBuilder().setTarget("id-of-back").build(),
@@ -132,19 +132,19 @@ class ServiceNetworksTest {
         "shop,tasks.a|network shop: alias tasks.a: names that begin with tasks. resolve to individual tasks: use"
                 + " another one",
         "back shop,DB|alias db would hide service db in network shop: use another name"})
-    void badInputIsRefusedInOneLine(String networks, String why) throws Exception {
+    void rejectsInvalidInputInOneLine(String networks, String message) throws Exception {
         create(spec("db", "shop,new"));
         create(spec("other", "back,db"));
-        refused(new CreateService("id", spec("web", networks.split(" ", -1)), new RequestLogin(Optional.empty()),
-                ResolvedImage.NONE), why);
-        refused(new CreateService("id", spec("new", "shop"), new RequestLogin(Optional.empty()), ResolvedImage.NONE),
+        assertRejected(new CreateService("id", spec("web", networks.split(" ", -1)), new RequestLogin(Optional.empty()),
+                ResolvedImage.NONE), message);
+        assertRejected(new CreateService("id", spec("new", "shop"), new RequestLogin(Optional.empty()), ResolvedImage.NONE),
                 "service new would be hidden in network shop, where service db has that alias: use another name");
     }
 
     @Test
-    void onePortOfAllNodesNeedsOneAddressOfTheService() throws Exception {
+    void ingressPortRequiresAVirtualIp() throws Exception {
         EndpointSpec dnsrr = EndpointSpec.newBuilder().setMode(EndpointSpec.Mode.DNSRR).build();
-        refused(new CreateService("id", spec("web", "shop").toBuilder().setEndpoint(dnsrr.toBuilder()
+        assertRejected(new CreateService("id", spec("web", "shop").toBuilder().setEndpoint(dnsrr.toBuilder()
                 .addPorts(IngressPort.newBuilder().setPublishedPort(8080).setTargetPort(80))).build(),
                 new RequestLogin(Optional.empty()), ResolvedImage.NONE),
                 "port 8080: ingress needs a virtual IP; use --endpoint-mode vip or mode=host");
@@ -156,14 +156,14 @@ class ServiceNetworksTest {
     }
 
     @Test
-    void aSmallNetworkHasVirtualIpsForAFewServices() throws Exception {
+    void rejectsAServiceWhenTheVirtualIpsAreExhausted() throws Exception {
         decide(new CreateNetwork("small", CreateNetworkRequest.newBuilder().setName("small")
                 .setNetwork(Network.newBuilder().setSubnet("10.5.0.0/26")).build()));
         for (int i = 1; i <= 6; i++) {
             create(spec("s" + i, "small"));
         }
         ServiceSpec next = spec("s7", "small");
-        refused(new CreateService("id", next, new RequestLogin(Optional.empty()), ResolvedImage.NONE),
+        assertRejected(new CreateService("id", next, new RequestLogin(Optional.empty()), ResolvedImage.NONE),
                 "network small has virtual IPs for 6 services, and all are in use: use the endpoint mode dnsrr, or"
                         + " another network");
         update("s6", "small,more");
@@ -171,16 +171,16 @@ class ServiceNetworksTest {
     }
 
     @Test
-    void aNetworkStaysAsLongAsSomethingThatRunsNeedsIt() throws Exception {
+    void rejectsRemovingANetworkThatIsInUse() throws Exception {
         create(spec("web", "shop"));
         create(spec("api", "shop", "back"));
-        refused(new RemoveNetwork("shop"), "shop is used by services api, web");
-        refused(new RemoveNetwork("back"), "back is used by service api");
+        assertRejected(new RemoveNetwork("shop"), "shop is used by services api, web");
+        assertRejected(new RemoveNetwork("back"), "back is used by service api");
         state.apply(Mutation.newBuilder().setCreateTask(Task.newBuilder().setId("t").setServiceId("id-of-api")
                 .setSlot(1).setRevision(1)
                 .setDesired(DesiredState.newBuilder().setState(TaskState.TASK_STATE_RUNNING))).build());
         update("api", "shop");
-        refused(new RemoveNetwork("back"), "back is used by service api");
+        assertRejected(new RemoveNetwork("back"), "back is used by service api");
         decide(new RemoveService("api"));
         state.apply(Mutation.newBuilder().setRemoveTask("t").build());
         decide(new RemoveNetwork("back"));
@@ -188,7 +188,7 @@ class ServiceNetworksTest {
     }
 
     @Test
-    void noRollbackLeadsToANetworkThatIsGone() throws Exception {
+    void rejectsARollbackToARemovedNetwork() throws Exception {
         create(spec("web", "back"));
         state.apply(Mutation.newBuilder().setPutRevision(state.current().revision("id-of-web", 1).orElseThrow()
                 .toBuilder().setStable(true)).build());
@@ -196,7 +196,7 @@ class ServiceNetworksTest {
         assertThat(Rollback.target(state.current(), service("web"))).isPresent();
         decide(new RemoveNetwork("back"));
         assertThat(Rollback.target(state.current(), service("web"))).isEmpty();
-        refused(new RollbackService(RollbackServiceRequest.newBuilder().setService("web").setToRevision(1).build()),
+        assertRejected(new RollbackService(RollbackServiceRequest.newBuilder().setService("web").setToRevision(1).build()),
                 "revision 1 of service web can't run any more: its network with id id-of-back was removed");
     }
 
@@ -206,7 +206,7 @@ class ServiceNetworksTest {
     }
 
     @Test
-    void anAliasThatIsTakenOutsideTheStackWarns() throws Exception {
+    void warnsAboutAnAliasUsedOutsideTheStack() throws Exception {
         assertThat(create(inStack("prod", "db", "shop,db"))).isEmpty();
         assertThat(create(inStack("prod", "replica", "shop,db"))).as("shared within the stack").isEmpty();
         assertThat(create(inStack("stage", "db", "back,db"))).as("in another network").isEmpty();

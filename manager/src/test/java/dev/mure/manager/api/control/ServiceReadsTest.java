@@ -39,7 +39,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the calls that read services and their tasks, revisions and rollouts. */
-class ServiceReadsTest extends KnownServices {
+class ServiceReadsTest extends SampleServicesFixture {
 
     @ParameterizedTest
     @CsvSource({"web,abc1", "WEB,abc1", "abc1,abc1", "abc,abc", "abc2,abc2", "xy,xyz1", "xyz1,xyz1"})
@@ -53,17 +53,17 @@ class ServiceReadsTest extends KnownServices {
             nope | NOT_FOUND        | service nope not found
             a b  | NOT_FOUND        | service "a b" not found
             """)
-    void saysWhatItDoesNotFind(String reference, String code, String line) {
+    void reportsUnknownAndAmbiguousServices(String reference, String code, String message) {
         assertThatThrownBy(() -> get(reference)).isInstanceOf(StatusRuntimeException.class)
-                .hasMessage(code + ": " + line);
+                .hasMessage(code + ": " + message);
     }
 
     @Test
-    void whatIsOnANodeThatIsDownDoesNotCountAsRunning() {
-        node("n1", "alpha");
-        node("n2", "beta");
-        task("t1", "abc1", 1, 1, TaskState.TASK_STATE_SHUTDOWN, TaskState.TASK_STATE_RUNNING, "n1");
-        task("t2", "abc1", 1, 1, TaskState.TASK_STATE_RUNNING, TaskState.TASK_STATE_RUNNING, "n2");
+    void tasksOnADownNodeDoNotCountAsRunning() {
+        addNode("n1", "alpha");
+        addNode("n2", "beta");
+        addTask("t1", "abc1", 1, 1, TaskState.TASK_STATE_SHUTDOWN, TaskState.TASK_STATE_RUNNING, "n1");
+        addTask("t2", "abc1", 1, 1, TaskState.TASK_STATE_RUNNING, TaskState.TASK_STATE_RUNNING, "n2");
         assertThat(get("web").getService().getRunningTasks()).isEqualTo(2);
         manager.state.apply(Mutation.newBuilder()
                 .setSetNodeState(SetNodeState.newBuilder().setNodeId("n1").setState(NodeState.NODE_STATE_DOWN))
@@ -74,17 +74,17 @@ class ServiceReadsTest extends KnownServices {
     }
 
     @Test
-    void joinsAService() {
-        node("n1", "alpha");
-        task("t1", "abc1", 1, 1, TaskState.TASK_STATE_RUNNING, TaskState.TASK_STATE_RUNNING, "n1");
-        task("t2", "abc1", 2, 1, TaskState.TASK_STATE_RUNNING, TaskState.TASK_STATE_PREPARING, "n1");
-        GetServiceResponse answer = get("web");
-        assertThat(answer.getStale()).isFalse();
-        assertThat(answer.getIndex()).isEqualTo(manager.state.current().index());
-        assertThat(answer.getService().getSpec().getTask().getContainer().getImage()).isEqualTo("redis:3");
-        assertThat(answer.getService().getRunningTasks()).isEqualTo(1);
-        assertThat(answer.getService().getDesiredTasks()).isEqualTo(2);
-        assertThat(answer.getService().hasRollout()).isFalse();
+    void returnsAServiceWithItsSpecAndTaskCounts() {
+        addNode("n1", "alpha");
+        addTask("t1", "abc1", 1, 1, TaskState.TASK_STATE_RUNNING, TaskState.TASK_STATE_RUNNING, "n1");
+        addTask("t2", "abc1", 2, 1, TaskState.TASK_STATE_RUNNING, TaskState.TASK_STATE_PREPARING, "n1");
+        GetServiceResponse response = get("web");
+        assertThat(response.getStale()).isFalse();
+        assertThat(response.getIndex()).isEqualTo(manager.state.current().index());
+        assertThat(response.getService().getSpec().getTask().getContainer().getImage()).isEqualTo("redis:3");
+        assertThat(response.getService().getRunningTasks()).isEqualTo(1);
+        assertThat(response.getService().getDesiredTasks()).isEqualTo(2);
+        assertThat(response.getService().hasRollout()).isFalse();
     }
 
     @Test
@@ -101,26 +101,26 @@ class ServiceReadsTest extends KnownServices {
 
     @Test
     void listsTasksByServiceSlotAndAge() {
-        task("t1", "abc1", 2, 1, TaskState.TASK_STATE_RUNNING, TaskState.TASK_STATE_RUNNING, "n1");
-        task("t2", "abc1", 1, 1, TaskState.TASK_STATE_SHUTDOWN, TaskState.TASK_STATE_SHUTDOWN, "n2");
-        task("t3", "abc1", 1, 1, TaskState.TASK_STATE_RUNNING, TaskState.TASK_STATE_RUNNING, "n2");
-        task("t4", "abc2", 1, 1, TaskState.TASK_STATE_RUNNING, TaskState.TASK_STATE_RUNNING, "n1");
-        node("n1", "alpha");
-        assertThat(ids(ListTasksRequest.getDefaultInstance())).containsExactly("t4", "t3", "t2", "t1");
-        assertThat(ids(ListTasksRequest.newBuilder().addServices("web").build())).containsExactly("t3", "t2", "t1");
-        assertThat(ids(ListTasksRequest.newBuilder().addServices("web").addServices("abc1").build()))
+        addTask("t1", "abc1", 2, 1, TaskState.TASK_STATE_RUNNING, TaskState.TASK_STATE_RUNNING, "n1");
+        addTask("t2", "abc1", 1, 1, TaskState.TASK_STATE_SHUTDOWN, TaskState.TASK_STATE_SHUTDOWN, "n2");
+        addTask("t3", "abc1", 1, 1, TaskState.TASK_STATE_RUNNING, TaskState.TASK_STATE_RUNNING, "n2");
+        addTask("t4", "abc2", 1, 1, TaskState.TASK_STATE_RUNNING, TaskState.TASK_STATE_RUNNING, "n1");
+        addNode("n1", "alpha");
+        assertThat(taskIds(ListTasksRequest.getDefaultInstance())).containsExactly("t4", "t3", "t2", "t1");
+        assertThat(taskIds(ListTasksRequest.newBuilder().addServices("web").build())).containsExactly("t3", "t2", "t1");
+        assertThat(taskIds(ListTasksRequest.newBuilder().addServices("web").addServices("abc1").build()))
                 .containsExactly("t3", "t2", "t1");
-        assertThat(ids(ListTasksRequest.newBuilder().addNodes("alpha").build())).containsExactly("t4", "t1");
-        assertThat(ids(ListTasksRequest.newBuilder().addNodes("n2").build())).containsExactly("t3", "t2");
-        assertThat(ids(ListTasksRequest.newBuilder().addDesiredStates(TaskState.TASK_STATE_SHUTDOWN).build()))
+        assertThat(taskIds(ListTasksRequest.newBuilder().addNodes("alpha").build())).containsExactly("t4", "t1");
+        assertThat(taskIds(ListTasksRequest.newBuilder().addNodes("n2").build())).containsExactly("t3", "t2");
+        assertThat(taskIds(ListTasksRequest.newBuilder().addDesiredStates(TaskState.TASK_STATE_SHUTDOWN).build()))
                 .containsExactly("t2");
-        assertThat(ids(ListTasksRequest.newBuilder().addNames("web.1").build())).containsExactly("t3", "t2");
-        assertThat(ids(ListTasksRequest.newBuilder().addIds("t1").addIds("t4").build())).containsExactly("t4", "t1");
-        ListTasksResponse one = control.listTasks(ListTasksRequest.newBuilder().addIds("t1").build());
-        assertThat(one.getTasks(0).getServiceName()).isEqualTo("web");
-        assertThat(one.getTasks(0).getImage()).isEqualTo("redis:3");
-        assertThat(one.getTasks(0).getNodeName()).isEqualTo("alpha");
-        assertThatThrownBy(() -> ids(ListTasksRequest.newBuilder().addServices("nope").build()))
+        assertThat(taskIds(ListTasksRequest.newBuilder().addNames("web.1").build())).containsExactly("t3", "t2");
+        assertThat(taskIds(ListTasksRequest.newBuilder().addIds("t1").addIds("t4").build())).containsExactly("t4", "t1");
+        ListTasksResponse single = control.listTasks(ListTasksRequest.newBuilder().addIds("t1").build());
+        assertThat(single.getTasks(0).getServiceName()).isEqualTo("web");
+        assertThat(single.getTasks(0).getImage()).isEqualTo("redis:3");
+        assertThat(single.getTasks(0).getNodeName()).isEqualTo("alpha");
+        assertThatThrownBy(() -> taskIds(ListTasksRequest.newBuilder().addServices("nope").build()))
                 .hasMessage("NOT_FOUND: service nope not found");
     }
 
@@ -151,15 +151,15 @@ class ServiceReadsTest extends KnownServices {
 
     @Test
     void listsTheRevisionsNewestFirst() {
-        revision("abc1", 2, "redis:4", true);
-        revision("abc1", 3, "redis:5", false);
+        addRevision("abc1", 2, "redis:4", true);
+        addRevision("abc1", 3, "redis:5", false);
         manager.state.apply(Mutation.newBuilder()
                 .setPutService(manager.state.current().service("abc1").orElseThrow().toBuilder().setRevision(3))
                 .build());
-        node("n1", "alpha");
-        task("t1", "abc1", 1, 2, TaskState.TASK_STATE_RUNNING, TaskState.TASK_STATE_RUNNING, "n1");
-        task("t2", "abc1", 2, 3, TaskState.TASK_STATE_RUNNING, TaskState.TASK_STATE_RUNNING, "n1");
-        task("t3", "abc1", 3, 3, TaskState.TASK_STATE_RUNNING, TaskState.TASK_STATE_RUNNING, "n1");
+        addNode("n1", "alpha");
+        addTask("t1", "abc1", 1, 2, TaskState.TASK_STATE_RUNNING, TaskState.TASK_STATE_RUNNING, "n1");
+        addTask("t2", "abc1", 2, 3, TaskState.TASK_STATE_RUNNING, TaskState.TASK_STATE_RUNNING, "n1");
+        addTask("t3", "abc1", 3, 3, TaskState.TASK_STATE_RUNNING, TaskState.TASK_STATE_RUNNING, "n1");
         assertThat(control.listRevisions(ListRevisionsRequest.newBuilder().setService("web").build())
                 .getRevisionsList())
                 .extracting(view -> view.getRevision().getNumber(), RevisionView::getCurrent,
@@ -169,7 +169,7 @@ class ServiceReadsTest extends KnownServices {
 
     @Test
     void showsTheTaskSpecOfARevision() {
-        revision("abc1", 2, "redis:4", false);
+        addRevision("abc1", 2, "redis:4", false);
         GetServiceRequest.Builder request = GetServiceRequest.newBuilder().setService("web").setRevision(2);
         assertThat(control.getService(request.build()).getService().getSpec().getTask().getContainer().getImage())
                 .isEqualTo("redis:4");
@@ -179,7 +179,7 @@ class ServiceReadsTest extends KnownServices {
     }
 
     @Test
-    void listsRolloutsByTheNameOfTheService() {
+    void listsRolloutsByServiceName() {
         for (String id : List.of("abc1", "abc2")) {
             manager.state.apply(Mutation.newBuilder()
                     .setPutRollout(Rollout.newBuilder()
@@ -200,7 +200,7 @@ class ServiceReadsTest extends KnownServices {
     }
 
     @Test
-    void answersStaleWithoutALeaderAndSaysSo() {
+    void servesOnlyStaleReadsWithoutALeader() {
         manager.decisions.leading(false);
         manager.leadership.leader = Optional.empty();
         assertThat(control
@@ -212,7 +212,7 @@ class ServiceReadsTest extends KnownServices {
     }
 
     @Test
-    void createdServicesAreRead() {
+    void readsBackACreatedService() {
         control.createService(
                 CreateServiceRequest.newBuilder().setSpec(SpecSamples.redis("fresh", "redis:3.0.6")).build());
         ServiceSpec spec = get("fresh").getService().getSpec();
@@ -220,7 +220,7 @@ class ServiceReadsTest extends KnownServices {
     }
 
     @Test
-    void aTaskOfAnOlderRevisionThatRunsTheSameIsUpToDate() {
+    void taskOfAnIdenticalOlderRevisionIsUpToDate() {
         for (long number : List.of(2L, 3L)) {
             manager.state.apply(Mutation.newBuilder()
                     .setPutRevision(Revision.newBuilder()
@@ -233,7 +233,7 @@ class ServiceReadsTest extends KnownServices {
                 .setPutService(manager.state.current().service("abc1").orElseThrow().toBuilder().setRevision(3))
                 .build());
         for (int slot = 1; slot <= 3; slot++) {
-            task("t" + slot, "abc1", slot, slot, TaskState.TASK_STATE_RUNNING, TaskState.TASK_STATE_RUNNING, "");
+            addTask("t" + slot, "abc1", slot, slot, TaskState.TASK_STATE_RUNNING, TaskState.TASK_STATE_RUNNING, "");
         }
 
         assertThat(control.listTasks(ListTasksRequest.newBuilder().addServices("web").build()).getTasksList())
@@ -242,7 +242,7 @@ class ServiceReadsTest extends KnownServices {
     }
 
     @Test
-    void aStaleAnswerSaysSinceWhenNoLeaderIsKnown() {
+    void staleResponseReportsSinceWhenNoLeaderIsKnown() {
         ListServicesRequest stale =
                 ListServicesRequest.newBuilder().setConsistency(Consistency.CONSISTENCY_STALE).build();
         assertThat(control.listServices(stale).getStale()).isTrue();

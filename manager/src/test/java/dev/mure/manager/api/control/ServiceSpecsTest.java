@@ -85,40 +85,40 @@ class ServiceSpecsTest extends ControlApiFixture {
                         "at most 1048576 (1 MiB) are allowed"));
     }
 
-    private static Arguments bad(Consumer<ServiceSpec.Builder> fault, String... lines) {
+    private static Arguments bad(Consumer<ServiceSpec.Builder> change, String... fragments) {
         ServiceSpec.Builder spec = SpecSamples.redis("web", "redis:3.0.6").toBuilder();
-        fault.accept(spec);
-        return Arguments.argumentSet(lines[0], spec.build(), lines);
+        change.accept(spec);
+        return Arguments.argumentSet(fragments[0], spec.build(), fragments);
     }
 
     @ParameterizedTest
     @MethodSource("badSpecs")
-    void refusesAWrongSpecWithOneLineAndChangesNothing(ServiceSpec spec, String[] lines) {
+    void rejectsAnInvalidSpecInOneLineAndChangesNothing(ServiceSpec spec, String[] fragments) {
         ClusterState before = manager.state.current();
-        assertRefused(() -> create(spec), Status.Code.INVALID_ARGUMENT, lines);
+        assertRejected(() -> create(spec), Status.Code.INVALID_ARGUMENT, fragments);
         assertThat(manager.state.current()).isSameAs(before);
     }
 
     @ParameterizedTest
     @MethodSource("badSpecs")
-    void refusesAnUpdateToAWrongSpec(ServiceSpec spec, String[] lines) {
+    void rejectsAnUpdateToAnInvalidSpec(ServiceSpec spec, String[] fragments) {
         create(SpecSamples.redis("web", "redis:3.0.6"));
         ClusterState before = manager.state.current();
-        assertRefused(() -> update(spec), Status.Code.INVALID_ARGUMENT, lines);
+        assertRejected(() -> update(spec), Status.Code.INVALID_ARGUMENT, fragments);
         assertThat(manager.state.current()).isSameAs(before);
     }
 
     @Test
-    void storesACompleteSpec() {
-        CreateServiceResponse made = create(SpecSamples.redis("redis", "redis:3.0.6")
+    void storesTheSpecWithDefaults() {
+        CreateServiceResponse created = create(SpecSamples.redis("redis", "redis:3.0.6")
                 .toBuilder()
                 .addLabels(Label.newBuilder().setKey("z"))
                 .addLabels(Label.newBuilder().setKey("a"))
                 .build());
-        assertThat(made.getId()).hasSize(25);
+        assertThat(created.getId()).hasSize(25);
         ClusterState state = manager.state.current();
-        assertThat(made.getIndex()).isEqualTo(state.index());
-        Service service = state.service(made.getId()).orElseThrow();
+        assertThat(created.getIndex()).isEqualTo(state.index());
+        Service service = state.service(created.getId()).orElseThrow();
         assertThat(service.getRevision()).isEqualTo(1);
         assertThat(service.getReplicated().getReplicas()).isEqualTo(1);
         assertThat(service.getLabelsList()).extracting(Label::getKey).containsExactly("a", "z");
@@ -136,7 +136,7 @@ class ServiceSpecsTest extends ControlApiFixture {
     }
 
     @Test
-    void keepsZeroReplicasAndParallelismZero() {
+    void preservesZeroReplicasAndZeroParallelism() {
         ServiceSpec.Builder spec = SpecSamples.redis("idle", "redis:3.0.6").toBuilder();
         spec.getReplicatedBuilder().setReplicas(0);
         spec.getUpdateBuilder().setParallelism(Share.newBuilder().setCount(0));

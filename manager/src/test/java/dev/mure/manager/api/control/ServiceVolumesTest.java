@@ -31,13 +31,13 @@ import org.junit.jupiter.api.Test;
  */
 class ServiceVolumesTest {
 
-    private static final String REFUSED =
+    private static final String REJECTION =
             "volume files is there with device=/a, not device=/b: give the new one another name";
 
     private final FakeState state = new FakeState();
 
     @BeforeEach
-    void make() {
+    void setUp() {
         state.apply(Mutation.newBuilder().setPutCluster(Cluster.newBuilder().setId("c")).build());
     }
 
@@ -52,7 +52,7 @@ class ServiceVolumesTest {
         return spec.build();
     }
 
-    private void note(String device) {
+    private void recordVolume(String device) {
         state.apply(Mutation.newBuilder()
                 .setPutObject(NamedObject.newBuilder()
                         .setId("volume/files")
@@ -64,9 +64,9 @@ class ServiceVolumesTest {
     }
 
     private <R> R decide(Decision<R> decision) throws RejectedException {
-        var decided = decision.decide(state.current(), state.current().clockMillis());
-        state.apply(decided.mutations().toArray(Mutation[]::new));
-        return decided.response();
+        var result = decision.decide(state.current(), state.current().clockMillis());
+        state.apply(result.mutations().toArray(Mutation[]::new));
+        return result.response();
     }
 
     private static CreateService create(String device) {
@@ -80,19 +80,19 @@ class ServiceVolumesTest {
     }
 
     @Test
-    void optionsThatTheVolumeDoesNotHaveAreRefused() throws Exception {
-        note("/a");
-        assertThatExceptionOfType(RejectedException.class).isThrownBy(() -> decide(create("/b"))).withMessage(REFUSED);
+    void rejectsOptionsThatDifferFromTheExistingVolume() throws Exception {
+        recordVolume("/a");
+        assertThatExceptionOfType(RejectedException.class).isThrownBy(() -> decide(create("/b"))).withMessage(REJECTION);
         decide(create("/a"));
         assertThatExceptionOfType(RejectedException.class).isThrownBy(() -> update("redis:1", "/b"))
-                .withMessage(REFUSED);
+                .withMessage(REJECTION);
     }
 
     /** Older versions did not check the options, so such services exist. */
     @Test
-    void aServiceThatHasThemSinceLongCanBeUpdated() throws Exception {
+    void allowsUpdatingAServiceWhoseOptionsAlreadyDiffered() throws Exception {
         decide(create("/b"));
-        note("/a");
+        recordVolume("/a");
         assertThat(update("redis:2", "/b").getRevision()).isEqualTo(2);
     }
 }

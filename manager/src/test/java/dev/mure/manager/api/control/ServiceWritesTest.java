@@ -31,18 +31,18 @@ import org.junit.jupiter.params.provider.CsvSource;
 class ServiceWritesTest extends ControlApiFixture {
 
     @Test
-    void refusesATakenNameWhateverItsCase() {
+    void rejectsADuplicateNameIgnoringCase() {
         create(SpecSamples.redis("web", "redis:3.0.6"));
-        assertRefused(() -> create(SpecSamples.redis("WEB", "redis:3.0.6")), Status.Code.ALREADY_EXISTS,
+        assertRejected(() -> create(SpecSamples.redis("WEB", "redis:3.0.6")), Status.Code.ALREADY_EXISTS,
                 "name conflicts with an existing object: service WEB already exists");
         control.removeService(RemoveServiceRequest.newBuilder().setService("web").build());
         create(SpecSamples.redis("WEB", "redis:3.0.6"));
     }
 
     @Test
-    void makesARevisionOfAChangedTaskAndLeavesTheOldRolloutToThePlanner() {
+    void changedTaskSpecCreatesARevisionAndLeavesTheOldRolloutToThePlanner() {
         String id = create(SpecSamples.redis("redis", "redis:3.0.6")).getId();
-        pausedRollout(id);
+        putPausedRollout(id);
         UpdateServiceResponse response = update(SpecSamples.redis("redis", "redis:3.0.7"));
         assertThat(response.getEffect()).isEqualTo(Effect.NEW_REVISION);
         assertThat(response.getRevision()).isEqualTo(2);
@@ -53,7 +53,7 @@ class ServiceWritesTest extends ControlApiFixture {
     }
 
     @Test
-    void anotherNameOfTheSameImageReplacesNothingAndIsNotStored() {
+    void equivalentImageNameIsANoOp() {
         String id = create(SpecSamples.redis("redis", "redis")).getId();
         assertThat(update(SpecSamples.redis("redis", "redis:latest")).getEffect()).isEqualTo(Effect.UNCHANGED);
         assertThat(update(SpecSamples.redis("redis", "docker.io/library/redis")).getEffect())
@@ -62,7 +62,7 @@ class ServiceWritesTest extends ControlApiFixture {
     }
 
     @Test
-    void neverGivesANumberASecondTime() {
+    void neverReusesARevisionNumber() {
         String id = create(SpecSamples.redis("redis", "redis:3.0.6")).getId();
         update(SpecSamples.redis("redis", "redis:3.0.7"));
         manager.state.apply(Mutation.newBuilder()
@@ -72,9 +72,9 @@ class ServiceWritesTest extends ControlApiFixture {
     }
 
     @Test
-    void refusesToChangeTheMode() {
+    void rejectsAModeChange() {
         create(SpecSamples.redis("redis", "redis:3.0.6"));
-        assertRefused(
+        assertRejected(
                 () -> update(SpecSamples.redis("redis", "redis:3.0.6")
                         .toBuilder()
                         .setGlobal(GlobalMode.getDefaultInstance())
@@ -84,15 +84,15 @@ class ServiceWritesTest extends ControlApiFixture {
     }
 
     @Test
-    void updatesOnlyTheRevisionThatTheClientSaw() {
+    void rejectsAnUpdateWhenIfRevisionDoesNotMatch() {
         create(SpecSamples.redis("redis", "redis:3.0.6"));
         UpdateServiceRequest.Builder request = UpdateServiceRequest.newBuilder()
                 .setService("redis")
-                .setSpecVersion(version("redis"))
+                .setSpecVersion(specVersion("redis"))
                 .setIfRevision(2)
                 .setSpec(SpecSamples.redis("redis", "redis:3.0.7"));
         ClusterState before = manager.state.current();
-        assertRefused(() -> control.updateService(request.build()), Status.Code.ABORTED,
+        assertRejected(() -> control.updateService(request.build()), Status.Code.ABORTED,
                 "if-revision: service redis is at revision 1, not 2: check what changed and retry the update");
         assertThat(manager.state.current()).isSameAs(before);
         assertThat(control.updateService(request.setIfRevision(1).build()).getRevision()).isEqualTo(2);
@@ -101,7 +101,7 @@ class ServiceWritesTest extends ControlApiFixture {
     @ParameterizedTest
     @CsvSource({"UPDATING,true,7s", "UPDATING,false,1s", "ROLLBACK_STARTED,false,7s", "ROLLBACK_STARTED,true,1s",
         "COMPLETED,true,1s", "ROLLBACK_COMPLETED,false,1s"})
-    void aChangedPolicyHoldsForTheRolloutThatGoesByIt(String state, boolean updatePolicy, String delay) {
+    void changedPolicyAppliesToTheRolloutThatUsesIt(String state, boolean updatePolicy, String delay) {
         String id = create(SpecSamples.redis("redis", "redis:3.0.6")).getId();
         manager.state.apply(Mutation.newBuilder()
                 .setPutRollout(Rollout.newBuilder()
@@ -119,7 +119,7 @@ class ServiceWritesTest extends ControlApiFixture {
     }
 
     @Test
-    void aPolicySetUnderWayStaysThroughOtherChanges() {
+    void policySetDuringARolloutSurvivesOtherChanges() {
         String id = create(SpecSamples.redis("redis", "redis:3.0.6")).getId();
         manager.state.apply(Mutation.newBuilder()
                 .setPutRollout(Rollout.newBuilder()
@@ -147,7 +147,7 @@ class ServiceWritesTest extends ControlApiFixture {
     @Test
     void resumesAPausedRolloutWithAnEqualSpec() {
         String id = create(SpecSamples.redis("redis", "redis:3.0.6")).getId();
-        pausedRollout(id);
+        putPausedRollout(id);
         UpdateServiceResponse response = update(SpecSamples.redis("redis", "redis:3.0.6"));
         assertThat(response.getEffect()).isEqualTo(Effect.RESUMED);
         assertThat(response.getRevision()).isEqualTo(1);
@@ -157,7 +157,7 @@ class ServiceWritesTest extends ControlApiFixture {
     @Test
     void resumesWithAnyOtherPlainUpdateExceptAScale() {
         String id = create(SpecSamples.redis("redis", "redis:3.0.6")).getId();
-        pausedRollout(id);
+        putPausedRollout(id);
         ServiceSpec.Builder scaled = SpecSamples.redis("redis", "redis:3.0.6").toBuilder();
         scaled.getReplicatedBuilder().setReplicas(5);
         assertThat(update(scaled.build()).getEffect()).isEqualTo(Effect.SPEC_CHANGED);
@@ -168,15 +168,15 @@ class ServiceWritesTest extends ControlApiFixture {
     }
 
     @Test
-    void keepsARolloutPausedIfItIsAskedTo() {
+    void keepsARolloutPausedOnRequest() {
         String id = create(SpecSamples.redis("redis", "redis:3.0.6")).getId();
-        pausedRollout(id);
+        putPausedRollout(id);
         ServiceSpec.Builder other = SpecSamples.redis("redis", "redis:3.0.6").toBuilder();
         other.getUpdateBuilder().setDelay(seconds(3));
         for (ServiceSpec spec : List.of(SpecSamples.redis("redis", "redis:3.0.6"), other.build())) {
             control.updateService(UpdateServiceRequest.newBuilder()
                     .setService("redis")
-                    .setSpecVersion(version("redis"))
+                    .setSpecVersion(specVersion("redis"))
                     .setSpec(spec)
                     .setKeepPaused(true)
                     .build());
@@ -186,20 +186,20 @@ class ServiceWritesTest extends ControlApiFixture {
 
     /** These settings are not part of the container, so they apply immediately and a rollback does not revert them. */
     @Test
-    void restartPolicyAndGraceReplaceNothingAndHoldForAllRevisions() {
+    void restartPolicyAndGracePeriodApplyToAllRevisionsWithoutReplacingTasks() {
         String id = create(SpecSamples.redis("redis", "redis:3.0.6")).getId();
         assertThat(update(SpecSamples.redis("redis", "redis:3.0.7")).getRevision()).isEqualTo(2);
 
-        ServiceSpec.Builder patient = SpecSamples.redis("redis", "redis:3.0.7").toBuilder();
-        patient.getTaskBuilder().getRestartBuilder().setDelay(seconds(1));
-        patient.getTaskBuilder().getContainerBuilder().setStopGracePeriod(seconds(60));
-        UpdateServiceResponse response = update(patient.build());
+        ServiceSpec.Builder changed = SpecSamples.redis("redis", "redis:3.0.7").toBuilder();
+        changed.getTaskBuilder().getRestartBuilder().setDelay(seconds(1));
+        changed.getTaskBuilder().getContainerBuilder().setStopGracePeriod(seconds(60));
+        UpdateServiceResponse response = update(changed.build());
         assertThat(response.getEffect()).isEqualTo(Effect.SPEC_CHANGED);
         assertThat(response.getRevision()).isEqualTo(2);
         assertPolicies(id, 1, 60);
 
-        patient.getTaskBuilder().getContainerBuilder().setImage("redis:3.0.8").setStopGracePeriod(seconds(90));
-        assertThat(update(patient.build()).getRevision()).isEqualTo(3);
+        changed.getTaskBuilder().getContainerBuilder().setImage("redis:3.0.8").setStopGracePeriod(seconds(90));
+        assertThat(update(changed.build()).getRevision()).isEqualTo(3);
         assertPolicies(id, 1, 90);
         assertThat(manager.state.current().revisionsOf(id))
                 .extracting(revision -> revision.getTask().getContainer().getImage())
@@ -207,21 +207,21 @@ class ServiceWritesTest extends ControlApiFixture {
     }
 
     @Test
-    void aDrainPeriodReplacesNothing() {
+    void drainPeriodChangeReplacesNoTasks() {
         create(SpecSamples.redis("redis", "redis:3.0.6"));
-        ServiceSpec.Builder patient = SpecSamples.redis("redis", "redis:3.0.6").toBuilder();
-        patient.getEndpointBuilder().setDrainPeriod(seconds(0));
-        assertThat(update(patient.build()).getEffect()).isEqualTo(Effect.UNCHANGED);
-        patient.getEndpointBuilder().setDrainPeriod(seconds(30));
-        UpdateServiceResponse response = update(patient.build());
+        ServiceSpec.Builder changed = SpecSamples.redis("redis", "redis:3.0.6").toBuilder();
+        changed.getEndpointBuilder().setDrainPeriod(seconds(0));
+        assertThat(update(changed.build()).getEffect()).isEqualTo(Effect.UNCHANGED);
+        changed.getEndpointBuilder().setDrainPeriod(seconds(30));
+        UpdateServiceResponse response = update(changed.build());
         assertThat(response.getEffect()).isEqualTo(Effect.SPEC_CHANGED);
         assertThat(response.getRevision()).isEqualTo(1);
         assertThat(manager.state.current().service(response.getId()).orElseThrow().getEndpoint().getDrainPeriod())
                 .isEqualTo(seconds(30));
         assertThat(response.getWarningsList()).singleElement().asString().startsWith("drain-period: ")
                 .contains("--update-order start-first");
-        patient.getUpdateBuilder().setOrder(UpdateConfig.Order.START_FIRST);
-        assertThat(update(patient.build()).getWarningsList()).isEmpty();
+        changed.getUpdateBuilder().setOrder(UpdateConfig.Order.START_FIRST);
+        assertThat(update(changed.build()).getWarningsList()).isEmpty();
     }
 
     private void assertPolicies(String id, int restartDelay, int grace) {
@@ -232,10 +232,10 @@ class ServiceWritesTest extends ControlApiFixture {
     }
 
     @Test
-    void refusesAnUpdateOutOfSequence() {
+    void rejectsAnUpdateOutOfSequence() {
         create(SpecSamples.redis("redis", "redis:3.0.6"));
         ClusterState before = manager.state.current();
-        assertRefused(() -> control.updateService(UpdateServiceRequest.newBuilder()
+        assertRejected(() -> control.updateService(UpdateServiceRequest.newBuilder()
                 .setService("redis")
                 .setSpecVersion(1)
                 .setSpec(SpecSamples.redis("redis", "redis:3.0.7"))
@@ -244,30 +244,30 @@ class ServiceWritesTest extends ControlApiFixture {
     }
 
     @Test
-    void refusesToRename() {
+    void rejectsARename() {
         create(SpecSamples.redis("redis", "redis:3.0.6"));
-        assertRefused(() -> control.updateService(UpdateServiceRequest.newBuilder()
+        assertRejected(() -> control.updateService(UpdateServiceRequest.newBuilder()
                 .setService("redis")
-                .setSpecVersion(version("redis"))
+                .setSpecVersion(specVersion("redis"))
                 .setSpec(SpecSamples.redis("other", "redis:3.0.7"))
                 .build()), Status.Code.INVALID_ARGUMENT, "renaming services is not supported");
     }
 
     @Test
-    void refusesToUpdateOrRemoveWhatIsNotThere() {
-        assertRefused(() -> control.updateService(UpdateServiceRequest.newBuilder()
+    void rejectsUpdatingOrRemovingAnUnknownService() {
+        assertRejected(() -> control.updateService(UpdateServiceRequest.newBuilder()
                 .setService("nope")
                 .setSpec(SpecSamples.redis("nope", "redis:3"))
                 .build()), Status.Code.NOT_FOUND, "service nope not found");
-        assertRefused(() -> control.removeService(RemoveServiceRequest.newBuilder().setService("nope").build()),
+        assertRejected(() -> control.removeService(RemoveServiceRequest.newBuilder().setService("nope").build()),
                 Status.Code.NOT_FOUND, "service nope not found");
-        assertRefused(() -> control.removeService(RemoveServiceRequest.getDefaultInstance()),
+        assertRejected(() -> control.removeService(RemoveServiceRequest.getDefaultInstance()),
                 Status.Code.INVALID_ARGUMENT,
                 "service: specify an id, name or id prefix");
     }
 
     @Test
-    void removesWithTheTasksAndFreesTheName() {
+    void removalMarksTheTasksAndFreesTheName() {
         String id = create(SpecSamples.redis("redis", "redis:3.0.6")).getId();
         manager.state.apply(Mutation.newBuilder()
                 .setCreateTask(Task.newBuilder().setId("t1").setServiceId(id).setRevision(1).setSlot(1))
@@ -277,12 +277,12 @@ class ServiceWritesTest extends ControlApiFixture {
         assertThat(state.service(id).orElseThrow().getRemoved()).isTrue();
         assertThat(state.serviceByName("redis")).isEmpty();
         assertThat(state.task("t1").orElseThrow().getDesired().getState()).isEqualTo(TaskState.TASK_STATE_REMOVE);
-        assertRefused(() -> control.getService(GetServiceRequest.newBuilder().setService(id).build()),
+        assertRejected(() -> control.getService(GetServiceRequest.newBuilder().setService(id).build()),
                 Status.Code.NOT_FOUND,
                 "not found");
     }
 
-    private void pausedRollout(String id) {
+    private void putPausedRollout(String id) {
         manager.state.apply(Mutation.newBuilder()
                 .setPutRollout(Rollout.newBuilder()
                         .setServiceId(id)

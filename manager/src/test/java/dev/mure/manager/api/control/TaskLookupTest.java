@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 class TaskLookupTest {
 
     @Test
-    void aSlotIsItsRunningTask() {
+    void slotResolvesToItsRunningTask() {
         Scenario web = Scenario.nodes(1).create("v1", 2).settle();
         Task running = web.newest(2);
         assertThat(TaskLookup.bySlot(web.state(), "web.2")).contains(running);
@@ -21,7 +21,7 @@ class TaskLookupTest {
     }
 
     @Test
-    void ofTasksThatDontRunTheNewestIsMeant() {
+    void slotWithoutARunningTaskResolvesToItsNewestTask() {
         Scenario web = Scenario.nodes(1).create("v1", 1).settle().fail(1, TaskState.TASK_STATE_FAILED,
                 FailureKind.FAILURE_KIND_APPLICATION);
         assertThat(web.tasks(1)).hasSize(2);
@@ -29,7 +29,7 @@ class TaskLookupTest {
     }
 
     @Test
-    void thatOfAGlobalServiceIsNamedByItsNode() {
+    void globalTaskIsResolvedByNode() {
         Scenario web = Scenario.nodes(2).createGlobal("v1").settle();
         assertThat(TaskLookup.bySlot(web.state(), "web.n2")).get().extracting(Task::getNodeId).isEqualTo("n2");
     }

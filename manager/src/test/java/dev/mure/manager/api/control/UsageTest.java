@@ -40,31 +40,31 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the queries for the resource usage of tasks, through a real gRPC server and stubbed agents. */
-class UsageTest extends KnownServices {
+class UsageTest extends SampleServicesFixture {
 
     private static final GetUsageRequest ALL = GetUsageRequest.getDefaultInstance();
     private static final TaskState RUNNING = TaskState.TASK_STATE_RUNNING;
 
-    private final Queue<String> asked = new ConcurrentLinkedQueue<>();
-    private final Map<String, AgentQueries> odd = new ConcurrentHashMap<>();
+    private final Queue<String> queriedNodes = new ConcurrentLinkedQueue<>();
+    private final Map<String, AgentQueries> overrides = new ConcurrentHashMap<>();
 
     @BeforeEach
-    void twoNodes() {
-        agent("n1", "beta", FeatureLevel.CURRENT);
-        agent("n2", "alpha", FeatureLevel.CURRENT);
-        agent("n3", "empty", FeatureLevel.CURRENT);
-        task("web10", "abc1", 10, 1, RUNNING, RUNNING, "n2");
-        task("web2", "abc1", 2, 1, RUNNING, RUNNING, "n1");
-        task("db1", "abc2", 1, 1, RUNNING, TaskState.TASK_STATE_STARTING, "n1");
-        task("ended", "abc2", 2, 1, RUNNING, TaskState.TASK_STATE_FAILED, "n3");
-        manager.agents = (nodeId, question, timeout) -> {
-            asked.add(nodeId);
-            return odd.getOrDefault(nodeId, (_, _, _) -> measured(nodeId, "")).query(nodeId, question, timeout);
+    void setUp() {
+        addAgent("n1", "beta", FeatureLevel.CURRENT);
+        addAgent("n2", "alpha", FeatureLevel.CURRENT);
+        addAgent("n3", "empty", FeatureLevel.CURRENT);
+        addTask("web10", "abc1", 10, 1, RUNNING, RUNNING, "n2");
+        addTask("web2", "abc1", 2, 1, RUNNING, RUNNING, "n1");
+        addTask("db1", "abc2", 1, 1, RUNNING, TaskState.TASK_STATE_STARTING, "n1");
+        addTask("ended", "abc2", 2, 1, RUNNING, TaskState.TASK_STATE_FAILED, "n3");
+        manager.agents = (nodeId, query, timeout) -> {
+            queriedNodes.add(nodeId);
+            return overrides.getOrDefault(nodeId, (_, _, _) -> usageResponse(nodeId, "")).query(nodeId, query, timeout);
         };
     }
 
-    private void agent(String id, String name, int level) {
-        node(id, name);
+    private void addAgent(String id, String name, int level) {
+        addNode(id, name);
         manager.state.apply(Mutation.newBuilder()
                 .setOpenSession(OpenSession.newBuilder().setNodeId(id).setSessionId("s-" + id).setManagerId("m1")
                         .setDescription(NodeDescription.newBuilder().setFeatureLevel(level)))
@@ -72,8 +72,8 @@ class UsageTest extends KnownServices {
     }
 
     /** Returns a response in which each task of the node uses 100 bytes and a quarter of a core. */
-    private AgentAnswer measured(String nodeId, String trouble) {
-        TasksMeasured.Builder measured = TasksMeasured.newBuilder().setTrouble(trouble);
+    private AgentAnswer usageResponse(String nodeId, String error) {
+        TasksMeasured.Builder measured = TasksMeasured.newBuilder().setTrouble(error);
         manager.state.current().tasksOnNode(nodeId).forEach(task -> measured.addTasksBuilder().setTaskId(task.getId())
                 .setMemoryBytes(100).setNanoCpus(250_000_000).setCpuNanos(7));
         return AgentAnswer.newBuilder().setTasksMeasured(measured).build();
@@ -85,11 +85,11 @@ class UsageTest extends KnownServices {
     }
 
     @Test
-    void sumsAreByServiceAndNodeAndNeedNoLeader() {
+    void aggregatesByServiceAndNodeWithoutALeader() {
         manager.leadership.leader = Optional.empty();
         manager.decisions.leading(false);
         long index = manager.state.current().index();
-        assertThat(asked).isEmpty();
+        assertThat(queriedNodes).isEmpty();
 
         GetUsageResponse usage = control.getUsage(ALL);
 
@@ -100,48 +100,48 @@ class UsageTest extends KnownServices {
                 .containsExactly(tuple("alpha", usageOf(1)), tuple("beta", usageOf(2)));
         assertThat(usage.getTasksList()).isEmpty();
         assertThat(usage.getUnmeasuredList()).isEmpty();
-        assertThat(asked).containsExactlyInAnyOrder("n1", "n2");
+        assertThat(queriedNodes).containsExactlyInAnyOrder("n1", "n2");
         assertThat(manager.state.current().index()).isEqualTo(index);
     }
 
     @ParameterizedTest
     @CsvSource({"web, '', web.2 web.10, n1 n2", "db, '', db.1, n1", "'', beta, db.1 web.2, n1", "web, n1, web.2, n1"})
-    void aServiceOrNodeComesWithItsTasksAndOnlyTheirNodesAreAsked(String service, String node, String tasks,
+    void filterReturnsMatchingTasksAndQueriesOnlyTheirNodes(String service, String node, String tasks,
             String nodes) {
         GetUsageResponse usage = control.getUsage(ALL.toBuilder().setService(service).setNode(node).build());
 
         assertThat(usage.getTasksList()).extracting(TaskUsage::getTaskName).containsExactly(tasks.split(" ", -1));
         assertThat(usage.getTotal()).isEqualTo(usageOf(usage.getTasksCount()));
-        assertThat(asked).containsExactlyInAnyOrder(nodes.split(" ", -1));
+        assertThat(queriedNodes).containsExactlyInAnyOrder(nodes.split(" ", -1));
     }
 
     @Test
-    void whatIsNotThereIsRefusedBeforeAnybodyIsAsked() {
-        assertRefused(() -> control.getUsage(ALL.toBuilder().setService("shop").build()), Status.Code.NOT_FOUND,
+    void rejectsAnUnknownServiceOrNodeWithoutQueryingAgents() {
+        assertRejected(() -> control.getUsage(ALL.toBuilder().setService("shop").build()), Status.Code.NOT_FOUND,
                 "service shop not found");
-        assertRefused(() -> control.getUsage(ALL.toBuilder().setNode("gamma").build()), Status.Code.NOT_FOUND,
+        assertRejected(() -> control.getUsage(ALL.toBuilder().setNode("gamma").build()), Status.Code.NOT_FOUND,
                 "node gamma not found");
-        assertThat(asked).isEmpty();
+        assertThat(queriedNodes).isEmpty();
     }
 
     @Test
-    void nodesThatDoNotTellAreNamedAndTheOthersCounted() {
+    void listsUnmeasuredNodesAndCountsTheOthers() {
         for (String name : List.of("away", "down", "engine", "late", "old", "oldest")) {
-            agent(name, name, name.equals("oldest") ? 1 : FeatureLevel.CURRENT);
-            task("on-" + name, "abc", manager.state.current().nodes().size(), 1, RUNNING, RUNNING, name);
+            addAgent(name, name, name.equals("oldest") ? 1 : FeatureLevel.CURRENT);
+            addTask("on-" + name, "abc", manager.state.current().nodes().size(), 1, RUNNING, RUNNING, name);
         }
         manager.state.apply(Mutation.newBuilder()
                 .setSetNodeState(SetNodeState.newBuilder().setNodeId("down").setState(NodeState.NODE_STATE_DOWN))
                 .build());
-        odd.put("away", (_, _, _) -> {
+        overrides.put("away", (_, _, _) -> {
             throw Status.UNAVAILABLE.asException();
         });
-        odd.put("late", (_, _, _) -> {
+        overrides.put("late", (_, _, _) -> {
             throw Status.DEADLINE_EXCEEDED.asException();
         });
-        odd.put("old", (_, _, _) -> AgentAnswer.newBuilder().setError("this agent is too old for the query").build());
+        overrides.put("old", (_, _, _) -> AgentAnswer.newBuilder().setError("this agent is too old for the query").build());
         // This response also lists another node's tasks, which must be ignored.
-        odd.put("engine", (_, _, _) -> measured("n1", "its engine hangs"));
+        overrides.put("engine", (_, _, _) -> usageResponse("n1", "its engine hangs"));
 
         GetUsageResponse usage = control.getUsage(ALL);
 
@@ -152,12 +152,12 @@ class UsageTest extends KnownServices {
                         "engine, 1: its engine hangs", "late, 1: its agent did not answer within 3s",
                         "old, 1: its agent's version does not report usage",
                         "oldest, 1: its agent's version does not report usage");
-        assertThat(asked).doesNotContain("down", "oldest");
+        assertThat(queriedNodes).doesNotContain("down", "oldest");
     }
 
     @Test
-    void aTaskThatHasOnlyJustBegunIsNoTrouble() {
-        odd.put("n2", (_, _, _) -> measured("none", ""));
+    void justStartedTaskIsNotReportedAsUnmeasured() {
+        overrides.put("n2", (_, _, _) -> usageResponse("none", ""));
 
         GetUsageResponse usage = control.getUsage(ALL);
 
@@ -167,16 +167,16 @@ class UsageTest extends KnownServices {
 
     /** No agent responds until all have been queried. */
     @Test
-    void hundredsOfNodesAreAskedAtOnceAndOnceForAllCallers() throws Exception {
-        int more = 300;
-        CountDownLatch allAsked = new CountDownLatch(more);
-        for (int i = 1; i <= more; i++) {
-            agent("many" + i, "many" + i, FeatureLevel.CURRENT);
-            task("cache" + i, "abc", i, 1, RUNNING, RUNNING, "many" + i);
-            odd.put("many" + i, (nodeId, _, _) -> {
-                allAsked.countDown();
-                assertThat(allAsked.await(1, TimeUnit.MINUTES)).isTrue();
-                return measured(nodeId, "");
+    void queriesHundredsOfNodesConcurrentlyAndOnceForAllCallers() throws Exception {
+        int extraNodes = 300;
+        CountDownLatch allQueried = new CountDownLatch(extraNodes);
+        for (int i = 1; i <= extraNodes; i++) {
+            addAgent("many" + i, "many" + i, FeatureLevel.CURRENT);
+            addTask("cache" + i, "abc", i, 1, RUNNING, RUNNING, "many" + i);
+            overrides.put("many" + i, (nodeId, _, _) -> {
+                allQueried.countDown();
+                assertThat(allQueried.await(1, TimeUnit.MINUTES)).isTrue();
+                return usageResponse(nodeId, "");
             });
         }
         Callable<GetUsageResponse> caller = () -> control.getUsage(ALL);
@@ -186,20 +186,20 @@ class UsageTest extends KnownServices {
                     .allMatch(call -> call.state() == Future.State.SUCCESS);
         }
 
-        await().atMost(Duration.ofMinutes(1)).until(() -> caller.call().getTotal().equals(usageOf(more + 3)));
-        assertThat(asked).hasSize(more + 2);
+        await().atMost(Duration.ofMinutes(1)).until(() -> caller.call().getTotal().equals(usageOf(extraNodes + 3)));
+        assertThat(queriedNodes).hasSize(extraNodes + 2);
     }
 
     @Test
-    void anAnswerIsSharedForTwoSeconds() {
+    void cachesResponsesForTwoSeconds() {
         control.getUsage(ALL);
         manager.state.advance(Duration.ofMillis(1_900));
         control.getUsage(ALL);
-        assertThat(asked).hasSize(2);
+        assertThat(queriedNodes).hasSize(2);
 
         manager.state.advance(Duration.ofMillis(200));
         control.getUsage(ALL);
 
-        assertThat(asked).hasSize(4);
+        assertThat(queriedNodes).hasSize(4);
     }
 }

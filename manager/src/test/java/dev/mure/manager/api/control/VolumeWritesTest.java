@@ -38,16 +38,16 @@ class VolumeWritesTest {
             .settleFor(6_000);
 
     private <R> R decide(Decision<R> decision) throws RejectedException {
-        var decided = decision.decide(web.state(), web.now());
-        web.commit(decided.mutations().stream().map(Mutation::toBuilder).toArray(Mutation.Builder[]::new));
-        return decided.response();
+        var result = decision.decide(web.state(), web.now());
+        web.commit(result.mutations().stream().map(Mutation::toBuilder).toArray(Mutation.Builder[]::new));
+        return result.response();
     }
 
-    private void refused(Decision<?> decision, String why) {
-        assertThatExceptionOfType(RejectedException.class).isThrownBy(() -> decide(decision)).withMessage(why);
+    private void assertRejected(Decision<?> decision, String message) {
+        assertThatExceptionOfType(RejectedException.class).isThrownBy(() -> decide(decision)).withMessage(message);
     }
 
-    private VolumeNode only() throws RejectedException {
+    private VolumeNode onlyVolumeNode() throws RejectedException {
         VolumeView view =
                 new VolumeViews(web.state()).list(ListVolumesRequest.getDefaultInstance()).elements().getFirst();
         assertThat(view.getNodesCount()).isEqualTo(1);
@@ -55,18 +55,18 @@ class VolumeWritesTest {
     }
 
     @Test
-    void whatIsInUseIsNeitherRemovedNorReleased() throws Exception {
-        assertThat(only().getUsersList()).containsExactly("web.1");
-        refused(new RemoveVolume("data"),
+    void rejectsRemovingOrReleasingAVolumeInUse() throws Exception {
+        assertThat(onlyVolumeNode().getUsersList()).containsExactly("web.1");
+        assertRejected(new RemoveVolume("data"),
                 "volume data is in use by service web: remove the service, or its mount, first");
-        refused(new ReleaseVolume("data"),
+        assertRejected(new ReleaseVolume("data"),
                 "volume data blocks no task: every task that uses it runs on a node that has its data");
-        refused(new RemoveVolume("none"), "no such volume: none");
-        refused(new ReleaseVolume("none"), "no such volume: none");
+        assertRejected(new RemoveVolume("none"), "no such volume: none");
+        assertRejected(new ReleaseVolume("none"), "no such volume: none");
     }
 
     @Test
-    void aServiceThatWaitsIsLetGo() throws Exception {
+    void releaseUnblocksAWaitingService() throws Exception {
         web.nodeDown("n1").settleFor(1_000);
         decide(new ReleaseVolume("data"));
         web.settleFor(6_000);
@@ -78,7 +78,7 @@ class VolumeWritesTest {
      * be scheduled.
      */
     @Test
-    void whoWaitsForWhatOthersUseIsLetGoToo() throws Exception {
+    void releaseUnblocksAServiceWaitingForAVolumeThatAnotherUses() throws Exception {
         web.commit(Mutation.newBuilder().setPutRevision(Revision.newBuilder().setServiceId("job").setNumber(1)
                 .setTask(web.state().currentRevision(web.service()).orElseThrow().getTask())),
                 Mutation.newBuilder()
@@ -86,34 +86,34 @@ class VolumeWritesTest {
                                 .setAvailability(Node.Availability.PAUSE)),
                 Mutation.newBuilder().setPutService(Service.newBuilder().setId("job").setName("job").setRevision(1)
                         .setReplicated(ReplicatedMode.newBuilder().setReplicas(1))));
-        assertThat(job().getStatus().getError()).startsWith("its data (data) is on n1, which is paused; 'mure");
+        assertThat(jobTask().getStatus().getError()).startsWith("its data (data) is on n1, which is paused; 'mure");
         decide(new ReleaseVolume("data"));
-        assertThat(job().getNodeId()).isEqualTo("n2");
+        assertThat(jobTask().getNodeId()).isEqualTo("n2");
         assertThat(web.settleFor(1_000).placement()).as("who runs there").isEqualTo("1@n1");
     }
 
-    private Task job() {
+    private Task jobTask() {
         return web.state().tasksOfService("job").getFirst();
     }
 
     @Test
-    void onceNobodyUsesItItsNodeDeletesItAfterOldTasks() throws Exception {
+    void unusedVolumeIsDeletedAfterItsOldTasks() throws Exception {
         web.update(spec -> {
             spec.getContainerBuilder().clearMounts();
             return spec;
         });
-        refused(new RemoveVolume("data"),
+        assertRejected(new RemoveVolume("data"),
                 "volume data is in use by service web: remove the service, or its mount, first");
         web.settleFor(10_000);
         assertThat(web.tasks(1)).hasSize(2);
         assertThat(decide(new RemoveVolume("data")).getAwaitedNodesList()).isEmpty();
         assertThat(web.tasks(1)).as("its container has to go first").hasSize(1);
-        assertThat(only().getDeleting()).isTrue();
-        assertThat(only().getUsersList()).isEmpty();
+        assertThat(onlyVolumeNode().getDeleting()).isTrue();
+        assertThat(onlyVolumeNode().getUsersList()).isEmpty();
     }
 
     @Test
-    void theAnswerNamesNodesThatAreDown() throws Exception {
+    void removalResponseListsNodesThatAreDown() throws Exception {
         web.nodeDown("n1").settleFor(1_000).remove().settleFor(1_000);
         assertThat(decide(new RemoveVolume("data")).getAwaitedNodesList()).containsExactly("n1");
         web.removeNode("n1").settle();

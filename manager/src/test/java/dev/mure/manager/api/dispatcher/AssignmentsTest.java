@@ -27,13 +27,13 @@ import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
 
 /** Tests the task assignments and volume deletions that are sent to an agent. */
-class AssignmentsTest extends AgentSessions {
+class AssignmentsTest extends DispatcherFixture {
 
     @Test
-    void welcomesWithTheManagersAndEveryTaskOfTheNode() throws Exception {
-        service("web");
-        task("t1", "n1");
-        task("other", "n2");
+    void sendsTheManagersAndAllTasksOfTheNodeAtSessionStart() throws Exception {
+        createService("web");
+        createTask("t1", "n1");
+        createTask("other", "n2");
         try (FakeAgent agent = new FakeAgent(channel).hello("n1")) {
             ManagerMessage welcome = agent.next();
             assertThat(welcome.getWelcome().getSessionId()).isEqualTo("s1");
@@ -41,12 +41,12 @@ class AssignmentsTest extends AgentSessions {
             assertThat(welcome.getWelcome().getHeartbeatPeriod().getSeconds()).isEqualTo(1);
             assertThat(agent.next().getManagers().getGrpcAddressesList()).containsExactly("127.0.0.1:7370");
             assertThat(agent.next().getStanding().getLeaving()).isFalse();
-            Assignments all = agent.next().getAssignments();
-            assertThat(all.getComplete()).isTrue();
-            assertThat(all.getClusterEpoch()).isEqualTo(1);
-            assertThat(all.getAppliedIndex()).isEqualTo(state.current().index());
-            assertThat(all.getChangedList()).extracting(Assignment::getTaskId).containsExactly("t1");
-            Assignment assignment = all.getChanged(0);
+            Assignments snapshot = agent.next().getAssignments();
+            assertThat(snapshot.getComplete()).isTrue();
+            assertThat(snapshot.getClusterEpoch()).isEqualTo(1);
+            assertThat(snapshot.getAppliedIndex()).isEqualTo(state.current().index());
+            assertThat(snapshot.getChangedList()).extracting(Assignment::getTaskId).containsExactly("t1");
+            Assignment assignment = snapshot.getChanged(0);
             assertThat(assignment.getServiceName()).isEqualTo("web");
             assertThat(assignment.getSpec().getContainer().getImage()).isEqualTo("redis:3.0.6");
             Session session = session("n1");
@@ -59,15 +59,15 @@ class AssignmentsTest extends AgentSessions {
 
     /** Agents accept messages of at most 4 MiB, the default of gRPC clients. */
     @Test
-    void sendsLongListsOfTasksInParts() throws Exception {
-        service("web");
+    void splitsLargeAssignmentsIntoSeveralMessages() throws Exception {
+        createService("web");
         Revision.Builder large = state.current().revision("web-id", 1).orElseThrow().toBuilder();
         large.getTaskBuilder().getContainerBuilder().addEnv("A=" + "a".repeat(900 << 10));
         state.apply(Mutation.newBuilder().setPutRevision(large).build());
         List<String> tasks = List.of("t5", "t4", "t3", "t2", "t1");
-        tasks.forEach(id -> task(id, "n1"));
+        tasks.forEach(id -> createTask(id, "n1"));
         try (FakeAgent agent = new FakeAgent(channel).hello("n1")) {
-            List<Assignments> parts = new ArrayList<>(List.of(agent.welcomed()));
+            List<Assignments> parts = new ArrayList<>(List.of(agent.awaitWelcome()));
             while (parts.getLast().getMore()) {
                 parts.add(agent.next().getAssignments());
             }
@@ -80,65 +80,65 @@ class AssignmentsTest extends AgentSessions {
                     .setPutRevision(large.setTask(large.getTask().toBuilder()
                             .setContainer(large.getTask().getContainer().toBuilder().addEnv("B=b"))))
                     .build());
-            task("t0", "n1");
+            createTask("t0", "n1");
             List<String> changed = new ArrayList<>();
             while (changed.size() < 6) {
-                agent.next().getAssignments().getChangedList().forEach(each -> changed.add(each.getTaskId()));
+                agent.next().getAssignments().getChangedList().forEach(assignment -> changed.add(assignment.getTaskId()));
             }
             assertThat(changed).containsExactly("t5", "t4", "t3", "t2", "t1", "t0");
         }
     }
 
     @Test
-    void sendsOnlyWhatChangedOnTheNode() throws Exception {
-        service("web");
-        task("t1", "n1");
+    void sendsOnlyTheChangedTasksOfTheNode() throws Exception {
+        createService("web");
+        createTask("t1", "n1");
         try (FakeAgent agent = new FakeAgent(channel).hello("n1")) {
-            agent.welcomed();
-            task("elsewhere", "n2");
-            task("t2", "n1");
+            agent.awaitWelcome();
+            createTask("elsewhere", "n2");
+            createTask("t2", "n1");
             Assignments added = agent.next().getAssignments();
             assertThat(added.getComplete()).isFalse();
             assertThat(added.getChangedList()).extracting(Assignment::getTaskId).containsExactly("t2");
-            desire("t1", TaskState.TASK_STATE_SHUTDOWN);
+            setDesiredState("t1", TaskState.TASK_STATE_SHUTDOWN);
             Assignments stopped = agent.next().getAssignments();
             assertThat(stopped.getChangedList()).extracting(Assignment::getTaskId).containsExactly("t1");
             assertThat(stopped.getChanged(0).getDesired().getState()).isEqualTo(TaskState.TASK_STATE_SHUTDOWN);
             state.apply(Mutation.newBuilder().setRemoveTask("t1").build());
-            Assignments gone = agent.next().getAssignments();
-            assertThat(gone.getForgottenTaskIdsList()).containsExactly("t1");
-            assertThat(gone.getChangedList()).isEmpty();
+            Assignments removed = agent.next().getAssignments();
+            assertThat(removed.getForgottenTaskIdsList()).containsExactly("t1");
+            assertThat(removed.getChangedList()).isEmpty();
         }
     }
 
     @Test
-    void hasAVolumeDeletedUntilTheAgentSaysThatItIsGone() throws Exception {
+    void requestsAVolumeDeletionUntilTheAgentConfirmsIt() throws Exception {
         try (FakeAgent agent = new FakeAgent(channel).hello("n1")) {
-            assertThat(agent.welcomed().getVolumesToDeleteList()).isEmpty();
-            volume("data", "n1", "n2");
+            assertThat(agent.awaitWelcome().getVolumesToDeleteList()).isEmpty();
+            markVolumeDeleting("data", "n1", "n2");
             assertThat(agent.next().getAssignments().getVolumesToDeleteList()).containsExactly("data");
-            agent.deleted(1, "data", "volume is in use");
+            agent.reportVolumeDeletion(1, "data", "volume is in use");
             assertThat(agent.next().getStatusAck().getSequence()).isEqualTo(1);
             assertThat(holders("data")).extracting(VolumeHolder::getError).containsExactly("volume is in use", "");
         }
-        try (FakeAgent again = new FakeAgent(channel).hello("n1");
+        try (FakeAgent reconnected = new FakeAgent(channel).hello("n1");
                 FakeAgent other = new FakeAgent(channel).hello("n2")) {
-            assertThat(again.welcomed().getVolumesToDeleteList()).containsExactly("data");
-            assertThat(other.welcomed().getVolumesToDeleteList()).containsExactly("data");
-            gate = new CountDownLatch(1);
-            again.deleted(1, "data", "");
-            other.deleted(1, "data", "");
-            gate.countDown();
+            assertThat(reconnected.awaitWelcome().getVolumesToDeleteList()).containsExactly("data");
+            assertThat(other.awaitWelcome().getVolumesToDeleteList()).containsExactly("data");
+            reportGate = new CountDownLatch(1);
+            reconnected.reportVolumeDeletion(1, "data", "");
+            other.reportVolumeDeletion(1, "data", "");
+            reportGate.countDown();
             await().untilAsserted(() -> assertThat(holders("data")).isEmpty());
         }
     }
 
     @Test
     void pinsTheImageOnceItsDigestIsKnown() throws Exception {
-        service("web");
-        task("t1", "n1");
+        createService("web");
+        createTask("t1", "n1");
         try (FakeAgent agent = new FakeAgent(channel).hello("n1")) {
-            agent.welcomed();
+            agent.awaitWelcome();
             state.apply(Mutation.newBuilder()
                     .setPutRevision(state.current()
                             .revision("web-id", 1)
@@ -146,7 +146,7 @@ class AssignmentsTest extends AgentSessions {
                             .toBuilder()
                             .setImageDigest("sha256:abc"))
                     .build());
-            task("t2", "n1");
+            createTask("t2", "n1");
             Assignments added = agent.next().getAssignments();
             assertThat(added.getChangedList()).extracting(Assignment::getTaskId).containsExactly("t2");
             assertThat(added.getChanged(0).getImageDigest()).isEqualTo("sha256:abc");
@@ -155,65 +155,65 @@ class AssignmentsTest extends AgentSessions {
 
     /** The login is sent only while it is needed: a task that is already prepared pulls no image. */
     @Test
-    void theLoginOfAServiceComesWithATaskThatIsToBePrepared() throws Exception {
-        service("web");
+    void sendsTheRegistryLoginOnlyUntilTheTaskIsPrepared() throws Exception {
+        createService("web");
         RegistryLogin login = RegistryLogin.newBuilder().setRegistry("docker.io").setPassword("p").build();
         state.apply(ServiceLogins.put("web-id", login));
         state.apply(ServiceLogins.put("web-id", login.toBuilder().setRegistry("127.0.0.1:5000").build()));
-        task("t1", "n1");
+        createTask("t1", "n1");
         try (FakeAgent agent = new FakeAgent(channel).hello("n1")) {
-            assertThat(agent.welcomed().getChanged(0).getRegistryLogin()).isEqualTo(login);
+            assertThat(agent.awaitWelcome().getChanged(0).getRegistryLogin()).isEqualTo(login);
             RegistryLogin renewed = login.toBuilder().setPassword("renewed").build();
             state.apply(ServiceLogins.put("web-id", renewed));
             assertThat(agent.next().getAssignments().getChanged(0).getRegistryLogin()).isEqualTo(renewed);
             agent.report(1, "t1", TaskState.TASK_STATE_READY);
             assertThat(agent.next().getStatusAck().getSequence()).isEqualTo(1);
             state.apply(ServiceLogins.put("web-id", login.toBuilder().setPassword("newer").build()));
-            desire("t1", TaskState.TASK_STATE_RUNNING);
+            setDesiredState("t1", TaskState.TASK_STATE_RUNNING);
             assertThat(agent.next().getAssignments().getChanged(0).hasRegistryLogin()).isFalse();
         }
     }
 
     @Test
-    void servesTasksOfARemovedServiceUntilTheyAreGone() throws Exception {
-        service("web");
-        task("t1", "n1");
-        state.apply(Mutation.newBuilder().setPutService(stored("web").toBuilder().setRemoved(true)).build());
+    void assignsTasksOfARemovedServiceUntilTheyAreDeleted() throws Exception {
+        createService("web");
+        createTask("t1", "n1");
+        state.apply(Mutation.newBuilder().setPutService(storedService("web").toBuilder().setRemoved(true)).build());
         try (FakeAgent agent = new FakeAgent(channel).hello("n1")) {
-            assertThat(agent.welcomed().getChanged(0).getServiceName()).isEqualTo("web");
+            assertThat(agent.awaitWelcome().getChanged(0).getServiceName()).isEqualTo("web");
         }
     }
 
     @Test
-    void condemnsHeldTasksThatNobodyKnows() throws Exception {
-        service("web");
-        task("t1", "n1");
+    void condemnsUnknownTasksThatTheAgentHolds() throws Exception {
+        createService("web");
+        createTask("t1", "n1");
         try (FakeAgent agent =
                 new FakeAgent(channel)
                         .hello(Hello.newBuilder().setNodeId("n1").addHeldTaskIds("t1").addHeldTaskIds("lost"))) {
-            Assignments all = agent.welcomed();
-            assertThat(all.getChangedList()).extracting(Assignment::getTaskId).containsExactly("t1", "lost");
-            assertThat(all.getChanged(1).getDesired().getState()).isEqualTo(TaskState.TASK_STATE_REMOVE);
-            assertThat(all.getChanged(1).hasSpec()).isFalse();
+            Assignments snapshot = agent.awaitWelcome();
+            assertThat(snapshot.getChangedList()).extracting(Assignment::getTaskId).containsExactly("t1", "lost");
+            assertThat(snapshot.getChanged(1).getDesired().getState()).isEqualTo(TaskState.TASK_STATE_REMOVE);
+            assertThat(snapshot.getChanged(1).hasSpec()).isFalse();
         }
     }
 
     @Test
-    void sendsASlowAgentTheNewestOnly() throws Exception {
-        service("web");
-        task("t1", "n1");
+    void coalescesUpdatesForASlowAgent() throws Exception {
+        createService("web");
+        createTask("t1", "n1");
         try (FakeAgent agent = new FakeAgent(channel, 4).hello("n1")) {
-            agent.welcomed();
+            agent.awaitWelcome();
             // One message may be in flight; the others must not queue up.
             for (int i = 0; i < 500; i++) {
-                task("more" + i, "n1");
+                createTask("more" + i, "n1");
             }
-            desire("t1", TaskState.TASK_STATE_SHUTDOWN);
-            agent.takeMore(1);
+            setDesiredState("t1", TaskState.TASK_STATE_SHUTDOWN);
+            agent.requestMore(1);
             int messages = 1;
             Assignments last = agent.next().getAssignments();
             while (last.getAppliedIndex() < state.current().index()) {
-                agent.takeMore(1);
+                agent.requestMore(1);
                 messages++;
                 last = agent.next().getAssignments();
             }
@@ -222,7 +222,7 @@ class AssignmentsTest extends AgentSessions {
         }
     }
 
-    private void volume(String name, String... nodes) {
+    private void markVolumeDeleting(String name, String... nodes) {
         VolumeData.Builder data = VolumeData.newBuilder();
         for (String node : nodes) {
             data.addHoldersBuilder().setNodeId(node).setDeleting(true);
@@ -239,25 +239,25 @@ class AssignmentsTest extends AgentSessions {
                 .orElse(List.of());
     }
 
-    private Service stored(String name) {
+    private Service storedService(String name) {
         return state.current().serviceByName(name).orElseThrow();
     }
 
-    private void desire(String taskId, TaskState desired) {
+    private void setDesiredState(String taskId, TaskState desired) {
         state.apply(Mutation.newBuilder()
                 .setSetDesiredState(SetDesiredState.newBuilder().setTaskId(taskId).setState(desired))
                 .build());
     }
 
     @Test
-    void aDrainPeriodHoldsForTasksThatRun() throws Exception {
-        service("web");
-        task("t1", "n1");
+    void sendsAChangedDrainPeriodForExistingTasks() throws Exception {
+        createService("web");
+        createTask("t1", "n1");
         try (FakeAgent agent = new FakeAgent(channel).hello("n1")) {
-            assertThat(agent.welcomed().getChanged(0).hasDrainPeriod()).isFalse();
+            assertThat(agent.awaitWelcome().getChanged(0).hasDrainPeriod()).isFalse();
             Duration period = Duration.newBuilder().setSeconds(30).build();
             state.apply(Mutation.newBuilder()
-                    .setPutService(stored("web").toBuilder()
+                    .setPutService(storedService("web").toBuilder()
                             .setEndpoint(EndpointSpec.newBuilder().setDrainPeriod(period)))
                     .build());
             assertThat(agent.next().getAssignments().getChanged(0).getDrainPeriod()).isEqualTo(period);

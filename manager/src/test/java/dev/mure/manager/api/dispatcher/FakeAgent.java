@@ -31,50 +31,50 @@ import org.jspecify.annotations.Nullable;
 final class FakeAgent implements AutoCloseable {
 
     /** Header that replaces the node id of a client certificate; the test server trusts it. */
-    static final Metadata.Key<String> NODE = Metadata.Key.of("test-node", Metadata.ASCII_STRING_MARSHALLER);
+    static final Metadata.Key<String> NODE_HEADER = Metadata.Key.of("test-node", Metadata.ASCII_STRING_MARSHALLER);
 
-    private final BlockingQueue<ManagerMessage> heard = new LinkedBlockingQueue<>();
-    private final CompletableFuture<Status> end = new CompletableFuture<>();
+    private final BlockingQueue<ManagerMessage> received = new LinkedBlockingQueue<>();
+    private final CompletableFuture<Status> finalStatus = new CompletableFuture<>();
     private final Channel channel;
-    private final int takes;
-    private @Nullable ClientCallStreamObserver<AgentMessage> out;
+    private final int initialDemand;
+    private @Nullable ClientCallStreamObserver<AgentMessage> requestStream;
 
     FakeAgent(Channel channel) {
         this(channel, Integer.MAX_VALUE);
     }
 
     /** Creates an agent that requests only {@code initialDemand} messages, until {@link #requestMore} is called. */
-    FakeAgent(Channel channel, int takes) {
+    FakeAgent(Channel channel, int initialDemand) {
         this.channel = channel;
-        this.takes = takes;
+        this.initialDemand = initialDemand;
     }
 
     /** Opens the stream, authenticated as the given node. */
     FakeAgent connect(String nodeId) {
         Metadata headers = new Metadata();
-        headers.put(NODE, nodeId);
+        headers.put(NODE_HEADER, nodeId);
         DispatchGrpc.newStub(
                 ClientInterceptors.intercept(channel, MetadataUtils.newAttachHeadersInterceptor(headers)))
                 .connect(new ClientResponseObserver<AgentMessage, ManagerMessage>() {
                     @Override
                     public void beforeStart(ClientCallStreamObserver<AgentMessage> requests) {
-                        out = requests;
-                        requests.disableAutoRequestWithInitial(takes);
+                        requestStream = requests;
+                        requests.disableAutoRequestWithInitial(initialDemand);
                     }
 
                     @Override
                     public void onNext(ManagerMessage message) {
-                        heard.add(message);
+                        received.add(message);
                     }
 
                     @Override
                     public void onError(Throwable t) {
-                        end.complete(Status.fromThrowable(t));
+                        finalStatus.complete(Status.fromThrowable(t));
                     }
 
                     @Override
                     public void onCompleted() {
-                        end.complete(Status.OK);
+                        finalStatus.complete(Status.OK);
                     }
                 });
         return this;
@@ -85,7 +85,7 @@ final class FakeAgent implements AutoCloseable {
     }
 
     FakeAgent hello(Hello.Builder hello) {
-        if (out == null) {
+        if (requestStream == null) {
             connect(hello.getNodeId());
         }
         hello.getDescriptionBuilder().setRuntime("process");
@@ -108,8 +108,8 @@ final class FakeAgent implements AutoCloseable {
         return heartbeat("");
     }
 
-    FakeAgent heartbeat(String trouble) {
-        return send(AgentMessage.newBuilder().setHeartbeat(Heartbeat.newBuilder().setTrouble(trouble)).build());
+    FakeAgent heartbeat(String problem) {
+        return send(AgentMessage.newBuilder().setHeartbeat(Heartbeat.newBuilder().setTrouble(problem)).build());
     }
 
     FakeAgent report(long sequence, String taskId, TaskState state) {
@@ -122,11 +122,11 @@ final class FakeAgent implements AutoCloseable {
                 .build());
     }
 
-    void answer(AgentAnswer answer) {
-        send(AgentMessage.newBuilder().setAnswer(answer).build());
+    void respond(AgentAnswer response) {
+        send(AgentMessage.newBuilder().setAnswer(response).build());
     }
 
-    FakeAgent deleted(long sequence, String volume, String error) {
+    FakeAgent reportVolumeDeletion(long sequence, String volume, String error) {
         return send(AgentMessage.newBuilder()
                 .setStatuses(StatusReport.newBuilder()
                         .setSequence(sequence)
@@ -134,21 +134,21 @@ final class FakeAgent implements AutoCloseable {
                 .build());
     }
 
-    void takeMore(int messages) {
+    void requestMore(int messages) {
         stream().request(messages);
     }
 
     /** Returns the next message, waiting up to 10 s. Messages arrive in a fixed order. */
     ManagerMessage next() throws InterruptedException {
-        ManagerMessage message = heard.poll(10, TimeUnit.SECONDS);
+        ManagerMessage message = received.poll(10, TimeUnit.SECONDS);
         if (message == null) {
-            throw new AssertionError("nothing came; the stream's end: " + end);
+            throw new AssertionError("nothing came; the stream's end: " + finalStatus);
         }
         return message;
     }
 
     /** Consumes the initial messages of a session and returns the first assignments. */
-    Assignments welcomed() throws InterruptedException {
+    Assignments awaitWelcome() throws InterruptedException {
         List<ManagerMessage.KindCase> kinds =
                 List.of(ManagerMessage.KindCase.WELCOME, ManagerMessage.KindCase.MANAGERS,
                         ManagerMessage.KindCase.STANDING);
@@ -161,16 +161,16 @@ final class FakeAgent implements AutoCloseable {
         return next().getAssignments();
     }
 
-    boolean heardNothing() {
-        return heard.isEmpty();
+    boolean hasNoMessages() {
+        return received.isEmpty();
     }
 
-    Status end() throws Exception {
-        return end.get(10, TimeUnit.SECONDS);
+    Status awaitClosed() throws Exception {
+        return finalStatus.get(10, TimeUnit.SECONDS);
     }
 
     private ClientCallStreamObserver<AgentMessage> stream() {
-        ClientCallStreamObserver<AgentMessage> stream = out;
+        ClientCallStreamObserver<AgentMessage> stream = requestStream;
         if (stream == null) {
             throw new IllegalStateException("the call has not begun");
         }
@@ -178,12 +178,12 @@ final class FakeAgent implements AutoCloseable {
     }
 
     /** Cancels the stream abruptly. */
-    void breakOff() {
+    void cancel() {
         stream().cancel("the test ends", null);
     }
 
     @Override
     public void close() {
-        breakOff();
+        cancel();
     }
 }

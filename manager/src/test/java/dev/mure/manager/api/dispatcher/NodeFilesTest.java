@@ -37,7 +37,7 @@ class NodeFilesTest {
     private final NodeAssignments assignments = new NodeAssignments("n1");
 
     @BeforeEach
-    void make() {
+    void setUp() {
         state.apply(Mutation.newBuilder().setPutCluster(Cluster.newBuilder().setId("c")).build());
         for (String node : List.of("n1", "n2")) {
             state.apply(
@@ -47,16 +47,16 @@ class NodeFilesTest {
                             .setDescription(NodeDescription.newBuilder().setFeatureLevel(FeatureLevel.CURRENT)))
                             .build());
         }
-        secret("db-1", 3);
-        revision(1, "db-1");
+        createSecret("db-1", 3);
+        createRevision(1, "db-1");
     }
 
-    private void secret(String id, int size) {
+    private void createSecret(String id, int size) {
         state.apply(Mutation.newBuilder().setPutObject(NamedObject.newBuilder().setId(id).setName(id)
                 .setSecret(FileVersion.newBuilder().setData(ByteString.copyFrom(new byte[size])))).build());
     }
 
-    private void revision(long number, String... secrets) {
+    private void createRevision(long number, String... secrets) {
         ContainerSpec.Builder container = ContainerSpec.newBuilder();
         for (String secret : secrets) {
             container.addSecretsBuilder().setSecretId(secret);
@@ -65,80 +65,80 @@ class NodeFilesTest {
                 .setTask(TaskSpec.newBuilder().setContainer(container))).build());
     }
 
-    private void task(String id, long revision, String node) {
+    private void createTask(String id, long revision, String node) {
         state.apply(Mutation.newBuilder().setCreateTask(Task.newBuilder().setId(id).setServiceId("web")
                 .setRevision(revision).setNodeId(node)
                 .setDesired(DesiredState.newBuilder().setState(TaskState.TASK_STATE_RUNNING))).build());
     }
 
-    private static List<String> files(List<Assignments> messages) {
+    private static List<String> fileIds(List<Assignments> messages) {
         return messages.stream().flatMap(message -> message.getFilesList().stream())
                 .map(file -> file.getData().isEmpty() ? "-" + file.getId() : file.getId()).toList();
     }
 
-    private static List<String> tasks(Assignments message) {
+    private static List<String> taskIds(Assignments message) {
         return message.getChangedList().stream().map(Assignment::getTaskId).toList();
     }
 
     @Test
-    void contentComesOnceASessionAndBeforeTheTasks() {
-        task("t1", 1, "n1");
-        task("t2", 1, "n1");
-        List<Assignments> begin = assignments.complete(state.current(), List.of());
-        assertThat(files(begin)).containsExactly("db-1");
-        assertThat(begin).extracting(Assignments::getComplete).containsExactly(true, false);
-        assertThat(begin).extracting(Assignments::getMore).containsExactly(true, false);
-        assertThat(tasks(begin.getLast())).containsExactly("t1", "t2");
+    void sendsContentOncePerSessionBeforeTheTasks() {
+        createTask("t1", 1, "n1");
+        createTask("t2", 1, "n1");
+        List<Assignments> initial = assignments.complete(state.current(), List.of());
+        assertThat(fileIds(initial)).containsExactly("db-1");
+        assertThat(initial).extracting(Assignments::getComplete).containsExactly(true, false);
+        assertThat(initial).extracting(Assignments::getMore).containsExactly(true, false);
+        assertThat(taskIds(initial.getLast())).containsExactly("t1", "t2");
 
-        task("t3", 1, "n1");
-        assertThat(files(assignments.changes(state.current()))).isEmpty();
-        assertThat(files(assignments.complete(state.current(), List.of()))).containsExactly("db-1");
+        createTask("t3", 1, "n1");
+        assertThat(fileIds(assignments.changes(state.current()))).isEmpty();
+        assertThat(fileIds(assignments.complete(state.current(), List.of()))).containsExactly("db-1");
     }
 
     @Test
-    void aNodeGetsOnlyWhatItsTasksNeed() {
-        task("t1", 1, "n2");
-        assertThat(files(assignments.complete(state.current(), List.of()))).isEmpty();
-        secret("db-2", 3);
-        revision(2, "db-2");
-        task("t2", 2, "n1");
-        assertThat(files(assignments.changes(state.current()))).containsExactly("db-2");
+    void sendsOnlyTheFilesThatTheNodesTasksNeed() {
+        createTask("t1", 1, "n2");
+        assertThat(fileIds(assignments.complete(state.current(), List.of()))).isEmpty();
+        createSecret("db-2", 3);
+        createRevision(2, "db-2");
+        createTask("t2", 2, "n1");
+        assertThat(fileIds(assignments.changes(state.current()))).containsExactly("db-2");
         state.apply(Mutation.newBuilder().setSetDesiredState(
                 SetDesiredState.newBuilder().setTaskId("t2").setState(TaskState.TASK_STATE_SHUTDOWN)).build());
-        assertThat(files(assignments.changes(state.current()))).containsExactly("-db-2");
+        assertThat(fileIds(assignments.changes(state.current()))).containsExactly("-db-2");
         assertThat(assignments.changes(state.current())).isEmpty();
     }
 
     @Test
-    void toLookAtTheChangedTasksAloneTellsAsMuchAsToLookAtAll() {
-        secret("db-2", 3);
-        revision(2, "db-2");
-        revision(3);
-        NodeAssignments thorough = new NodeAssignments("n1");
-        thorough.complete(state.current(), List.of());
+    void anIncrementalDiffMatchesAFullDiff() {
+        createSecret("db-2", 3);
+        createRevision(2, "db-2");
+        createRevision(3);
+        NodeAssignments fullScan = new NodeAssignments("n1");
+        fullScan.complete(state.current(), List.of());
         assignments.complete(state.current(), List.of());
         Random random = new Random(1);
-        List<Assignments> told = new ArrayList<>();
+        List<Assignments> sent = new ArrayList<>();
 
-        for (int look = 0; look < 300; look++) {
+        for (int round = 0; round < 300; round++) {
             Set<String> changed = new HashSet<>();
             for (int count = random.nextInt(4); count > 0; count--) {
                 String id = "t" + random.nextInt(6);
-                changeSomehow(id, random);
+                changeRandomly(id, random);
                 changed.add(id);
             }
             List<Assignments> messages = assignments.changes(state.current(), changed);
-            assertThat(messages).as("look %d", look).isEqualTo(thorough.changes(state.current()));
-            told.addAll(messages);
+            assertThat(messages).as("look %d", round).isEqualTo(fullScan.changes(state.current()));
+            sent.addAll(messages);
         }
 
-        assertThat(files(told)).contains("db-1", "-db-1", "db-2", "-db-2");
-        assertThat(told).anyMatch(message -> message.getForgottenTaskIdsCount() > 0);
+        assertThat(fileIds(sent)).contains("db-1", "-db-1", "db-2", "-db-2");
+        assertThat(sent).anyMatch(message -> message.getForgottenTaskIdsCount() > 0);
     }
 
-    private void changeSomehow(String id, Random random) {
+    private void changeRandomly(String id, Random random) {
         if (state.current().task(id).isEmpty()) {
-            task(id, 1 + random.nextInt(3), id.equals("t0") ? "n2" : "n1");
+            createTask(id, 1 + random.nextInt(3), id.equals("t0") ? "n2" : "n1");
         } else if (random.nextBoolean()) {
             state.apply(Mutation.newBuilder().setRemoveTask(id).build());
         } else {
@@ -148,18 +148,18 @@ class NodeFilesTest {
     }
 
     @Test
-    void muchContentComesInParts() {
-        String[] many = new String[8];
-        for (int i = 0; i < many.length; i++) {
-            many[i] = "f" + i;
-            secret(many[i], 500 << 10);
+    void splitsLargeContentIntoSeveralMessages() {
+        String[] secretIds = new String[8];
+        for (int i = 0; i < secretIds.length; i++) {
+            secretIds[i] = "f" + i;
+            createSecret(secretIds[i], 500 << 10);
         }
-        revision(2, many);
-        task("t1", 2, "n1");
-        List<Assignments> begin = assignments.complete(state.current(), List.of());
-        assertThat(files(begin)).containsExactly(many);
-        assertThat(begin).hasSizeGreaterThan(2).allMatch(message -> message.getSerializedSize() < 4 << 20);
-        assertThat(begin.stream().flatMap(message -> message.getFilesList().stream()).map(FileContent::getData))
+        createRevision(2, secretIds);
+        createTask("t1", 2, "n1");
+        List<Assignments> initial = assignments.complete(state.current(), List.of());
+        assertThat(fileIds(initial)).containsExactly(secretIds);
+        assertThat(initial).hasSizeGreaterThan(2).allMatch(message -> message.getSerializedSize() < 4 << 20);
+        assertThat(initial.stream().flatMap(message -> message.getFilesList().stream()).map(FileContent::getData))
                 .allMatch(data -> data.size() == 500 << 10);
     }
 }

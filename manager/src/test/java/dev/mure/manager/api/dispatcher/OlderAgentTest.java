@@ -54,7 +54,7 @@ class OlderAgentTest {
         return Changes.between(before, applied.delta(), state);
     }
 
-    private void agent(String node, int level, String... unsupported) {
+    private void connectAgent(String node, int level, String... unsupported) {
         commit(Mutation.newBuilder()
                 .setOpenSession(OpenSession.newBuilder()
                         .setNodeId(node)
@@ -64,7 +64,7 @@ class OlderAgentTest {
                                 .addAllUnsupported(List.of(unsupported)))));
     }
 
-    private void cluster(String... nodes) {
+    private void createCluster(String... nodes) {
         commit(Mutation.newBuilder()
                 .setPutCluster(Cluster.newBuilder().setId("c").setFeatureLevel(2).setTaskHistoryLimit(5)));
         for (String node : nodes) {
@@ -74,7 +74,7 @@ class OlderAgentTest {
         }
     }
 
-    private void readOnlyService() {
+    private void createReadOnlyService() {
         commit(Mutation.newBuilder()
                 .setPutRevision(Revision.newBuilder()
                         .setServiceId("web")
@@ -88,21 +88,21 @@ class OlderAgentTest {
                                 .setReplicated(ReplicatedMode.newBuilder().setReplicas(1))));
     }
 
-    private Task newest() {
+    private Task newestTask() {
         return state.tasksOfService("web").getLast();
     }
 
-    private void observe(TaskState seen) {
-        Task task = newest();
+    private void observe(TaskState observed) {
+        Task task = newestTask();
         commit(Mutation.newBuilder()
                 .setObserveTask(ObserveTask.newBuilder()
                         .setTaskId(task.getId())
                         .setNodeId(task.getNodeId())
                         .setSessionId("session" + sessions)
-                        .setStatus(TaskStatus.newBuilder().setState(seen))));
+                        .setStatus(TaskStatus.newBuilder().setState(observed))));
     }
 
-    private List<String> told(String node) {
+    private List<String> assignedTaskIds(String node) {
         return new NodeAssignments(node).complete(state, List.of()).stream()
                 .flatMap(part -> part.getChangedList().stream())
                 .filter(assignment -> assignment.getObserved().getNumber() <= TaskState.TASK_STATE_RUNNING_VALUE)
@@ -110,69 +110,69 @@ class OlderAgentTest {
     }
 
     @Test
-    void aTaskGoesOnlyToAgentsThatDoAllItAsksFor() {
-        cluster("n1", "n2", "n3", "n4");
-        agent("n1", 0);
-        agent("n2", 1);
-        agent("n3", 2, "container.read_only");
-        readOnlyService();
-        assertThat(newest().getNodeId()).isEmpty();
-        assertThat(newest().getStatus().getError())
+    void schedulesATaskOnlyOnAgentsThatSupportItsWholeSpec() {
+        createCluster("n1", "n2", "n3", "n4");
+        connectAgent("n1", 0);
+        connectAgent("n2", 1);
+        connectAgent("n3", 2, "container.read_only");
+        createReadOnlyService();
+        assertThat(newestTask().getNodeId()).isEmpty();
+        assertThat(newestTask().getStatus().getError())
                 .isEqualTo("no suitable node (2 nodes run an older agent; not supported by the runtime of 1 node)"
                         + ": not supported: container.read_only");
-        agent("n4", 2, "container.something_else");
-        assertThat(newest().getNodeId()).isEqualTo("n4");
-        assertThat(told("n4")).containsExactly(newest().getId());
+        connectAgent("n4", 2, "container.something_else");
+        assertThat(newestTask().getNodeId()).isEqualTo("n4");
+        assertThat(assignedTaskIds("n4")).containsExactly(newestTask().getId());
     }
 
     @Test
-    void aNodeWhoseEngineIsInTroubleTakesNoNewTasks() {
-        cluster("n1");
-        agent("n1", 2);
+    void aNodeWithAnEngineProblemGetsNoNewTasks() {
+        createCluster("n1");
+        connectAgent("n1", 2);
         commit(Mutation.newBuilder()
                 .setSetNodeState(SetNodeState.newBuilder()
                         .setNodeId("n1")
                         .setState(NodeState.NODE_STATE_READY)
                         .setMessage("the engine is away")));
-        readOnlyService();
-        assertThat(newest().getStatus().getError())
+        createReadOnlyService();
+        assertThat(newestTask().getStatus().getError())
                 .isEqualTo("no suitable node (1 node not available for new tasks): on n1 the engine is away");
         commit(Mutation.newBuilder()
                 .setSetNodeState(SetNodeState.newBuilder().setNodeId("n1").setState(NodeState.NODE_STATE_READY)));
-        assertThat(newest().getNodeId()).isEqualTo("n1");
+        assertThat(newestTask().getNodeId()).isEqualTo("n1");
     }
 
     @Test
-    void whatAnOlderAgentWouldMakeWithoutAWordIsMadeElsewhere() {
-        cluster("n1", "n2");
-        agent("n1", 2);
-        readOnlyService();
-        Task placed = newest();
-        assertThat(told("n1")).containsExactly(placed.getId());
+    void reschedulesAnUnpreparedTaskWhenItsAgentIsDowngraded() {
+        createCluster("n1", "n2");
+        connectAgent("n1", 2);
+        createReadOnlyService();
+        Task placed = newestTask();
+        assertThat(assignedTaskIds("n1")).containsExactly(placed.getId());
 
-        agent("n1", 1);
+        connectAgent("n1", 1);
 
-        assertThat(told("n1")).isEmpty();
-        assertThat(newest().getId()).isNotEqualTo(placed.getId());
-        assertThat(newest().getStatus().getError()).isEqualTo("no suitable node (1 node runs an older agent)");
-        agent("n2", 2);
-        assertThat(newest().getNodeId()).isEqualTo("n2");
+        assertThat(assignedTaskIds("n1")).isEmpty();
+        assertThat(newestTask().getId()).isNotEqualTo(placed.getId());
+        assertThat(newestTask().getStatus().getError()).isEqualTo("no suitable node (1 node runs an older agent)");
+        connectAgent("n2", 2);
+        assertThat(newestTask().getNodeId()).isEqualTo("n2");
         observe(TaskState.TASK_STATE_READY);
         assertThat(state.task(placed.getId()).orElseThrow().getDesired().getState())
                 .isEqualTo(TaskState.TASK_STATE_SHUTDOWN);
     }
 
     @Test
-    void whatANewerAgentHasMadeGoesOn() {
-        cluster("n1");
-        agent("n1", 2);
-        readOnlyService();
+    void keepsARunningTaskWhenItsAgentIsDowngraded() {
+        createCluster("n1");
+        connectAgent("n1", 2);
+        createReadOnlyService();
         observe(TaskState.TASK_STATE_RUNNING);
-        Task running = newest();
+        Task running = newestTask();
 
-        agent("n1", 1);
+        connectAgent("n1", 1);
 
-        assertThat(newest()).isEqualTo(running);
-        assertThat(told("n1")).containsExactly(running.getId());
+        assertThat(newestTask()).isEqualTo(running);
+        assertThat(assignedTaskIds("n1")).containsExactly(running.getId());
     }
 }

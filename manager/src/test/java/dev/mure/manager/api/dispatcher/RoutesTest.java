@@ -45,29 +45,29 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Tests the routes that are sent to agents, and when a task's stop is released to its agent. */
-class RoutesTest extends AgentSessions {
+class RoutesTest extends DispatcherFixture {
 
     @BeforeEach
-    void makeNodes() {
+    void createNodes() {
         for (String node : List.of("n1", "n2", "old")) {
             state.apply(Mutation.newBuilder().setPutNode(node(node)).build());
         }
     }
 
-    private FakeAgent agent(String node) throws InterruptedException {
-        return agent(node, 4);
+    private FakeAgent connectAgent(String node) throws InterruptedException {
+        return connectAgent(node, 4);
     }
 
-    private FakeAgent agent(String node, int level) throws InterruptedException {
+    private FakeAgent connectAgent(String node, int level) throws InterruptedException {
         FakeAgent agent = new FakeAgent(channel).hello(Hello.newBuilder()
                 .setNodeId(node)
                 .setDescription(NodeDescription.newBuilder().setFeatureLevel(level)
                         .setTrafficAddress(node + ":7375")));
-        agent.welcomed();
+        agent.awaitWelcome();
         return agent;
     }
 
-    private void service(String id, int port) {
+    private void putService(String id, int port) {
         Service.Builder service = Service.newBuilder().setId(id).setName(id)
                 .setReplicated(ReplicatedMode.newBuilder().setReplicas(2));
         if (port > 0) {
@@ -76,7 +76,7 @@ class RoutesTest extends AgentSessions {
         state.apply(Mutation.newBuilder().setPutService(service).build());
     }
 
-    private void runs(String service, String task, String node) {
+    private void createRunningTask(String service, String task, String node) {
         state.apply(Mutation.newBuilder().setCreateTask(Task.newBuilder().setId(task).setServiceId(service).setSlot(1)
                 .setNodeId(node)
                 .setDesired(DesiredState.newBuilder().setState(TaskState.TASK_STATE_RUNNING))
@@ -89,12 +89,12 @@ class RoutesTest extends AgentSessions {
                 SetDesiredState.newBuilder().setTaskId(task).setState(TaskState.TASK_STATE_SHUTDOWN)).build()).index();
     }
 
-    private static void take(FakeAgent agent, long index) {
+    private static void acknowledgeRoutes(FakeAgent agent, long index) {
         agent.send(AgentMessage.newBuilder().setRoutesTaken(RoutesTaken.newBuilder().setIndex(index)).build());
     }
 
     /** Returns the next routes, skipping other messages. */
-    private static Routes routes(FakeAgent agent) throws InterruptedException {
+    private static Routes nextRoutes(FakeAgent agent) throws InterruptedException {
         ManagerMessage message = agent.next();
         while (!message.hasRoutes()) {
             message = agent.next();
@@ -102,165 +102,165 @@ class RoutesTest extends AgentSessions {
         return message.getRoutes();
     }
 
-    private static List<String> targets(Routes routes) {
+    private static List<String> targetIds(Routes routes) {
         return routes.getChangedList().stream().flatMap(route -> route.getTargetsList().stream())
                 .map(RouteTarget::getTaskId).toList();
     }
 
     @Test
-    void everyNodeKnowsTheWayToTasksThatServe() throws Exception {
-        service("web", 8080);
-        service("inner", 0);
-        try (FakeAgent first = agent("n1"); FakeAgent second = agent("n2")) {
-            Routes begin = routes(first);
-            assertThat(begin.getComplete()).isTrue();
-            assertThat(begin.getChangedList()).extracting(Route::getServiceName).containsExactly("web");
-            assertThat(begin.getChanged(0).getTasksExpected()).isTrue();
-            assertThat(begin.getChanged(0).getTargetsList()).isEmpty();
-            assertThat(routes(second).getComplete()).isTrue();
+    void sendsRoutesToRunningTasksToEveryNode() throws Exception {
+        putService("web", 8080);
+        putService("inner", 0);
+        try (FakeAgent first = connectAgent("n1"); FakeAgent second = connectAgent("n2")) {
+            Routes initial = nextRoutes(first);
+            assertThat(initial.getComplete()).isTrue();
+            assertThat(initial.getChangedList()).extracting(Route::getServiceName).containsExactly("web");
+            assertThat(initial.getChanged(0).getTasksExpected()).isTrue();
+            assertThat(initial.getChanged(0).getTargetsList()).isEmpty();
+            assertThat(nextRoutes(second).getComplete()).isTrue();
 
-            runs("inner", "t0", "n2");
-            runs("web", "t1", "n2");
+            createRunningTask("inner", "t0", "n2");
+            createRunningTask("web", "t1", "n2");
             for (FakeAgent agent : List.of(first, second)) {
-                Routes changed = routes(agent);
+                Routes changed = nextRoutes(agent);
                 assertThat(changed.getComplete()).isFalse();
                 assertThat(changed.getChanged(0).getTargetsList()).containsExactly(RouteTarget.newBuilder()
                         .setTaskId("t1").setSlot(1).setNodeId("n2").setTrafficAddress("n2:7375").build());
             }
             state.apply(Mutation.newBuilder().setRemoveService("web").build());
-            assertThat(routes(first).getRemovedServiceIdsList()).containsExactly("web");
+            assertThat(nextRoutes(first).getRemovedServiceIdsList()).containsExactly("web");
         }
     }
 
     @Test
-    void anAgentThatKnowsHowIsToldOnlyOfTheTargetsThatChanged() throws Exception {
-        service("web", 8080);
-        try (FakeAgent older = agent("n1", 8); FakeAgent newer = agent("n2", 9)) {
-            routes(older);
-            routes(newer);
-            runs("web", "t1", "n1");
-            routes(older);
-            routes(newer);
+    void sendsOnlyTargetChangesToAgentsThatSupportThem() throws Exception {
+        putService("web", 8080);
+        try (FakeAgent older = connectAgent("n1", 8); FakeAgent newer = connectAgent("n2", 9)) {
+            nextRoutes(older);
+            nextRoutes(newer);
+            createRunningTask("web", "t1", "n1");
+            nextRoutes(older);
+            nextRoutes(newer);
 
-            runs("web", "t2", "n1");
-            assertThat(targets(routes(older))).containsExactly("t1", "t2");
-            Route grown = routes(newer).getChanged(0);
+            createRunningTask("web", "t2", "n1");
+            assertThat(targetIds(nextRoutes(older))).containsExactly("t1", "t2");
+            Route grown = nextRoutes(newer).getChanged(0);
             assertThat(grown.getTargetsList()).isEmpty();
             assertThat(grown.getTargetChanges().getAddedList()).map(RouteTarget::getTaskId).containsExactly("t2");
 
             stop("t1");
-            assertThat(targets(routes(older))).containsExactly("t2");
-            assertThat(routes(newer).getChanged(0).getTargetChanges())
+            assertThat(targetIds(nextRoutes(older))).containsExactly("t2");
+            assertThat(nextRoutes(newer).getChanged(0).getTargetChanges())
                     .isEqualTo(TargetChanges.newBuilder().addRemovedTaskIds("t1").build());
         }
     }
 
     /** The agent may still have routes from a session that predates this manager's start. */
     @Test
-    void anAgentIsAlsoToldThatThereAreNoRoutes() throws Exception {
-        try (FakeAgent agent = agent("n1")) {
-            Routes none = routes(agent);
+    void sendsAnEmptySnapshotIfThereAreNoRoutes() throws Exception {
+        try (FakeAgent agent = connectAgent("n1")) {
+            Routes none = nextRoutes(agent);
             assertThat(none.getComplete()).isTrue();
             assertThat(none.getChangedList()).isEmpty();
         }
     }
 
     @Test
-    void agentsKnowThePortsOfTheirTasksAndWhoWasRemoved() throws Exception {
+    void sendsEndpointPortsAndRemovedNodes() throws Exception {
         state.apply(Mutation.newBuilder().setRemoveNode("old").build());
-        service("web", 8080);
-        runs("web", "t1", "n1");
-        try (FakeAgent agent = agent("n1")) {
-            assertThat(routes(agent).getRemovedNodeIdsList()).containsExactly("old");
-            service("web", 9090);
-            assertThat(routes(agent).getRemovedNodeIdsList()).isEmpty();
+        putService("web", 8080);
+        createRunningTask("web", "t1", "n1");
+        try (FakeAgent agent = connectAgent("n1")) {
+            assertThat(nextRoutes(agent).getRemovedNodeIdsList()).containsExactly("old");
+            putService("web", 9090);
+            assertThat(nextRoutes(agent).getRemovedNodeIdsList()).isEmpty();
             state.apply(Mutation.newBuilder().setRemoveNode("n2").build());
-            assertThat(routes(agent).getRemovedNodeIdsList()).containsExactly("n2");
+            assertThat(nextRoutes(agent).getRemovedNodeIdsList()).containsExactly("n2");
         }
         try (FakeAgent agent = new FakeAgent(channel).hello("n1")) {
-            assertThat(agent.welcomed().getChanged(0).getEndpointPortsList())
+            assertThat(agent.awaitWelcome().getChanged(0).getEndpointPortsList())
                     .extracting(IngressPort::getPublishedPort).containsExactly(9090);
-            service("web", 7070);
+            putService("web", 7070);
             assertThat(agent.next().getAssignments().getChanged(0).getEndpointPortsList())
                     .extracting(IngressPort::getPublishedPort).containsExactly(7070);
         }
     }
 
     @Test
-    void aNodeThatTakesNoPartIsToldNothing() throws Exception {
-        service("web", 8080);
-        try (FakeAgent old = new FakeAgent(channel).hello("old"); FakeAgent agent = agent("n1")) {
-            old.welcomed();
-            assertThat(routes(agent).getComplete()).isTrue();
-            runs("web", "t1", "old");
-            runs("web", "t2", "n1");
-            assertThat(targets(routes(agent))).containsExactly("t2");
+    void sendsNoRoutesToANodeWithoutATrafficAddress() throws Exception {
+        putService("web", 8080);
+        try (FakeAgent old = new FakeAgent(channel).hello("old"); FakeAgent agent = connectAgent("n1")) {
+            old.awaitWelcome();
+            assertThat(nextRoutes(agent).getComplete()).isTrue();
+            createRunningTask("web", "t1", "old");
+            createRunningTask("web", "t2", "n1");
+            assertThat(targetIds(nextRoutes(agent))).containsExactly("t2");
             assertThat(old.next().getAssignments().getChanged(0).getTaskId()).isEqualTo("t1");
-            assertThat(old.heardNothing()).isTrue();
+            assertThat(old.hasNoMessages()).isTrue();
         }
     }
 
     /** An agent of feature level 4 would treat a UDP port as a TCP port. */
     @Test
-    void agentsHearOnlyOfPortsThatTheyKnow() throws Exception {
+    void sendsUdpPortsOnlyToAgentsThatSupportThem() throws Exception {
         Service.Builder dns = Service.newBuilder().setId("dns").setName("dns");
         for (PortConfig.Protocol protocol : List.of(PortConfig.Protocol.TCP, PortConfig.Protocol.UDP)) {
             dns.getEndpointBuilder().addPorts(
                     IngressPort.newBuilder().setProtocol(protocol).setPublishedPort(53).setTargetPort(53));
         }
         state.apply(Mutation.newBuilder().setPutService(dns).build());
-        runs("dns", "t1", "n1");
-        runs("dns", "t2", "n2");
-        try (FakeAgent older = agent("n1", 4); FakeAgent newer = agent("n2", 5)) {
-            Route toNewer = routes(newer).getChanged(0);
+        createRunningTask("dns", "t1", "n1");
+        createRunningTask("dns", "t2", "n2");
+        try (FakeAgent older = connectAgent("n1", 4); FakeAgent newer = connectAgent("n2", 5)) {
+            Route toNewer = nextRoutes(newer).getChanged(0);
             assertThat(toNewer.getPortsList()).hasSize(2);
-            assertThat(routes(older).getChanged(0).getPortsList()).extracting(IngressPort::getProtocol)
+            assertThat(nextRoutes(older).getChanged(0).getPortsList()).extracting(IngressPort::getProtocol)
                     .containsExactly(PortConfig.Protocol.TCP);
             Route complete = toNewer;
             while (complete.getTargetsCount() < 2) {
-                complete = routes(newer).getChanged(0);
+                complete = nextRoutes(newer).getChanged(0);
             }
             assertThat(complete.getTargetsList()).extracting(RouteTarget::getDatagrams).containsExactly(false, true);
         }
         try (FakeAgent older = new FakeAgent(channel).hello("n1")) {
-            assertThat(older.welcomed().getChanged(0).getEndpointPortsList()).hasSize(1);
+            assertThat(older.awaitWelcome().getChanged(0).getEndpointPortsList()).hasSize(1);
         }
     }
 
     @Test
-    void aTaskLeavesTheRoutesBeforeItIsToldToStop() throws Exception {
-        service("web", 8080);
-        runs("web", "t1", "n1");
-        try (FakeAgent agent = agent("n1")) {
-            assertThat(targets(routes(agent))).containsExactly("t1");
-            take(agent, state.current().index());
+    void removesATaskFromTheRoutesBeforeStoppingIt() throws Exception {
+        putService("web", 8080);
+        createRunningTask("web", "t1", "n1");
+        try (FakeAgent agent = connectAgent("n1")) {
+            assertThat(targetIds(nextRoutes(agent))).containsExactly("t1");
+            acknowledgeRoutes(agent, state.current().index());
 
-            long stopped = stop("t1");
-            Routes without = routes(agent);
-            assertThat(without.getIndex()).isGreaterThanOrEqualTo(stopped);
-            assertThat(targets(without)).isEmpty();
-            take(agent, without.getIndex() + 7);
-            await().untilAsserted(() -> assertThat(taken()).contains(without.getIndex()));
+            long stopIndex = stop("t1");
+            Routes withoutTask = nextRoutes(agent);
+            assertThat(withoutTask.getIndex()).isGreaterThanOrEqualTo(stopIndex);
+            assertThat(targetIds(withoutTask)).isEmpty();
+            acknowledgeRoutes(agent, withoutTask.getIndex() + 7);
+            await().untilAsserted(() -> assertThat(acknowledgedIndexes()).contains(withoutTask.getIndex()));
 
-            reported.clear();
+            reportRequests.clear();
             leadership.leader = Optional.of("m2");
             dispatcher.tick();
-            await().untilAsserted(() -> assertThat(taken()).containsExactly(without.getIndex()));
+            await().untilAsserted(() -> assertThat(acknowledgedIndexes()).containsExactly(withoutTask.getIndex()));
 
-            state.apply(Mutation.newBuilder().setSettleRoutes(SettledRoutes.newBuilder().setIndex(stopped)).build());
-            Assignment order = agent.next().getAssignments().getChanged(0);
-            assertThat(order.getDesired().getState()).isEqualTo(TaskState.TASK_STATE_SHUTDOWN);
+            state.apply(Mutation.newBuilder().setSettleRoutes(SettledRoutes.newBuilder().setIndex(stopIndex)).build());
+            Assignment assignment = agent.next().getAssignments().getChanged(0);
+            assertThat(assignment.getDesired().getState()).isEqualTo(TaskState.TASK_STATE_SHUTDOWN);
         }
     }
 
     @Test
-    void anAgentIsToldOfAShutdownDelayAndStopsTheTaskAfterIt() throws Exception {
-        service("web", 8080);
-        runs("web", "t1", "n1");
-        try (FakeAgent agent = agent("n1")) {
-            assertThat(targets(routes(agent))).containsExactly("t1");
+    void announcesAShutdownDelayAndStopsTheTaskAfterIt() throws Exception {
+        putService("web", 8080);
+        createRunningTask("web", "t1", "n1");
+        try (FakeAgent agent = connectAgent("n1")) {
+            assertThat(targetIds(nextRoutes(agent))).containsExactly("t1");
             SettledRoutes.Builder settled = SettledRoutes.newBuilder().setIndex(stop("t1"));
-            assertThat(targets(routes(agent))).isEmpty();
+            assertThat(targetIds(nextRoutes(agent))).isEmpty();
 
             settled.addDelayedBuilder().setServiceId(state.current().task("t1").orElseThrow().getServiceId());
             state.apply(Mutation.newBuilder().setSettleRoutes(settled).build());
@@ -276,7 +276,7 @@ class RoutesTest extends AgentSessions {
     }
 
     @Test
-    void aServiceIsFoundInItsNetworksAndItsTasksLeaveThemFirst() throws Exception {
+    void routesAServiceInItsNetworksAndRemovesItsTasksBeforeStoppingThem() throws Exception {
         state.apply(Mutation.newBuilder().setPutRevision(Revision.newBuilder().setServiceId("db").setNumber(1)
                 .setTask(TaskSpec.newBuilder().addNetworks(
                         NetworkAttachment.newBuilder().setTarget("net").addAliases("data"))))
@@ -291,59 +291,59 @@ class RoutesTest extends AgentSessions {
                 .setStatus(TaskStatus.newBuilder().setState(TaskState.TASK_STATE_RUNNING))).build());
         try (FakeAgent agent = new FakeAgent(channel).hello(Hello.newBuilder().setNodeId("n1")
                 .setDescription(NodeDescription.newBuilder().setTrafficAddress("n1:7375")))) {
-            assertThat(agent.welcomed().getChanged(0).getAddressesList()).containsExactly(address);
-            Route route = routes(agent).getChanged(0);
+            assertThat(agent.awaitWelcome().getChanged(0).getAddressesList()).containsExactly(address);
+            Route route = nextRoutes(agent).getChanged(0);
             assertThat(route.getPortsList()).isEmpty();
             assertThat(route.getNetworksList()).containsExactly(RouteNetwork.newBuilder().setNetworkId("net")
                     .setVirtualIp("10.80.0.5").addAliases("data").build());
             assertThat(route.getTargets(0).getAddressesList()).containsExactly(address);
             stop("t1");
-            assertThat(targets(routes(agent))).isEmpty();
-            assertThat(agent.heardNothing()).as("the stop is held").isTrue();
+            assertThat(targetIds(nextRoutes(agent))).isEmpty();
+            assertThat(agent.hasNoMessages()).as("the stop is held").isTrue();
         }
     }
 
     @Test
-    void theMeshIsToldAsAWholeAndOnlyWhenItChanged() throws Exception {
-        service("web", 8080);
-        try (FakeAgent agent = agent("n1")) {
-            assertThat(routes(agent).getMesh()).isEqualTo(Mesh.getDefaultInstance());
+    void sendsTheWholeMeshOnlyWhenItChanges() throws Exception {
+        putService("web", 8080);
+        try (FakeAgent agent = connectAgent("n1")) {
+            assertThat(nextRoutes(agent).getMesh()).isEqualTo(Mesh.getDefaultInstance());
             state.apply(Mutation.newBuilder().setPutCluster(Cluster.newBuilder().setId(CLUSTER).setEpoch(1)
                     .setMeshSubnet("10.127.240.0/20")).build(),
                     Mutation.newBuilder().setPutObject(NamedObject.newBuilder().setId("net").setName("shop")
                             .setNetwork(Network.newBuilder().setSubnet("10.80.0.0/18"))).build());
-            assertThat(routes(agent).getMesh().getNetworksList()).extracting(MeshNetwork::getName)
+            assertThat(nextRoutes(agent).getMesh().getNetworksList()).extracting(MeshNetwork::getName)
                     .containsExactly("shop");
-            runs("web", "t1", "n1");
-            assertThat(routes(agent).hasMesh()).isFalse();
+            createRunningTask("web", "t1", "n1");
+            assertThat(nextRoutes(agent).hasMesh()).isFalse();
             try (FakeAgent other = new FakeAgent(channel).hello(Hello.newBuilder().setNodeId("n2").setDescription(
                     NodeDescription.newBuilder().setTrafficAddress("n2:7375").setNetworks(NetworkMembership.newBuilder()
                             .setPublicKey(ByteString.copyFromUtf8("key")))))) {
-                other.welcomed();
-                assertThat(routes(other).getMesh().getNodesList()).as("no planner runs here").isEmpty();
+                other.awaitWelcome();
+                assertThat(nextRoutes(other).getMesh().getNodesList()).as("no planner runs here").isEmpty();
                 state.apply(Mutation.newBuilder().setSetMeshNumber(
                         SetMeshNumber.newBuilder().setNodeId("n2").setNumber(3)).build());
-                Mesh mesh = routes(agent).getMesh();
+                Mesh mesh = nextRoutes(agent).getMesh();
                 assertThat(mesh.getNodesList()).containsExactly(MeshNode.newBuilder().setNodeId("n2").setNumber(3)
                         .setPublicKey(ByteString.copyFromUtf8("key")).setAddress("n2:7375").build());
-                assertThat(routes(other).getMesh()).isEqualTo(mesh);
+                assertThat(nextRoutes(other).getMesh()).isEqualTo(mesh);
             }
         }
     }
 
-    private List<Long> taken() {
-        return reported.stream().flatMap(report -> report.getObservedList().stream())
+    private List<Long> acknowledgedIndexes() {
+        return reportRequests.stream().flatMap(report -> report.getObservedList().stream())
                 .filter(NodeObservations::hasRoutesTaken).map(NodeObservations::getRoutesTaken).toList();
     }
 
     @Test
-    void theLeaderIsToldOnlyWhileAStopWaits() throws Exception {
-        service("web", 8080);
-        try (FakeAgent agent = agent("n1")) {
-            take(agent, routes(agent).getIndex());
+    void forwardsRouteAcksToTheLeaderOnlyWhileAStopIsHeld() throws Exception {
+        putService("web", 8080);
+        try (FakeAgent agent = connectAgent("n1")) {
+            acknowledgeRoutes(agent, nextRoutes(agent).getIndex());
             agent.report(1, "t1", TaskState.TASK_STATE_RUNNING);
             assertThat(agent.next().getStatusAck().getSequence()).isEqualTo(1);
-            assertThat(taken()).isEmpty();
+            assertThat(acknowledgedIndexes()).isEmpty();
         }
     }
 }

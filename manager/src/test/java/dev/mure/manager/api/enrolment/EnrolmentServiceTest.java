@@ -66,30 +66,30 @@ class EnrolmentServiceTest {
     private ManagedChannel channel;
 
     @BeforeEach
-    void open() throws IOException {
+    void setUp() throws IOException {
         state.apply(Mutation.newBuilder()
-                .setPutCluster(Cluster.newBuilder().setId(CLUSTER).setEpoch(3).setTrust(trust.inState()))
+                .setPutCluster(Cluster.newBuilder().setId(CLUSTER).setEpoch(3).setTrust(trust.toClusterTrust()))
                 .build());
         String name = InProcessServerBuilder.generateName();
         server = InProcessServerBuilder.forName(name)
                 .executor(Executors.newVirtualThreadPerTaskExecutor())
                 .addService(new EnrolmentService(new ImmediateDecisions(state), trust.random,
                         InstantSource.system()))
-                .intercept(TestCallers.by(headers -> caller))
+                .intercept(TestCallers.fromHeaders(headers -> caller))
                 .build()
                 .start();
         channel = InProcessChannelBuilder.forName(name).build();
     }
 
     @AfterEach
-    void close() {
+    void tearDown() {
         channel.shutdownNow();
         server.shutdownNow();
     }
 
     @ParameterizedTest
     @EnumSource(NodeRole.class)
-    void theTokenSaysTheRole(NodeRole role) throws Exception {
+    void theTokenDeterminesTheRole(NodeRole role) throws Exception {
         Credentials credentials = join(N1, trust.token(role));
         assertThat(credentials.identity()).isEqualTo(new NodeIdentity(N1, role, CLUSTER));
         assertThat(credentials.root()).isEqualTo(trust.authority.root());
@@ -100,15 +100,15 @@ class EnrolmentServiceTest {
     }
 
     @Test
-    void theAnswerSaysFromWhereOnTheNodeIsKnown() {
-        IssueCertificateResponse answer = stub().issueCertificate(request(N1, "x"));
-        assertThat(answer.getClusterId()).isEqualTo(CLUSTER);
-        assertThat(answer.getClusterEpoch()).isEqualTo(3);
-        assertThat(answer.getIndex()).isEqualTo(state.current().index());
+    void theResponseHasTheClusterEpochAndEnrolmentIndex() {
+        IssueCertificateResponse response = stub().issueCertificate(request(N1, "x"));
+        assertThat(response.getClusterId()).isEqualTo(CLUSTER);
+        assertThat(response.getClusterEpoch()).isEqualTo(3);
+        assertThat(response.getIndex()).isEqualTo(state.current().index());
     }
 
     @Test
-    void withoutAValidTokenNobodyIsLetIn() throws Exception {
+    void rejectsAnInvalidToken() throws Exception {
         TestTrust other = new TestTrust(CLUSTER);
         for (String token : new String[]{"", "MURETKN-1-x", other.token(NodeRole.WORKER).text(),
             JoinToken.of(trust.authority.root(), JoinToken.newSecret(trust.random)).text()}) {
@@ -121,7 +121,7 @@ class EnrolmentServiceTest {
     }
 
     @Test
-    void aRotatedTokenIsWorthNothing() throws Exception {
+    void rejectsARotatedToken() throws Exception {
         JoinToken old = trust.token(NodeRole.WORKER);
         new ImmediateDecisions(state).commit(
                 new RotateJoinToken(CertificateRole.CERTIFICATE_ROLE_WORKER, JoinToken.newSecret(trust.random)),
@@ -133,7 +133,7 @@ class EnrolmentServiceTest {
     }
 
     @Test
-    void aRepeatedRequestIsAnsweredAgain() {
+    void issuingIsIdempotent() {
         IssueCertificateRequest request = request(N1, "x");
         IssueCertificateResponse first = stub().issueCertificate(request);
         IssueCertificateResponse second = stub().issueCertificate(request);
@@ -142,23 +142,23 @@ class EnrolmentServiceTest {
     }
 
     @Test
-    void nobodyTakesTheIdOfAnotherNode() throws Exception {
+    void rejectsTheIdOfAnotherNode() throws Exception {
         join(N1, trust.token(NodeRole.WORKER));
         assertThatThrownBy(() -> stub().issueCertificate(request(N1, "another")))
                 .hasMessageContaining("ALREADY_EXISTS: node " + N1 + " is already in the cluster");
     }
 
     @Test
-    void aWorkerBecomesAManagerWithAManagersToken() throws Exception {
+    void aManagerTokenPromotesAWorker() throws Exception {
         join(N1, trust.token(NodeRole.WORKER));
         caller = new Caller(Caller.Kind.WORKER, N1);
-        IssueCertificateResponse answer = stub().issueCertificate(
+        IssueCertificateResponse response = stub().issueCertificate(
                 request(N1, "another").toBuilder().setToken(trust.token(NodeRole.MANAGER).text()).build());
-        assertThat(identity(answer.getCertificate()).role()).isEqualTo(NodeRole.MANAGER);
+        assertThat(identity(response.getCertificate()).role()).isEqualTo(NodeRole.MANAGER);
     }
 
     @Test
-    void aManagerIsNotMadeAWorkerByAToken() throws Exception {
+    void aWorkerTokenDoesNotDemoteAManager() throws Exception {
         join(N1, trust.token(NodeRole.MANAGER));
         caller = new Caller(Caller.Kind.MANAGER, N1);
         assertThat(identity(stub().issueCertificate(request(N1, "x")).getCertificate()).role())
@@ -185,27 +185,27 @@ class EnrolmentServiceTest {
 
     /** The node cannot present its certificate, because it has expired. */
     @Test
-    void aNodeComesBackByTheKeyThatTheClusterKnowsItByNow() throws Exception {
+    void aNodeRejoinsOnlyWithItsCurrentKey() throws Exception {
         IssueCertificateRequest first = request(N1, "x");
         IssueCertificateResponse _ = stub().issueCertificate(first);
         confirm(N1, trust.authority.root());
-        long before = state.current().index();
+        long indexBefore = state.current().index();
         assertThat(identity(stub().issueCertificate(withoutToken(first)).getCertificate()))
                 .isEqualTo(new NodeIdentity(N1, NodeRole.WORKER, CLUSTER));
-        assertThat(state.current().index()).as("nothing is changed").isEqualTo(before);
-        assertNoReturn(request(N1, "another"));
-        assertNoReturn(request(N2, "x"));
+        assertThat(state.current().index()).as("nothing is changed").isEqualTo(indexBefore);
+        assertRejoinRejected(request(N1, "another"));
+        assertRejoinRejected(request(N2, "x"));
 
         caller = new Caller(Caller.Kind.WORKER, N1);
         RenewCertificateResponse _ = stub().renewCertificate(RenewCertificateRequest.newBuilder()
                 .setCertificateRequest(request(N1, "another").getCertificateRequest()).build());
         caller = Caller.NOBODY;
-        assertNoReturn(first);
+        assertRejoinRejected(first);
     }
 
     /** Simulates a small host that has just booted and has not synchronized its clock yet. */
     @Test
-    void noCertificateIsDatedByAClockThatCanNotBeRight() {
+    void issuesNoCertificateWhileTheClockIsImplausible() {
         Decisions decisions = new ImmediateDecisions(state);
         EnrolmentService service = new EnrolmentService(decisions, trust.random, () -> Instant.EPOCH);
         assertThatThrownBy(() -> service.renewOwn(request(N1, "x").getCertificateRequest().toByteArray(),
@@ -215,40 +215,40 @@ class EnrolmentServiceTest {
     }
 
     @Test
-    void aNodeThatWasAwayWhileTheRootWasReplacedDoesNotComeBackByItsKey() throws Exception {
+    void aNodeThatMissedARootRotationCannotRejoinWithItsKey() throws Exception {
         IssueCertificateRequest first = request(N1, "x");
         IssueCertificateResponse _ = stub().issueCertificate(first);
-        assertNoReturn(first);
+        assertRejoinRejected(first);
         confirm(N1, new TestTrust(CLUSTER).authority.root());
-        assertNoReturn(first);
+        assertRejoinRejected(first);
     }
 
-    private void assertNoReturn(IssueCertificateRequest request) {
+    private void assertRejoinRejected(IssueCertificateRequest request) {
         assertThatThrownBy(() -> stub().issueCertificate(withoutToken(request)))
                 .hasMessageStartingWith("INVALID_ARGUMENT: a valid join token is necessary");
     }
 
     @Test
-    void aNodeThatWasRemovedGetsNoCertificateAnyMore() throws Exception {
+    void aRemovedNodeGetsNoCertificate() throws Exception {
         join(N1, trust.token(NodeRole.WORKER));
         state.apply(Mutation.newBuilder().setRemoveNode(N1).build());
-        String why = "node " + N1 + " was removed from this cluster: to rejoin it needs an empty data directory";
-        assertThatThrownBy(() -> stub().issueCertificate(request(N1, "x"))).hasMessage("INVALID_ARGUMENT: " + why);
+        String message = "node " + N1 + " was removed from this cluster: to rejoin it needs an empty data directory";
+        assertThatThrownBy(() -> stub().issueCertificate(request(N1, "x"))).hasMessage("INVALID_ARGUMENT: " + message);
         assertThatThrownBy(() -> stub().issueCertificate(withoutToken(request(N1, "x"))))
-                .hasMessage("INVALID_ARGUMENT: " + why);
+                .hasMessage("INVALID_ARGUMENT: " + message);
         caller = new Caller(Caller.Kind.WORKER, N1);
-        assertThatThrownBy(() -> renew(N1)).hasMessage("FAILED_PRECONDITION: " + why);
+        assertThatThrownBy(() -> renew(N1)).hasMessage("FAILED_PRECONDITION: " + message);
     }
 
     @Test
-    void aNodeWhoseEnrolmentIsLostKeepsWhatItsCertificateSays() throws Exception {
+    void aNodeMissingFromTheStateKeepsTheRoleOfItsCertificate() throws Exception {
         caller = new Caller(Caller.Kind.MANAGER, N1);
         assertThat(identity(renew(N1).getCertificate())).isEqualTo(new NodeIdentity(N1, NodeRole.MANAGER, CLUSTER));
         assertThat(state.current().node(N1)).isPresent();
     }
 
     @Test
-    void aManagerThatLeftGetsAWorkersCertificate() throws Exception {
+    void aFormerManagerGetsAWorkerCertificate() throws Exception {
         join(N1, trust.token(NodeRole.MANAGER));
         state.apply(Mutation.newBuilder().setSetManagerRole(SetManagerRole.newBuilder().setNodeId(N1)).build());
         caller = new Caller(Caller.Kind.MANAGER, N1);
@@ -262,30 +262,30 @@ class EnrolmentServiceTest {
     }
 
     @Test
-    void badRequestsSayWhatIsWrong() {
-        IssueCertificateRequest good = request(N1, "x");
-        assertThatThrownBy(() -> stub().issueCertificate(good.toBuilder().setNodeId("../n1").build()))
+    void rejectsInvalidRequests() {
+        IssueCertificateRequest valid = request(N1, "x");
+        assertThatThrownBy(() -> stub().issueCertificate(valid.toBuilder().setNodeId("../n1").build()))
                 .hasMessageContaining("INVALID_ARGUMENT: node id");
-        assertThatThrownBy(() -> stub().issueCertificate(good.toBuilder().setNodeName(" ").build()))
+        assertThatThrownBy(() -> stub().issueCertificate(valid.toBuilder().setNodeName(" ").build()))
                 .hasMessageContaining("INVALID_ARGUMENT: the node's name");
         assertThatThrownBy(
-                () -> stub().issueCertificate(good.toBuilder().setCertificateRequest(ByteString.EMPTY).build()))
+                () -> stub().issueCertificate(valid.toBuilder().setCertificateRequest(ByteString.EMPTY).build()))
                 .hasMessageContaining("INVALID_ARGUMENT: the certificate request");
     }
 
     private Credentials join(String nodeId, JoinToken token) throws Exception {
         return new CertificateEnroller(new CredentialFile(DataDirectory.open(dir.resolve(nodeId)))).enroll(token,
                 csr -> {
-                    IssueCertificateResponse answer = stub().issueCertificate(IssueCertificateRequest.newBuilder()
+                    IssueCertificateResponse response = stub().issueCertificate(IssueCertificateRequest.newBuilder()
                             .setToken(token.text())
                             .setNodeId(nodeId)
                             .setNodeName("host")
                             .setCertificateRequest(ByteString.copyFrom(csr))
                             .build());
-                    return CertificateEnroller.IssuedCertificate.parse(answer.getCertificate().toByteArray(),
-                            answer.getRootCertificate().toByteArray(),
-                            answer.getOutgoingRootCertificate().toByteArray(),
-                            answer.getCrossCertificate().toByteArray());
+                    return CertificateEnroller.IssuedCertificate.parse(response.getCertificate().toByteArray(),
+                            response.getRootCertificate().toByteArray(),
+                            response.getOutgoingRootCertificate().toByteArray(),
+                            response.getCrossCertificate().toByteArray());
                 });
     }
 

@@ -44,7 +44,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** Tests nodes that join and renew their certificates through a follower, over real TLS. */
 class JoinRequestTest {
 
-    private static final Duration SOON = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final String NODE = "node100000000000000000000";
 
     @TempDir
@@ -54,25 +54,25 @@ class JoinRequestTest {
     private InMemoryManager follower;
 
     @BeforeEach
-    void open() throws IOException {
+    void setUp() throws IOException {
         directory = DataDirectory.open(dir.resolve("node"));
         leader = new InMemoryManager("m1", new FakeState(), Duration.ofSeconds(5));
         follower = new InMemoryManager("m2", new FakeState(), Duration.ofSeconds(5));
         leader.initialise();
-        leader.listManager(follower);
+        leader.registerManager(follower);
         follower.decisions.leading(false);
         follower.leadership.leader = Optional.of("m1");
         follower.state.set(leader.state.current(), StateDelta.RESTORED);
     }
 
     @AfterEach
-    void close() {
+    void tearDown() {
         leader.close();
         follower.close();
     }
 
     @Test
-    void aNodeJoinsOnceAndKeepsWhatItGot() throws Exception {
+    void aNodeJoinsOnceAndReusesItsCredentials() throws Exception {
         JoinResult joined = join(NodeRole.WORKER, token(NodeRole.WORKER));
         assertThat(joined.credentials().identity().nodeId()).isEqualTo(NODE);
         assertThat(joined.index()).isEqualTo(leader.state.current().index());
@@ -82,21 +82,21 @@ class JoinRequestTest {
     }
 
     @Test
-    void aWorkersTokenMakesNoManager() {
+    void aManagerCannotJoinWithAWorkerToken() {
         assertThatThrownBy(() -> join(NodeRole.MANAGER, token(NodeRole.WORKER)))
                 .isInstanceOf(EnrolmentRejectedException.class).hasMessageContaining("mure swarm join-token manager");
         assertThat(leader.state.current().node(NODE)).isEmpty();
     }
 
     @Test
-    void aWorkerBecomesAManagerBecauseItShowsItsCertificate() throws Exception {
+    void aWorkerThatPresentsItsCertificateIsPromotedByAManagerToken() throws Exception {
         join(NodeRole.WORKER, token(NodeRole.WORKER));
         assertThat(join(NodeRole.MANAGER, token(NodeRole.MANAGER)).credentials().identity().role())
                 .isEqualTo(NodeRole.MANAGER);
     }
 
     @Test
-    void aTokenOfAnotherClusterIsNotShown() {
+    void doesNotSendATokenToAnotherCluster() {
         assertThatThrownBy(
                 () -> join(NodeRole.WORKER, new TestTrust(InMemoryManager.CLUSTER_ID).token(NodeRole.WORKER)))
                 .isInstanceOf(EnrolmentRejectedException.class)
@@ -104,33 +104,33 @@ class JoinRequestTest {
     }
 
     @Test
-    void aRefusalIsFinal() {
-        JoinToken wrong = JoinToken.of(InMemoryManager.TRUST.authority.root(),
+    void doesNotRetryARejection() {
+        JoinToken wrongSecret = JoinToken.of(InMemoryManager.TRUST.authority.root(),
                 JoinToken.newSecret(InMemoryManager.TRUST.random));
-        assertThatThrownBy(() -> join(NodeRole.WORKER, wrong)).isInstanceOf(EnrolmentRejectedException.class)
+        assertThatThrownBy(() -> join(NodeRole.WORKER, wrongSecret)).isInstanceOf(EnrolmentRejectedException.class)
                 .hasMessageContaining("refuses: a valid join token is necessary");
     }
 
     @Test
-    void anAgentWithAManagersTokenIsAWorker() throws Exception {
+    void anAgentWithAManagerTokenJoinsAsAWorker() throws Exception {
         assertThat(join(NodeRole.WORKER, token(NodeRole.MANAGER)).credentials().identity().role())
                 .isEqualTo(NodeRole.WORKER);
     }
 
     @ParameterizedTest
     @EnumSource(NodeRole.class)
-    void aNodeWhoseCertificateHasExpiredGetsAnotherOneWithAToken(NodeRole role) throws Exception {
-        Credentials expired = expired(role);
-        Credentials anew = join(role, token(role)).credentials();
-        assertThat(anew.identity()).isEqualTo(expired.identity());
-        assertThat(anew.isValidAt(Instant.now())).isTrue();
-        assertThat(new CredentialFile(directory).read()).contains(anew);
-        assertThat(join(role, token(role)).credentials()).isEqualTo(anew);
+    void reissuesAnExpiredCertificateWithAToken(NodeRole role) throws Exception {
+        Credentials expired = enrolExpired(role);
+        Credentials reissued = join(role, token(role)).credentials();
+        assertThat(reissued.identity()).isEqualTo(expired.identity());
+        assertThat(reissued.isValidAt(Instant.now())).isTrue();
+        assertThat(new CredentialFile(directory).read()).contains(reissued);
+        assertThat(join(role, token(role)).credentials()).isEqualTo(reissued);
     }
 
     @Test
-    void anExpiredCertificateIsExchangedForTheSameKeyOnly() throws Exception {
-        expired(NodeRole.WORKER);
+    void reissuesAnExpiredCertificateOnlyForTheSameKey() throws Exception {
+        enrolExpired(NodeRole.WORKER);
         new CredentialFile(directory).write(expiredCredentials(NodeRole.WORKER));
         assertThatThrownBy(() -> join(NodeRole.WORKER, token(NodeRole.WORKER)))
                 .isInstanceOf(EnrolmentRejectedException.class)
@@ -139,26 +139,26 @@ class JoinRequestTest {
 
     @ParameterizedTest
     @EnumSource(NodeRole.class)
-    void aNodeThatWasAwayWhileTheRootWasReplacedGetsAnotherCertificateWithAToken(NodeRole role) throws Exception {
-        Credentials outdated = known(role, new TestTrust(InMemoryManager.CLUSTER_ID).credentials(NODE, role));
-        Credentials anew = join(role, token(role)).credentials();
-        assertThat(anew.identity()).isEqualTo(outdated.identity());
-        assertThat(anew.root()).isEqualTo(InMemoryManager.TRUST.authority.root());
+    void aNodeThatMissedARootRotationRejoinsWithAToken(NodeRole role) throws Exception {
+        Credentials outdated = enrol(role, new TestTrust(InMemoryManager.CLUSTER_ID).credentials(NODE, role));
+        Credentials reissued = join(role, token(role)).credentials();
+        assertThat(reissued.identity()).isEqualTo(outdated.identity());
+        assertThat(reissued.root()).isEqualTo(InMemoryManager.TRUST.authority.root());
     }
 
     @ParameterizedTest
     @EnumSource(NodeRole.class)
-    void aNodeWhoseCertificateHasExpiredComesBackWithoutAToken(NodeRole role) throws Exception {
-        Credentials expired = expired(role);
-        Credentials anew = new RejoinRequest(directory, List.of(follower.address())).rejoin(expired);
-        assertThat(anew.identity()).isEqualTo(expired.identity());
-        assertThat(anew.isValidAt(Instant.now())).isTrue();
-        assertThat(new CredentialFile(directory).read()).contains(anew);
+    void aNodeWithAnExpiredCertificateRejoinsWithoutAToken(NodeRole role) throws Exception {
+        Credentials expired = enrolExpired(role);
+        Credentials reissued = new RejoinRequest(directory, List.of(follower.address())).rejoin(expired);
+        assertThat(reissued.identity()).isEqualTo(expired.identity());
+        assertThat(reissued.isValidAt(Instant.now())).isTrue();
+        assertThat(new CredentialFile(directory).read()).contains(reissued);
     }
 
     @Test
-    void aRemovedNodeDoesNotComeBackByItsKey() throws Exception {
-        Credentials expired = expired(NodeRole.WORKER);
+    void aRemovedNodeCannotRejoinWithItsKey() throws Exception {
+        Credentials expired = enrolExpired(NodeRole.WORKER);
         leader.state.apply(Mutation.newBuilder().setRemoveNode(NODE).build());
         assertThatThrownBy(() -> new RejoinRequest(directory, List.of(follower.address())).rejoin(expired))
                 .isInstanceOf(UnknownKeyException.class).hasMessageContaining("was removed from this cluster");
@@ -166,8 +166,8 @@ class JoinRequestTest {
 
     /** The state already has a newer key, from a renewal whose response was lost. */
     @Test
-    void aNodeWhoseLastRenewalWasCutOffComesBackWithTheKeyBefore() throws Exception {
-        Credentials expired = expired(NodeRole.WORKER);
+    void aNodeRejoinsWithItsPreviousKeyAfterAnInterruptedRenewal() throws Exception {
+        Credentials expired = enrolExpired(NodeRole.WORKER);
         leader.state.apply(Mutation.newBuilder()
                 .setEnrolNode(EnrolNode.newBuilder().setNodeId(NODE).setName("host").setEnrolment(
                         NodeEnrolment.newBuilder().setRole(ClusterAuthority.role(NodeRole.WORKER))
@@ -179,19 +179,19 @@ class JoinRequestTest {
     }
 
     @Test
-    void aTokenThatIsOfNoUseTakesNoGoodCertificateAway() throws Exception {
-        Credentials good = join(NodeRole.WORKER, token(NodeRole.WORKER)).credentials();
-        JoinToken stray = new TestTrust(InMemoryManager.CLUSTER_ID).token(NodeRole.WORKER);
-        assertThat(join(NodeRole.WORKER, stray).credentials()).isEqualTo(good);
-        assertThat(new CredentialFile(directory).read()).contains(good);
+    void aForeignTokenDoesNotDiscardAValidCertificate() throws Exception {
+        Credentials valid = join(NodeRole.WORKER, token(NodeRole.WORKER)).credentials();
+        JoinToken foreignToken = new TestTrust(InMemoryManager.CLUSTER_ID).token(NodeRole.WORKER);
+        assertThat(join(NodeRole.WORKER, foreignToken).credentials()).isEqualTo(valid);
+        assertThat(new CredentialFile(directory).read()).contains(valid);
     }
 
     /** Sets up an enrolled node whose certificate has expired. */
-    private Credentials expired(NodeRole role) throws IOException {
-        return known(role, expiredCredentials(role));
+    private Credentials enrolExpired(NodeRole role) throws IOException {
+        return enrol(role, expiredCredentials(role));
     }
 
-    private Credentials known(NodeRole role, Credentials expired) throws IOException {
+    private Credentials enrol(NodeRole role, Credentials expired) throws IOException {
         new CredentialFile(directory).write(expired);
         leader.state.apply(Mutation.newBuilder()
                 .setEnrolNode(EnrolNode.newBuilder().setNodeId(NODE).setName("host").setEnrolment(
@@ -223,15 +223,15 @@ class JoinRequestTest {
     }
 
     @Test
-    void whoLeavesItToTheTokenIsWhatItIsFor() throws Exception {
+    void theTokenDeterminesTheRoleIfNoneIsRequested() throws Exception {
         JoinResult joined = new JoinRequest(directory, NODE, "host", Optional.empty(), token(NodeRole.MANAGER),
-                List.of(follower.address())).join(SOON);
+                List.of(follower.address())).join(TIMEOUT);
         assertThat(joined.credentials().identity().role()).isEqualTo(NodeRole.MANAGER);
     }
 
-    private JoinResult join(NodeRole wanted, JoinToken token) throws Exception {
-        return new JoinRequest(directory, NODE, "host", Optional.of(wanted), token, List.of(follower.address()))
-                .join(SOON);
+    private JoinResult join(NodeRole requestedRole, JoinToken token) throws Exception {
+        return new JoinRequest(directory, NODE, "host", Optional.of(requestedRole), token, List.of(follower.address()))
+                .join(TIMEOUT);
     }
 
     private static JoinToken token(NodeRole role) {

@@ -50,7 +50,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Tests the rotation of the cluster's root CA through a real gRPC server. Progress is derived from the state alone. */
 class RootRotationTest {
 
-    private static final RootCertificate OLD = InMemoryManager.TRUST.authority.root();
+    private static final RootCertificate OLD_ROOT = InMemoryManager.TRUST.authority.root();
     private static final Duration GRACE = Duration.ofMinutes(20);
 
     private final FakeState state = new FakeState();
@@ -59,27 +59,27 @@ class RootRotationTest {
     private ControlGrpc.ControlBlockingStub control;
 
     @BeforeEach
-    void open() throws IOException {
+    void setUp() throws IOException {
         leader = new InMemoryManager("m1", state, Duration.ofSeconds(2));
         leader.initialise();
         channel = leader.connect();
         control = ControlGrpc.newBlockingStub(channel);
-        node("m1", CertificateRole.CERTIFICATE_ROLE_MANAGER, NodeState.NODE_STATE_UNKNOWN);
-        node("w1", CertificateRole.CERTIFICATE_ROLE_WORKER, NodeState.NODE_STATE_READY);
-        node("w2", CertificateRole.CERTIFICATE_ROLE_WORKER, NodeState.NODE_STATE_DOWN);
+        enrolNode("m1", CertificateRole.CERTIFICATE_ROLE_MANAGER, NodeState.NODE_STATE_UNKNOWN);
+        enrolNode("w1", CertificateRole.CERTIFICATE_ROLE_WORKER, NodeState.NODE_STATE_READY);
+        enrolNode("w2", CertificateRole.CERTIFICATE_ROLE_WORKER, NodeState.NODE_STATE_DOWN);
     }
 
     @AfterEach
-    void close() {
+    void tearDown() {
         channel.shutdownNow();
         leader.close();
     }
 
-    private void node(String id, CertificateRole role, NodeState nodeState) {
+    private void enrolNode(String id, CertificateRole role, NodeState nodeState) {
         state.apply(Mutation.newBuilder()
                 .setEnrolNode(EnrolNode.newBuilder().setNodeId(id).setName(id).setEnrolment(NodeEnrolment.newBuilder()
                         .setRole(role)
-                        .setRootDigest(ByteString.copyFrom(OLD.digest()))))
+                        .setRootDigest(ByteString.copyFrom(OLD_ROOT.digest()))))
                 .build(),
                 Mutation.newBuilder().setSetNodeState(SetNodeState.newBuilder().setNodeId(id).setState(nodeState))
                         .build());
@@ -98,11 +98,11 @@ class RootRotationTest {
         return state.current().cluster().orElseThrow().getTrust();
     }
 
-    private RootStanding standing(String node) {
+    private RootStanding rootStatus(String node) {
         return DesiredMembership.of(state.current(), node).orElseThrow().getRoot();
     }
 
-    private void exchanged(String node, ByteString digest) {
+    private void confirmCertificate(String node, ByteString digest) {
         ManagedChannel own = leader.connectAs(node);
         try {
             ConfirmCertificateResponse _ = EnrolmentGrpc.newBlockingStub(own).confirmCertificate(
@@ -113,71 +113,71 @@ class RootRotationTest {
     }
 
     /** Runs the leader's periodic check once. Returns true if it completed the rotation. */
-    private boolean look() {
-        Optional<Mutation> end = RootRotationRule.tryComplete(state.current(), state.nowMillis(), Set.of("m1-1"));
-        end.ifPresent(state::apply);
-        return end.isPresent();
+    private boolean tryCompleteRotation() {
+        Optional<Mutation> completion = RootRotationRule.tryComplete(state.current(), state.nowMillis(), Set.of("m1-1"));
+        completion.ifPresent(state::apply);
+        return completion.isPresent();
     }
 
     @Test
-    void theOldRootGoesWhenAllNodesHaveCertificatesOfTheNewOne() {
-        JoinToken old = InMemoryManager.TRUST.token(NodeRole.WORKER);
+    void dropsTheOldRootOnceAllNodesUseTheNewOne() {
+        JoinToken oldToken = InMemoryManager.TRUST.token(NodeRole.WORKER);
         rotate();
-        ByteString fresh = trust().getRotation().getRootDigest();
-        assertThat(trust().getRootCertificate().toByteArray()).as("what is trusted").isEqualTo(OLD.encoded());
+        ByteString newDigest = trust().getRotation().getRootDigest();
+        assertThat(trust().getRootCertificate().toByteArray()).as("what is trusted").isEqualTo(OLD_ROOT.encoded());
         assertThat(root().getReplacing()).isTrue();
         assertThat(root().getAwaitedList()).extracting(AwaitedNode::getName).containsExactly("host-m1", "w1", "w2");
-        assertThat(standing("w1")).isEqualTo(RootStanding.newBuilder().setDigest(fresh).setExchanging(true)
-                .setKnownDigest(ByteString.copyFrom(OLD.digest())).build());
+        assertThat(rootStatus("w1")).isEqualTo(RootStanding.newBuilder().setDigest(newDigest).setExchanging(true)
+                .setKnownDigest(ByteString.copyFrom(OLD_ROOT.digest())).build());
 
         for (String node : new String[]{"m1", "w1", "w2"}) {
-            assertThat(look()).as("before %s has exchanged its certificate", node).isFalse();
-            exchanged(node, fresh);
+            assertThat(tryCompleteRotation()).as("before %s has exchanged its certificate", node).isFalse();
+            confirmCertificate(node, newDigest);
         }
-        assertThat(look()).isTrue();
-        assertThat(look()).isFalse();
+        assertThat(tryCompleteRotation()).isTrue();
+        assertThat(tryCompleteRotation()).isFalse();
 
-        assertThat(Certificates.sha256(trust().getRootCertificate().toByteArray())).isEqualTo(fresh.toByteArray());
+        assertThat(Certificates.sha256(trust().getRootCertificate().toByteArray())).isEqualTo(newDigest.toByteArray());
         assertThat(trust().hasRotation()).isFalse();
-        assertThat(standing("w1").getExchanging()).isFalse();
+        assertThat(rootStatus("w1").getExchanging()).isFalse();
         assertThat(root().getReplacing()).isFalse();
         assertThat(root().getNodesDone()).isEqualTo(3);
         assertThat(trust().getWorkerSecret()).isNotEmpty().satisfies(
-                secret -> assertThat(old.hasSecret(secret)).as("the secret of the old join token").isFalse());
+                secret -> assertThat(oldToken.hasSecret(secret)).as("the secret of the old join token").isFalse());
     }
 
     @Test
-    void aNodeThatIsDownIsWaitedForButNotForEver() {
+    void waitsForADownNodeOnlyForTheGracePeriod() {
         rotate();
-        ByteString fresh = trust().getRotation().getRootDigest();
-        exchanged("m1", fresh);
-        exchanged("w1", fresh);
+        ByteString newDigest = trust().getRotation().getRootDigest();
+        confirmCertificate("m1", newDigest);
+        confirmCertificate("w1", newDigest);
         state.advance(GRACE.minusSeconds(1));
-        assertThat(look()).isFalse();
+        assertThat(tryCompleteRotation()).isFalse();
         assertThat(root().getAwaitedList()).extracting(AwaitedNode::getState)
                 .containsExactly(NodeState.NODE_STATE_DOWN);
         assertThat(Durations.toSeconds(root().getAbsentGraceLeft())).isEqualTo(1);
         state.advance(Duration.ofSeconds(1));
-        assertThat(look()).isTrue();
+        assertThat(tryCompleteRotation()).isTrue();
         assertThat(root().getNodesDone()).isEqualTo(2);
     }
 
     /** Completing the rotation would lock out a live node. */
     @ParameterizedTest
     @CsvSource({"m1, w1", "w1, m1"})
-    void aNodeThatIsThereIsWaitedForHoweverLongItTakes(String waiting, String done) {
+    void waitsIndefinitelyForALiveNode(String pendingNode, String confirmedNode) {
         rotate();
-        exchanged(done, trust().getRotation().getRootDigest());
+        confirmCertificate(confirmedNode, trust().getRotation().getRootDigest());
         state.advance(GRACE.multipliedBy(10));
-        assertThat(look()).isFalse();
-        exchanged(waiting, trust().getRotation().getRootDigest());
-        assertThat(look()).isTrue();
+        assertThat(tryCompleteRotation()).isFalse();
+        confirmCertificate(pendingNode, trust().getRotation().getRootDigest());
+        assertThat(tryCompleteRotation()).isTrue();
     }
 
     @Test
-    void aNewLeaderHearsFromTheOthersBeforeItTakesThemForDead() {
+    void aNewLeaderWaitsBeforeTreatingOtherManagersAsDown() {
         rotate();
-        exchanged("w1", trust().getRotation().getRootDigest());
+        confirmCertificate("w1", trust().getRotation().getRootDigest());
         state.advance(GRACE);
         state.apply(Mutation.newBuilder().setLeaderBegan(dev.mure.v1.LeaderBegan.getDefaultInstance()).build());
         assertThat(RootRotationRule.tryComplete(state.current(), state.nowMillis(), Set.of())).isEmpty();
@@ -186,33 +186,33 @@ class RootRotationTest {
     }
 
     @Test
-    void aSecondRotationDuringTheFirstBeginsAnewUnderTheSameOldRoot() {
+    void aSecondRotationRestartsTheFirstFromTheSameOldRoot() {
         rotate();
         ByteString first = trust().getRotation().getRootDigest();
-        exchanged("m1", first);
+        confirmCertificate("m1", first);
         rotate();
         ByteString second = trust().getRotation().getRootDigest();
         assertThat(second).isNotEqualTo(first);
-        assertThat(trust().getRootCertificate().toByteArray()).isEqualTo(OLD.encoded());
-        exchanged("w1", second);
-        exchanged("w2", second);
-        assertThat(look()).as("while m1 has a certificate of the first").isFalse();
-        exchanged("m1", second);
-        assertThat(look()).isTrue();
+        assertThat(trust().getRootCertificate().toByteArray()).isEqualTo(OLD_ROOT.encoded());
+        confirmCertificate("w1", second);
+        confirmCertificate("w2", second);
+        assertThat(tryCompleteRotation()).as("while m1 has a certificate of the first").isFalse();
+        confirmCertificate("m1", second);
+        assertThat(tryCompleteRotation()).isTrue();
     }
 
     @Test
-    void aRepeatedRequestIsNoSecondRotation() {
+    void aRetriedRequestStartsNoSecondRotation() {
         RotateRootRequest request =
                 RotateRootRequest.newBuilder().setRequest(RequestId.newBuilder().setId("r")).build();
-        RotateRootResponse answer = control.rotateRoot(request);
+        RotateRootResponse response = control.rotateRoot(request);
         ByteString digest = trust().getRotation().getRootDigest();
-        assertThat(control.rotateRoot(request)).isEqualTo(answer);
+        assertThat(control.rotateRoot(request)).isEqualTo(response);
         assertThat(trust().getRotation().getRootDigest()).isEqualTo(digest);
     }
 
     @Test
-    void certificatesOfOperatorsEndWithTheRootThatSignedThem() {
+    void revokesOperatorCertificatesSignedByTheOldRoot() {
         Cluster cluster = state.current().cluster().orElseThrow();
         state.apply(Mutation.newBuilder().setPutCluster(cluster.toBuilder()
                 .addClientCertificates(ClientCertificate.newBuilder().setName("before"))).build());
@@ -220,16 +220,16 @@ class RootRotationTest {
         state.apply(Mutation.newBuilder().setPutCluster(state.current().cluster().orElseThrow().toBuilder()
                 .addClientCertificates(ClientCertificate.newBuilder().setName("meanwhile"))).build());
         for (String node : new String[]{"m1", "w1", "w2"}) {
-            exchanged(node, trust().getRotation().getRootDigest());
+            confirmCertificate(node, trust().getRotation().getRootDigest());
         }
-        assertThat(look()).isTrue();
+        assertThat(tryCompleteRotation()).isTrue();
         assertThat(state.current().cluster().orElseThrow().getClientCertificatesList()).containsExactly(
                 ClientCertificate.newBuilder().setName("before").setRevoked(true).build(),
                 ClientCertificate.newBuilder().setName("meanwhile").build());
     }
 
     @Test
-    void doesNotBeginBeforeEveryNodeCanFollow() {
+    void rejectsARotationUntilEveryNodeSupportsIt() {
         state.apply(Mutation.newBuilder().setEnrolNode(EnrolNode.newBuilder().setNodeId("w1").setName("w1")
                 .setEnrolment(NodeEnrolment.newBuilder().setRole(CertificateRole.CERTIFICATE_ROLE_WORKER))).build());
         assertThatThrownBy(this::rotate)
@@ -238,7 +238,7 @@ class RootRotationTest {
     }
 
     @Test
-    void takesARootOfTheOperatorsOwn() {
+    void acceptsAnOperatorSuppliedRoot() {
         CertificateAuthority own =
                 CertificateAuthority.create("somebody", InMemoryManager.TRUST.random, Instant.now());
         RotateRootRequest request = RotateRootRequest.newBuilder()
@@ -255,7 +255,7 @@ class RootRotationTest {
 
     @ParameterizedTest
     @CsvSource({"3599, false", "3600, true", "7776000, true", "7776001, false", "-1, false"})
-    void certificatesAreGoodForAnHourToNinetyDays(long seconds, boolean accepted) {
+    void acceptsCertificateLifetimesFromOneHourToNinetyDays(long seconds, boolean accepted) {
         SetCertificateLifetimeRequest request =
                 SetCertificateLifetimeRequest.newBuilder().setLifetime(Durations.fromSeconds(seconds)).build();
         if (accepted) {

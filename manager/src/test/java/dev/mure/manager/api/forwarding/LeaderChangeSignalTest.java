@@ -10,36 +10,36 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(20)
 class LeaderChangeSignalTest {
 
-    private static final Duration LONG = Duration.ofMinutes(10);
+    private static final Duration LONG_TIMEOUT = Duration.ofMinutes(10);
 
-    private final LeaderChangeSignal news = new LeaderChangeSignal();
+    private final LeaderChangeSignal leaderChange = new LeaderChangeSignal();
 
     @Test
-    void wakesAllThatWait() throws Exception {
-        int seen = news.generation();
-        Thread one = Thread.ofVirtual().start(() -> await(seen));
-        Thread other = Thread.ofVirtual().start(() -> await(seen));
-        news.signal();
-        one.join();
-        other.join();
+    void wakesAllWaiters() throws Exception {
+        int generation = leaderChange.generation();
+        Thread first = Thread.ofVirtual().start(() -> await(generation));
+        Thread second = Thread.ofVirtual().start(() -> await(generation));
+        leaderChange.signal();
+        first.join();
+        second.join();
     }
 
     @Test
-    void newsBetweenTheLookAndTheWaitIsNotMissed() throws Exception {
-        int seen = news.generation();
-        news.signal();
-        news.await(seen, LONG);
-        assertThat(news.generation()).isNotEqualTo(seen);
+    void doesNotMissASignalBetweenTheCheckAndTheWait() throws Exception {
+        int generation = leaderChange.generation();
+        leaderChange.signal();
+        leaderChange.await(generation, LONG_TIMEOUT);
+        assertThat(leaderChange.generation()).isNotEqualTo(generation);
     }
 
     @Test
-    void withoutNewsTheWaitEnds() throws Exception {
-        news.await(news.generation(), Duration.ofMillis(1));
+    void timesOutWithoutASignal() throws Exception {
+        leaderChange.await(leaderChange.generation(), Duration.ofMillis(1));
     }
 
-    private void await(int seen) {
+    private void await(int generation) {
         try {
-            news.await(seen, LONG);
+            leaderChange.await(generation, LONG_TIMEOUT);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

@@ -75,11 +75,11 @@ class LeaderForwardingTest {
     private PeerGrpc.PeerBlockingStub peer;
 
     @BeforeEach
-    void open() throws IOException {
+    void setUp() throws IOException {
         leader = new InMemoryManager("m1", new FakeState(), Duration.ofMillis(400));
         follower = new InMemoryManager("m2", new FakeState(), Duration.ofMillis(400));
         leader.initialise();
-        leader.listManager(follower);
+        leader.registerManager(follower);
         follower.decisions.leading(false);
         follower.leadership.leader = Optional.of("m1");
         replicate();
@@ -89,29 +89,29 @@ class LeaderForwardingTest {
     }
 
     @AfterEach
-    void close() {
+    void tearDown() {
         channel.shutdownNow();
         leader.close();
         follower.close();
     }
 
     @Test
-    void writesAnywhere() {
-        CreateServiceResponse made = create("web");
-        assertThat(leader.state.current().service(made.getId())).isPresent();
+    void forwardsWritesToTheLeader() {
+        CreateServiceResponse created = create("web");
+        assertThat(leader.state.current().service(created.getId())).isPresent();
         assertThat(follower.decisions.transactions()).isEmpty();
     }
 
     @Test
-    void passesOnTheLeadersRefusal() {
+    void propagatesTheLeadersRejection() {
         create("web");
-        StatusRuntimeException refusal = catchThrowableOfType(StatusRuntimeException.class, () -> create("web"));
-        assertThat(refusal.getStatus().getCode()).isEqualTo(Status.Code.ALREADY_EXISTS);
-        assertThat(refusal.getStatus().getDescription()).contains("name conflicts with an existing object");
+        StatusRuntimeException rejection = catchThrowableOfType(StatusRuntimeException.class, () -> create("web"));
+        assertThat(rejection.getStatus().getCode()).isEqualTo(Status.Code.ALREADY_EXISTS);
+        assertThat(rejection.getStatus().getDescription()).contains("name conflicts with an existing object");
     }
 
     @Test
-    void readsItsOwnStateOnceItHasAppliedWhatTheLeaderConfirmed() throws Exception {
+    void readsLocallyAfterCatchingUpToTheReadIndex() throws Exception {
         create("web");
         Thread late = Thread.ofVirtual().start(this::replicate);
         assertThat(control.getService(GetServiceRequest.newBuilder().setService("web").build()).getService().getSpec()
@@ -122,9 +122,9 @@ class LeaderForwardingTest {
 
     /** The next leader may run an older version, which would silently store fields that it does not support. */
     @Test
-    void asksTheLeaderWhoseBuildItLookedAt() throws Exception {
+    void forwardsToTheLeaderWhoseVersionItChecked() throws Exception {
         Queue<String> leaders = new ArrayDeque<>();
-        KnownLeader changing = new KnownLeader() {
+        KnownLeader changingLeader = new KnownLeader() {
             @Override
             public Optional<String> leaderId() {
                 return Optional.of(Objects.requireNonNullElse(leaders.poll(), "m3"));
@@ -145,53 +145,53 @@ class LeaderForwardingTest {
         CreateServiceRequest request = CreateServiceRequest.newBuilder().setSpec(spec).build();
         NodeTls tls = new NodeTls(InMemoryManager.TRUST.credentials("m2", NodeRole.MANAGER));
         try (ManagerChannels channels = new ManagerChannels(GrpcTls.client(tls), System::nanoTime)) {
-            LeaderClient link = new LeaderClient("m2", changing, follower.state, channels);
+            LeaderClient leaderClient = new LeaderClient("m2", changingLeader, follower.state, channels);
             // If the leader's version check is slow, nothing was sent, and callers retry.
             await().until(() -> {
                 leaders.clear();
                 leaders.add("m1");
                 return Context.current().withValue(Caller.CONTEXT_KEY, Caller.LOCAL_OPERATOR)
-                        .call(() -> link.forward(ControlGrpc.getCreateServiceMethod(), request,
+                        .call(() -> leaderClient.forward(ControlGrpc.getCreateServiceMethod(), request,
                                 Duration.ofSeconds(30)));
             }, LeaderClient.Outcome.Succeeded.class::isInstance);
         }
     }
 
     @Test
-    void saysThatThereIsNoLeader() {
+    void reportsThatNoLeaderIsKnown() {
         follower.leadership.leader = Optional.empty();
         assertThatThrownBy(() -> create("web")).hasMessageStartingWith("UNAVAILABLE: no leader: none is known")
                 .hasMessageEndingWith("try again");
     }
 
     @Test
-    void aLostQuorumIsToldWithoutWaiting() {
+    void failsFastWhenTheQuorumIsLost() {
         follower.leadership.leader = Optional.empty();
         follower.quorum.lost = Optional.of("2 of 3 managers are unreachable: m1 (h:1) since 12:01:05");
-        long before = System.nanoTime();
+        long startNanos = System.nanoTime();
         for (ThrowingCallable call : List.<ThrowingCallable>of(() -> create("web"),
                 () -> control.listServices(ListServicesRequest.getDefaultInstance()))) {
-            StatusRuntimeException refusal = catchThrowableOfType(StatusRuntimeException.class, call);
-            assertThat(refusal.getStatus().getCode()).isEqualTo(Status.Code.UNAVAILABLE);
-            assertThat(refusal.getStatus().getDescription())
+            StatusRuntimeException rejection = catchThrowableOfType(StatusRuntimeException.class, call);
+            assertThat(rejection.getStatus().getCode()).isEqualTo(Status.Code.UNAVAILABLE);
+            assertThat(rejection.getStatus().getDescription())
                     .isEqualTo("2 of 3 managers are unreachable: m1 (h:1) since 12:01:05");
-            assertThat(Objects.requireNonNull(refusal.getTrailers()).get(Statuses.DETAIL_TYPE))
+            assertThat(Objects.requireNonNull(rejection.getTrailers()).get(Statuses.DETAIL_TYPE))
                     .isEqualTo("mure.v1.QuorumLost");
-            assertDetail(refusal, QuorumLost.class);
+            assertDetail(rejection, QuorumLost.class);
         }
-        assertThat(Duration.ofNanos(System.nanoTime() - before)).isLessThan(Duration.ofSeconds(2));
+        assertThat(Duration.ofNanos(System.nanoTime() - startNanos)).isLessThan(Duration.ofSeconds(2));
     }
 
     @Test
-    void waitsALittleForALeader() {
+    void waitsBrieflyForALeader() {
         follower.leadership.leader = Optional.empty();
-        Thread elected = Thread.ofVirtual().unstarted(() -> follower.leadership.leader = Optional.of("m1"));
-        elected.start();
+        Thread election = Thread.ofVirtual().unstarted(() -> follower.leadership.leader = Optional.of("m1"));
+        election.start();
         create("web");
     }
 
     @Test
-    void passesOnOnlyOnce() {
+    void forwardsAtMostOnce() {
         leader.decisions.leading(false);
         leader.leadership.leader = Optional.of("m2");
         assertThatThrownBy(() -> create("web")).hasMessageStartingWith("UNAVAILABLE: no leader: ")
@@ -199,14 +199,14 @@ class LeaderForwardingTest {
     }
 
     @Test
-    void triesAgainWhatTheLeaderDidNotTake() {
-        leader.decisions.refusing(true);
+    void retriesAWriteThatTheLeaderDidNotAccept() {
+        leader.decisions.rejectCommits(true);
         assertThatThrownBy(() -> create("web")).hasMessageStartingWith("UNAVAILABLE: no leader: ");
         assertThat(leader.state.current().services()).isEmpty();
     }
 
     @Test
-    void saysThatTheLeaderCannotBeReached() {
+    void reportsAnUnreachableLeader() {
         leader.close();
         assertThatThrownBy(() -> create("web"))
                 .hasMessageStartingWith("UNAVAILABLE: no leader: the leader at 127.0.0.1:")
@@ -214,41 +214,41 @@ class LeaderForwardingTest {
     }
 
     @Test
-    void leavesAnUnknownOutcomeUnknown() {
-        leader.decisions.losing(true);
-        StatusRuntimeException lost = catchThrowableOfType(StatusRuntimeException.class, () -> create("web"));
-        assertThat(lost).hasMessageStartingWith("UNKNOWN: outcome unknown: ");
-        assertDetail(lost, OutcomeUnknown.class);
+    void doesNotRetryAnUnknownOutcome() {
+        leader.decisions.loseOutcomes(true);
+        StatusRuntimeException error = catchThrowableOfType(StatusRuntimeException.class, () -> create("web"));
+        assertThat(error).hasMessageStartingWith("UNKNOWN: outcome unknown: ");
+        assertDetail(error, OutcomeUnknown.class);
         assertThat(leader.decisions.transactions()).hasSize(1);
     }
 
     /** Asserts the error detail as any standard gRPC client decodes it. */
     private static void assertDetail(StatusRuntimeException error, Class<? extends Message> detail) {
-        com.google.rpc.Status said = Objects.requireNonNull(StatusProto.fromThrowable(error));
-        assertThat(said.getCode()).isEqualTo(error.getStatus().getCode().value());
-        assertThat(said.getMessage()).isEqualTo(error.getStatus().getDescription());
-        assertThat(said.getDetailsList()).singleElement().matches(any -> any.is(detail));
+        com.google.rpc.Status status = Objects.requireNonNull(StatusProto.fromThrowable(error));
+        assertThat(status.getCode()).isEqualTo(error.getStatus().getCode().value());
+        assertThat(status.getMessage()).isEqualTo(error.getStatus().getDescription());
+        assertThat(status.getDetailsList()).singleElement().matches(any -> any.is(detail));
     }
 
     @Test
-    void givesUpASilentLeaderSoonAndDoesNotKnowTheOutcome() throws Exception {
-        try (ServerSocket silent = new ServerSocket(0, 10, InetAddress.getLoopbackAddress())) {
-            Thread.ofVirtual().start(() -> answerOnlyHttp2Preface(silent));
+    void abandonsAnUnresponsiveLeaderWithAnUnknownOutcome() throws Exception {
+        try (ServerSocket unresponsive = new ServerSocket(0, 10, InetAddress.getLoopbackAddress())) {
+            Thread.ofVirtual().start(() -> sendOnlyHttp2Preface(unresponsive));
             leader.state.apply(Mutation.newBuilder()
                     .setSetManagerRole(SetManagerRole.newBuilder()
                             .setNodeId("m1")
-                            .setRole(ManagerRole.newBuilder().setGrpcAddress("127.0.0.1:" + silent.getLocalPort())))
+                            .setRole(ManagerRole.newBuilder().setGrpcAddress("127.0.0.1:" + unresponsive.getLocalPort())))
                     .build());
             replicate();
-            long began = System.nanoTime();
+            long startNanos = System.nanoTime();
             assertThatThrownBy(() -> create("web")).hasMessageStartingWith("UNKNOWN: outcome unknown: the leader at ")
                     .hasMessageContaining("stopped answering");
-            assertThat(Duration.ofNanos(System.nanoTime() - began)).isLessThan(Duration.ofSeconds(8));
+            assertThat(Duration.ofNanos(System.nanoTime() - startNanos)).isLessThan(Duration.ofSeconds(8));
         }
     }
 
     @Test
-    void leavesTheCallerTimeToHearThatThereIsNoLeader() {
+    void stopsWaitingForALeaderBeforeTheCallersDeadline() {
         Duration timeout = Duration.ofSeconds(5);
         assertThat(LeaderForwarding.waitBudget(timeout, Duration.ofSeconds(20))).isEqualTo(timeout);
         assertThat(LeaderForwarding.waitBudget(timeout, Duration.ofSeconds(4))).isEqualTo(Duration.ofSeconds(3));
@@ -256,7 +256,7 @@ class LeaderForwardingTest {
     }
 
     @Test
-    void keepsTheCallersDeadline() {
+    void honoursTheCallersDeadline() {
         follower.leadership.leader = Optional.empty();
         assertThatThrownBy(() -> control.withDeadlineAfter(50, TimeUnit.MILLISECONDS)
                 .createService(CreateServiceRequest.newBuilder().setSpec(SpecSamples.redis("web", "redis:3")).build()))
@@ -266,7 +266,7 @@ class LeaderForwardingTest {
     }
 
     @Test
-    void forwardsThePeersRequestsToo() {
+    void forwardsPeerRequests() {
         assertThat(peer.getReadIndex(GetReadIndexRequest.getDefaultInstance()).getIndex())
                 .isEqualTo(leader.state.current().index());
         peer.admitManager(AdmitManagerRequest.newBuilder()
@@ -315,24 +315,24 @@ class LeaderForwardingTest {
     }
 
     @Test
-    void answersEverywhereWhatAnyManagerKnows() {
-        DescribeClusterResponse described = peer.describeCluster(DescribeClusterRequest.getDefaultInstance());
-        assertThat(described.getClusterId()).isEqualTo(InMemoryManager.CLUSTER_ID);
-        assertThat(described.getRaftGroupId()).isEqualTo("group");
+    void servesLocalRequestsWithoutForwarding() {
+        DescribeClusterResponse description = peer.describeCluster(DescribeClusterRequest.getDefaultInstance());
+        assertThat(description.getClusterId()).isEqualTo(InMemoryManager.CLUSTER_ID);
+        assertThat(description.getRaftGroupId()).isEqualTo("group");
         assertThat(peer.getTerm(GetTermRequest.getDefaultInstance()).getTerm()).isEqualTo(7);
         assertThat(HealthGrpc.newBlockingStub(channel).check(HealthCheckRequest.getDefaultInstance()).getStatus())
                 .isEqualTo(HealthCheckResponse.ServingStatus.SERVING);
     }
 
     @Test
-    void asksTheLeaderWhichManagersItHears() {
+    void queriesTheLeaderForManagerReachability() {
         assertThat(control.listNodes(ListNodesRequest.getDefaultInstance()).getNodesList())
                 .extracting(NodeView::getReachable)
                 .containsExactly(true, true);
     }
 
     @Test
-    void doesNotAskInCirclesWhoIsReachable() {
+    void reachabilityQueriesDoNotLoop() {
         leader.decisions.leading(false);
         leader.leadership.leader = Optional.of("m2");
         assertThat(control
@@ -341,29 +341,29 @@ class LeaderForwardingTest {
     }
 
     @Test
-    void reportsThroughTheLeader() throws Exception {
+    void forwardsAgentReportsToTheLeader() throws Exception {
         ReportRequest report = ReportRequest.newBuilder()
                 .setManagerId("m2")
                 .addOpened(SessionOpened.newBuilder().setNodeId("n1").setNodeName("one").setSessionId("s1"))
                 .build();
-        long index = follower.reports.report(report, Duration.ofSeconds(5)).getIndex();
+        long index = follower.reporter.report(report, Duration.ofSeconds(5)).getIndex();
         assertThat(leader.state.current().index()).isEqualTo(index);
         // Reports are idempotent.
-        assertThat(follower.reports.report(report, Duration.ofSeconds(5)).getIndex()).isEqualTo(index);
-        assertThat(leader.reports.report(report, Duration.ofSeconds(5)).getIndex()).isEqualTo(index);
+        assertThat(follower.reporter.report(report, Duration.ofSeconds(5)).getIndex()).isEqualTo(index);
+        assertThat(leader.reporter.report(report, Duration.ofSeconds(5)).getIndex()).isEqualTo(index);
     }
 
     @Test
-    void replacesAConnectionThatFailed() throws Exception {
+    void reconnectsAfterAConnectionFailure() throws Exception {
         create("web");
         int port = Integer.parseInt(leader.address().split(":")[1]);
         leader.close();
         assertThatThrownBy(() -> create("db"));
         assertThatThrownBy(() -> create("db"));
-        try (InMemoryManager again = new InMemoryManager("m1", leader.state, Duration.ofMillis(400), port)) {
-            again.leadership.leader = Optional.of("m1");
+        try (InMemoryManager restarted = new InMemoryManager("m1", leader.state, Duration.ofMillis(400), port)) {
+            restarted.leadership.leader = Optional.of("m1");
             create("db");
-            assertThat(again.decisions.transactions()).hasSize(1);
+            assertThat(restarted.decisions.transactions()).hasSize(1);
         }
     }
 
@@ -379,7 +379,7 @@ class LeaderForwardingTest {
     }
 
     /** Simulates a suspended process: the connection is accepted and HTTP/2 starts, but no request gets a response. */
-    private static void answerOnlyHttp2Preface(ServerSocket server) {
+    private static void sendOnlyHttp2Preface(ServerSocket server) {
         try (var connection = server.accept()) {
             byte[] emptySettings = {0, 0, 0, 4, 0, 0, 0, 0, 0};
             connection.getOutputStream().write(emptySettings);

@@ -74,9 +74,9 @@ class AccessMatrixTest {
 
     private static final Path DOCUMENT = Path.of("../docs/developers/access.md");
     private static final String REMOVED = "gone";
-    private static final Set<Status.Code> NO = EnumSet.of(Status.Code.UNAUTHENTICATED, Status.Code.PERMISSION_DENIED);
+    private static final Set<Status.Code> DENIED_CODES = EnumSet.of(Status.Code.UNAUTHENTICATED, Status.Code.PERMISSION_DENIED);
     private static final String CLUSTER = "0cluster00000000000000000";
-    private static final List<ServiceDescriptor> OURS =
+    private static final List<ServiceDescriptor> MURE_SERVICES =
             List.of(ControlGrpc.getServiceDescriptor(), DispatchGrpc.getServiceDescriptor(),
                     PeerGrpc.getServiceDescriptor(), EnrolmentGrpc.getServiceDescriptor());
 
@@ -84,12 +84,12 @@ class AccessMatrixTest {
     private final FakeState state = new FakeState();
     private final List<ManagedChannel> channels = new ArrayList<>();
     private final Credentials demoted = trust.credentials("d1", NodeRole.MANAGER);
-    private GrpcServer door;
+    private GrpcServer server;
 
     @BeforeEach
-    void open() throws IOException {
+    void setUp() throws IOException {
         state.apply(Mutation.newBuilder()
-                .setPutCluster(Cluster.newBuilder().setId(CLUSTER).setTrust(trust.inState())
+                .setPutCluster(Cluster.newBuilder().setId(CLUSTER).setTrust(trust.toClusterTrust())
                         .addRevokedKeys(RevokedKey.newBuilder()
                                 .setKeyDigest(ByteString.copyFrom(demoted.keyDigest()))))
                 .build());
@@ -99,19 +99,19 @@ class AccessMatrixTest {
                     .build());
         }
         state.apply(Mutation.newBuilder().setRemoveNode(REMOVED).build());
-        door = new GrpcServer(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), GrpcTls.server(tls("m1")),
-                new AccessControl(state, InstantSource.system(), System::nanoTime), Optional::empty, services(OURS));
-        door.start();
+        server = new GrpcServer(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), GrpcTls.server(tls("m1")),
+                new AccessControl(state, InstantSource.system(), System::nanoTime), Optional::empty, stubServices(MURE_SERVICES));
+        server.start();
     }
 
     @AfterEach
-    void close() {
+    void tearDown() {
         channels.forEach(ManagedChannel::shutdownNow);
-        door.close();
+        server.close();
     }
 
     @Test
-    void everyCallIsAllowedOrRefusedAsTheDocumentSays() throws Exception {
+    void everyCallIsAllowedOrDeniedAsDocumented() throws Exception {
         Map<String, Channel> callers = new LinkedHashMap<>();
         callers.put("nobody", connect(GrpcTls.joiningClient(trust.token(NodeRole.WORKER))));
         callers.put("worker", connect(GrpcTls.client(new NodeTls(trust.credentials("w1", NodeRole.WORKER)))));
@@ -120,31 +120,31 @@ class AccessMatrixTest {
         callers.put("removed worker",
                 connect(GrpcTls.client(new NodeTls(trust.credentials(REMOVED, NodeRole.WORKER)))));
         callers.put("removed manager", connect(GrpcTls.client(tls(REMOVED))));
-        callers.put("admin", connect(trust.operator("alice", OperatorRole.ADMIN).grpc()));
-        callers.put("read-only", connect(trust.operator("bob", OperatorRole.READ_ONLY).grpc()));
+        callers.put("admin", connect(trust.operator("alice", OperatorRole.ADMIN).grpcSslContext()));
+        callers.put("read-only", connect(trust.operator("bob", OperatorRole.READ_ONLY).grpcSslContext()));
 
-        Map<String, String> document = document(List.copyOf(callers.keySet()));
+        Map<String, String> accessTable = readAccessTable(List.copyOf(callers.keySet()));
         Set<String> rows = new HashSet<>();
-        for (ServiceDescriptor service : OURS) {
+        for (ServiceDescriptor service : MURE_SERVICES) {
             for (MethodDescriptor<?, ?> method : service.getMethods()) {
                 String row = MethodRules.callers(MethodSchema.of(method)).name();
                 rows.add(row);
-                assertThat(answers(callers, method)).as(method.getFullMethodName()).isEqualTo(document.get(row));
+                assertThat(accessRow(callers, method)).as(method.getFullMethodName()).isEqualTo(accessTable.get(row));
             }
         }
-        assertThat(rows).isEqualTo(document.keySet());
-        assertThat(answers(callers, HealthGrpc.getCheckMethod())).isEqualTo(document.get(Callers.CALLERS_ALL.name()));
-        assertThat(answers(callers, HealthGrpc.getWatchMethod()))
+        assertThat(rows).isEqualTo(accessTable.keySet());
+        assertThat(accessRow(callers, HealthGrpc.getCheckMethod())).isEqualTo(accessTable.get(Callers.CALLERS_ALL.name()));
+        assertThat(accessRow(callers, HealthGrpc.getWatchMethod()))
                 .isEqualTo("no | yes | yes | yes | no | no | yes | yes");
-        for (MethodDescriptor<?, ?> look : List.of(ServerReflectionGrpc.getServerReflectionInfoMethod(),
+        for (MethodDescriptor<?, ?> reflection : List.of(ServerReflectionGrpc.getServerReflectionInfoMethod(),
                 io.grpc.reflection.v1alpha.ServerReflectionGrpc.getServerReflectionInfoMethod())) {
-            assertThat(answers(callers, look)).isEqualTo(document.get(Callers.CALLERS_READERS.name()));
+            assertThat(accessRow(callers, reflection)).isEqualTo(accessTable.get(Callers.CALLERS_READERS.name()));
         }
     }
 
     /** The original client should retry on another manager, and must not get a permission error for its own request. */
     @Test
-    void whatADemotedManagerPassesOnIsNotTaken() {
+    void rejectsARequestForwardedByADemotedManagerAsNotLeading() {
         Metadata headers = new Metadata();
         headers.put(LeaderClient.FORWARDED, "1");
         headers.put(Caller.HEADER, Caller.LOCAL_OPERATOR.headerValue());
@@ -159,12 +159,12 @@ class AccessMatrixTest {
                                 .as("%s", e).isTrue());
     }
 
-    private static String answers(Map<String, Channel> callers, MethodDescriptor<?, ?> method) {
-        return callers.values().stream().map(caller -> answer(caller, method)).collect(Collectors.joining(" | "));
+    private static String accessRow(Map<String, Channel> callers, MethodDescriptor<?, ?> method) {
+        return callers.values().stream().map(caller -> accessCell(caller, method)).collect(Collectors.joining(" | "));
     }
 
     /** Parses the access table: maps each {@code CALLERS_*} value to the cells of its row. */
-    private static Map<String, String> document(List<String> callers) throws IOException {
+    private static Map<String, String> readAccessTable(List<String> callers) throws IOException {
         List<String> lines = Files.readAllLines(DOCUMENT);
         assertThat(lines).contains("| Callers | " + String.join(" | ", callers) + " |");
         return lines.stream().filter(line -> line.startsWith("| `CALLERS_")).map(line -> line.split("`", 3))
@@ -172,14 +172,14 @@ class AccessMatrixTest {
                         parts -> parts[2].substring(" | ".length(), parts[2].length() - " |".length())));
     }
 
-    private static String answer(Channel caller, MethodDescriptor<?, ?> method) {
-        return NO.contains(call(caller, method)) ? "no" : "yes";
+    private static String accessCell(Channel caller, MethodDescriptor<?, ?> method) {
+        return DENIED_CODES.contains(call(caller, method)) ? "no" : "yes";
     }
 
     private static Status.Code call(Channel caller, MethodDescriptor<?, ?> method) {
         try {
             // The first response is enough; some calls would keep streaming.
-            boolean _ = ClientCalls.blockingServerStreamingCall(caller, bytes(method),
+            boolean _ = ClientCalls.blockingServerStreamingCall(caller, asRawMethod(method),
                     CallOptions.DEFAULT.withDeadlineAfter(10, TimeUnit.SECONDS), new byte[0]).hasNext();
             return Status.Code.OK;
         } catch (StatusRuntimeException e) {
@@ -196,7 +196,7 @@ class AccessMatrixTest {
 
     private Channel connect(SslContext tls) {
         ManagedChannel channel =
-                NettyChannelBuilder.forTarget("dns:///127.0.0.1:" + door.port())
+                NettyChannelBuilder.forTarget("dns:///127.0.0.1:" + server.port())
                         .sslContext(tls)
                         .overrideAuthority(NodeRole.MANAGER.unit())
                         .build();
@@ -205,22 +205,22 @@ class AccessMatrixTest {
     }
 
     /** Builds stubs of the given services, whose handlers only report that they were reached. */
-    private static List<ServerServiceDefinition> services(List<ServiceDescriptor> services) {
-        List<ServerServiceDefinition> all = new ArrayList<>();
+    private static List<ServerServiceDefinition> stubServices(List<ServiceDescriptor> services) {
+        List<ServerServiceDefinition> definitions = new ArrayList<>();
         for (ServiceDescriptor service : services) {
             ServerServiceDefinition.Builder builder = ServerServiceDefinition.builder(service.getName());
             for (MethodDescriptor<?, ?> method : service.getMethods()) {
-                builder.addMethod(bytes(method), (call, headers) -> {
+                builder.addMethod(asRawMethod(method), (call, headers) -> {
                     call.close(Status.ABORTED.withDescription("reached"), new Metadata());
                     return new ServerCall.Listener<>() {};
                 });
             }
-            all.add(builder.build());
+            definitions.add(builder.build());
         }
-        return all;
+        return definitions;
     }
 
-    private static MethodDescriptor<byte[], byte[]> bytes(MethodDescriptor<?, ?> method) {
+    private static MethodDescriptor<byte[], byte[]> asRawMethod(MethodDescriptor<?, ?> method) {
         return BytesMarshaller.of(method, MethodDescriptor.MethodType.SERVER_STREAMING);
     }
 }

@@ -39,33 +39,33 @@ import org.slf4j.MDC;
 
 class CallLoggerTest {
 
-    private static final Duration SOON = Duration.ofSeconds(10);
+    private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     private final Logger logger = Loggers.named(CallLogger.class.getName());
     /** Captures each event's thread-local data, such as the MDC, on the thread that logs it. */
-    private final ListAppender<ILoggingEvent> lines = new ListAppender<>() {
+    private final ListAppender<ILoggingEvent> appender = new ListAppender<>() {
         @Override
-        protected void append(ILoggingEvent line) {
-            line.prepareForDeferredProcessing();
-            super.append(line);
+        protected void append(ILoggingEvent event) {
+            event.prepareForDeferredProcessing();
+            super.append(event);
         }
     };
-    private final List<String> ended = Collections.synchronizedList(new ArrayList<>());
-    private final List<String> inHandler = Collections.synchronizedList(new ArrayList<>());
+    private final List<String> completedCalls = Collections.synchronizedList(new ArrayList<>());
+    private final List<String> requestIdsInHandler = Collections.synchronizedList(new ArrayList<>());
     private Server server;
     private ManagedChannel channel;
 
     @BeforeEach
     void start() throws IOException {
-        lines.list = Collections.synchronizedList(lines.list);
-        lines.start();
-        logger.addAppender(lines);
+        appender.list = Collections.synchronizedList(appender.list);
+        appender.start();
+        logger.addAppender(appender);
         logger.setAdditive(false);
         logger.setLevel(Level.INFO);
-        CallLogger log = new CallLogger((method, code, took) -> ended.add(method + ' ' + code), System::nanoTime);
+        CallLogger callLogger = new CallLogger((method, code, elapsed) -> completedCalls.add(method + ' ' + code), System::nanoTime);
         String name = InProcessServerBuilder.generateName();
         server = InProcessServerBuilder.forName(name)
-                .addService(ServerInterceptors.interceptForward(new Service(), AccessControl.callerFromHeader(), log))
+                .addService(ServerInterceptors.interceptForward(new FakeControlService(), AccessControl.callerFromHeader(), callLogger))
                 .build()
                 .start();
         channel = InProcessChannelBuilder.forName(name)
@@ -77,59 +77,59 @@ class CallLoggerTest {
     void stop() {
         channel.shutdownNow();
         server.shutdownNow();
-        logger.detachAppender(lines);
+        logger.detachAppender(appender);
         logger.setAdditive(true);
         logger.setLevel(null);
     }
 
     @Test
-    void aChangeIsToldWithItsRequestIdAndWhatBecameOfIt() {
+    void logsAWriteWithItsRequestIdAndOutcome() {
         var _ = control().updateNode(request("4711", "n1"));
-        Awaitility.await().atMost(SOON).until(() -> lines.list.size() == 1);
-        ILoggingEvent line = lines.list.getFirst();
-        assertThat(line.getFormattedMessage())
+        Awaitility.await().atMost(TIMEOUT).until(() -> appender.list.size() == 1);
+        ILoggingEvent event = appender.list.getFirst();
+        assertThat(event.getFormattedMessage())
                 .matches("Control/UpdateNode of an operator on a manager's machine: OK in \\d+\\.\\d ms");
-        assertThat(line.getMDCPropertyMap()).containsEntry("request", "4711");
-        assertThat(inHandler).containsExactly("4711");
-        assertThat(ended).containsExactly("Control/UpdateNode OK");
+        assertThat(event.getMDCPropertyMap()).containsEntry("request", "4711");
+        assertThat(requestIdsInHandler).containsExactly("4711");
+        assertThat(completedCalls).containsExactly("Control/UpdateNode OK");
     }
 
     @Test
-    void aRefusalIsToldWithItsReason() {
+    void logsARejectionWithItsReason() {
         assertThatThrownBy(() -> control().updateNode(request("4712", "nobody")))
                 .isInstanceOf(StatusRuntimeException.class);
-        Awaitility.await().atMost(SOON).until(() -> lines.list.size() == 1);
-        assertThat(lines.list.getFirst().getFormattedMessage())
+        Awaitility.await().atMost(TIMEOUT).until(() -> appender.list.size() == 1);
+        assertThat(appender.list.getFirst().getFormattedMessage())
                 .startsWith(
                         "Control/UpdateNode of an operator on a manager's machine: NOT_FOUND, there is no node nobody in ");
     }
 
     @Test
-    void whatAnotherManagerPassedOnIsCalledSo() {
+    void marksAForwardedCall() {
         Metadata headers = new Metadata();
         headers.put(LeaderClient.FORWARDED, "1");
         var _ = control().withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers))
                 .updateNode(request("4713", "n1"));
-        Awaitility.await().atMost(SOON).until(() -> lines.list.size() == 1);
-        assertThat(lines.list.getFirst().getFormattedMessage())
+        Awaitility.await().atMost(TIMEOUT).until(() -> appender.list.size() == 1);
+        assertThat(appender.list.getFirst().getFormattedMessage())
                 .startsWith(
                         "Control/UpdateNode of an operator on a manager's machine, forwarded by another manager: OK"
                 + " in ");
     }
 
     @Test
-    void readsAreCountedAndNotTold() {
+    void countsReadsWithoutLoggingThem() {
         var _ = control().getCluster(GetClusterRequest.getDefaultInstance());
-        Awaitility.await().atMost(SOON).until(() -> ended.equals(List.of("Control/GetCluster OK")));
-        assertThat(lines.list).isEmpty();
+        Awaitility.await().atMost(TIMEOUT).until(() -> completedCalls.equals(List.of("Control/GetCluster OK")));
+        assertThat(appender.list).isEmpty();
     }
 
     /** A request id must not be able to forge another log line, or another field of its own line. */
     @Test
-    void aRequestIdCantPassForAnythingElse() {
+    void sanitizesTheRequestId() {
         var _ = control().updateNode(request("a b\nERROR " + "x".repeat(100), "n1"));
-        Awaitility.await().atMost(SOON).until(() -> lines.list.size() == 1);
-        assertThat(lines.list.getFirst().getMDCPropertyMap().get("request")).hasSize(64).startsWith("a_b_ERROR_xxx");
+        Awaitility.await().atMost(TIMEOUT).until(() -> appender.list.size() == 1);
+        assertThat(appender.list.getFirst().getMDCPropertyMap().get("request")).hasSize(64).startsWith("a_b_ERROR_xxx");
     }
 
     private ControlGrpc.ControlBlockingStub control() {
@@ -140,10 +140,10 @@ class CallLoggerTest {
         return UpdateNodeRequest.newBuilder().setRequest(RequestId.newBuilder().setId(id)).setNode(node).build();
     }
 
-    private final class Service extends ControlGrpc.ControlImplBase {
+    private final class FakeControlService extends ControlGrpc.ControlImplBase {
         @Override
         public void updateNode(UpdateNodeRequest request, StreamObserver<UpdateNodeResponse> out) {
-            inHandler.add(String.valueOf(MDC.get("request")));
+            requestIdsInHandler.add(String.valueOf(MDC.get("request")));
             if (request.getNode().equals("nobody")) {
                 out.onError(Status.NOT_FOUND.withDescription("there is no node nobody").asRuntimeException());
             } else {

@@ -31,21 +31,21 @@ class GrpcServerTest {
     private ManagedChannel channel;
 
     @BeforeEach
-    void open() throws IOException {
+    void setUp() throws IOException {
         manager = new InMemoryManager("m1", new FakeState(), Duration.ofSeconds(5));
         manager.initialise();
         channel = manager.connect();
     }
 
     @AfterEach
-    void close() {
+    void tearDown() {
         channel.shutdownNow();
         manager.close();
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"", ControlGrpc.SERVICE_NAME})
-    void tellsTheHealthOfAServiceByItsName(String service) {
+    void reportsHealthByServiceName(String service) {
         assertThat(HealthGrpc.newBlockingStub(channel)
                 .check(HealthCheckRequest.newBuilder().setService(service).build())
                 .getStatus()).isEqualTo(ServingStatus.SERVING);
@@ -53,27 +53,27 @@ class GrpcServerTest {
 
     /** Older clients support only the v1alpha reflection API. */
     @Test
-    void describesItselfToOlderClients() throws Exception {
-        CompletableFuture<ServerReflectionResponse> answer = new CompletableFuture<>();
-        StreamObserver<ServerReflectionRequest> asking =
+    void supportsV1AlphaReflection() throws Exception {
+        CompletableFuture<ServerReflectionResponse> firstResponse = new CompletableFuture<>();
+        StreamObserver<ServerReflectionRequest> requests =
                 ServerReflectionGrpc.newStub(channel).serverReflectionInfo(new StreamObserver<>() {
                     @Override
                     public void onNext(ServerReflectionResponse response) {
-                        answer.complete(response);
+                        firstResponse.complete(response);
                     }
 
                     @Override
                     public void onError(Throwable e) {
-                        answer.completeExceptionally(e);
+                        firstResponse.completeExceptionally(e);
                     }
 
                     @Override
                     public void onCompleted() {}
                 });
-        asking.onNext(ServerReflectionRequest.newBuilder().setListServices("").build());
-        assertThat(answer.get(10, TimeUnit.SECONDS).getListServicesResponse().getServiceList())
+        requests.onNext(ServerReflectionRequest.newBuilder().setListServices("").build());
+        assertThat(firstResponse.get(10, TimeUnit.SECONDS).getListServicesResponse().getServiceList())
                 .extracting(ServiceResponse::getName)
                 .contains(ControlGrpc.SERVICE_NAME);
-        asking.onCompleted();
+        requests.onCompleted();
     }
 }

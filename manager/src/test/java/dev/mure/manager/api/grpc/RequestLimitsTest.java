@@ -20,14 +20,14 @@ class RequestLimitsTest {
     }
 
     @Test
-    void allowsWhatIsJustSmallEnough() {
+    void acceptsValuesAtTheLimit() {
         assertThat(RequestLimits.validate(request(ContainerSpec.newBuilder()
                 .addArgs("x".repeat(SpecLimits.TEXT_BYTES))
                 .addAllEnv(Collections.nCopies(SpecLimits.ELEMENTS, "A=1"))))).isEmpty();
     }
 
     @Test
-    void refusesAListThatIsTooLongHoweverDeep() {
+    void rejectsAnOversizedListAtAnyDepth() {
         assertThat(RequestLimits.validate(
                 request(ContainerSpec.newBuilder().addAllEnv(Collections.nCopies(SpecLimits.ELEMENTS + 1, "A=1")))))
                 .contains("env: has 1001 elements: at most 1000 are allowed");
@@ -38,11 +38,11 @@ class RequestLimitsTest {
     }
 
     @Test
-    void refusesATextThatIsTooLongInBytes() {
+    void limitsStringLengthInBytes() {
         assertThat(
                 RequestLimits
                         .validate(request(ContainerSpec.newBuilder().addArgs("x".repeat(SpecLimits.TEXT_BYTES + 1)))))
-                .hasValueSatisfying(line -> assertThat(line).startsWith("args: \"xxx")
+                .hasValueSatisfying(message -> assertThat(message).startsWith("args: \"xxx")
                         .endsWith("is too long: at most 131072 bytes are allowed"));
         assertThat(
                 RequestLimits
@@ -56,12 +56,12 @@ class RequestLimitsTest {
     }
 
     @Test
-    void refusesARequestThatIsTooLarge() {
+    void rejectsAnOversizedRequest() {
         ContainerSpec.Builder container = ContainerSpec.newBuilder();
         for (int i = 0; i < SpecLimits.REQUEST_BYTES / SpecLimits.TEXT_BYTES; i++) {
             container.addArgs("x".repeat(SpecLimits.TEXT_BYTES));
         }
         assertThat(RequestLimits.validate(request(container)))
-                .hasValueSatisfying(line -> assertThat(line).endsWith("at most 1048576 (1 MiB) are allowed"));
+                .hasValueSatisfying(message -> assertThat(message).endsWith("at most 1048576 (1 MiB) are allowed"));
     }
 }

@@ -56,8 +56,8 @@ import org.junit.jupiter.api.Timeout;
 class RpcFuzzTest {
 
     /** The status codes that result when a handler throws. */
-    private static final Set<Status.Code> CRASHED = EnumSet.of(Status.Code.UNKNOWN, Status.Code.INTERNAL);
-    private static final Set<String> LEAVING = Set.of("mure.v1.Control/LeaveSwarm");
+    private static final Set<Status.Code> CRASH_CODES = EnumSet.of(Status.Code.UNKNOWN, Status.Code.INTERNAL);
+    private static final Set<String> EXCLUDED_METHODS = Set.of("mure.v1.Control/LeaveSwarm");
 
     private InMemoryManager manager;
     private Dispatcher dispatcher;
@@ -65,7 +65,7 @@ class RpcFuzzTest {
     private ManagedChannel channel;
 
     @BeforeEach
-    void open() throws IOException {
+    void setUp() throws IOException {
         manager = new InMemoryManager("m1", new FakeState(), Duration.ofMillis(50));
         manager.initialise();
         manager.state.apply(Mutation.newBuilder()
@@ -88,17 +88,17 @@ class RpcFuzzTest {
         List<ServerServiceDefinition> services = new ArrayList<>();
         for (ServerServiceDefinition service : manager.services) {
             services.add(ServerInterceptors.intercept(service,
-                    TestCallers.by(_ -> new Caller(Caller.Kind.MANAGER, "m1"))));
+                    TestCallers.fromHeaders(_ -> new Caller(Caller.Kind.MANAGER, "m1"))));
         }
         services.add(ServerInterceptors.intercept(
                 dispatcher.service(new AgentStreams("m1", manager.state, dispatcher, () -> "id")::accept)
                         .bindService(),
-                TestCallers.by(_ -> TestCallers.worker("n1"))));
+                TestCallers.fromHeaders(_ -> TestCallers.worker("n1"))));
         return services;
     }
 
     @AfterEach
-    void close() {
+    void tearDown() {
         channel.shutdownNow();
         server.shutdownNow();
         dispatcher.close();
@@ -106,27 +106,27 @@ class RpcFuzzTest {
     }
 
     @Test
-    void randomMessages() {
+    void survivesRandomMessages() {
         List<MethodDescriptor<?, ?>> methods = methods();
         for (int run = 0; run < Fuzz.runs(); run++) {
             MethodDescriptor<?, ?> method = methods.get(run % methods.size());
-            Message request = new RandomMessages(Fuzz.random(run)).like(prototype(method));
-            assertAnswered(method, request.toByteArray(), run + ": " + request);
+            Message request = new RandomMessages(Fuzz.random(run)).generate(prototype(method));
+            assertNoCrash(method, request.toByteArray(), run + ": " + request);
         }
         assertServing();
     }
 
     @Test
-    void bytesThatAreNoMessage() {
-        List<byte[]> good = new ArrayList<>();
+    void survivesMalformedBytes() {
+        List<byte[]> seeds = new ArrayList<>();
         for (MethodDescriptor<?, ?> method : methods()) {
-            good.add(new RandomMessages(Fuzz.random(1)).like(prototype(method)).toByteArray());
+            seeds.add(new RandomMessages(Fuzz.random(1)).generate(prototype(method)).toByteArray());
         }
         List<MethodDescriptor<?, ?>> methods = methods();
         int[] run = {0};
-        Fuzz.allowing().fuzzBytes(good, bytes -> {
+        Fuzz.allowing().fuzzBytes(seeds, bytes -> {
             MethodDescriptor<?, ?> method = methods.get(run[0]++ % methods.size());
-            assertAnswered(method, bytes, "bytes");
+            assertNoCrash(method, bytes, "bytes");
         });
         assertServing();
     }
@@ -135,7 +135,7 @@ class RpcFuzzTest {
         List<MethodDescriptor<?, ?>> methods = new ArrayList<>();
         for (ServerServiceDefinition service : services()) {
             service.getServiceDescriptor().getMethods().stream()
-                    .filter(method -> !LEAVING.contains(method.getFullMethodName()))
+                    .filter(method -> !EXCLUDED_METHODS.contains(method.getFullMethodName()))
                     .forEach(methods::add);
         }
         return methods;
@@ -147,25 +147,25 @@ class RpcFuzzTest {
     }
 
     /** Abandons a stream after its first response; a stream that waits for a change may send nothing. */
-    private void assertAnswered(MethodDescriptor<?, ?> method, byte[] request, String what) {
+    private void assertNoCrash(MethodDescriptor<?, ?> method, byte[] request, String input) {
         Status status = Status.OK;
         try {
-            boolean _ = ClientCalls.blockingServerStreamingCall(channel, bytes(method),
+            boolean _ = ClientCalls.blockingServerStreamingCall(channel, asRawMethod(method),
                     CallOptions.DEFAULT.withDeadlineAfter(300, TimeUnit.MILLISECONDS), request).hasNext();
         } catch (StatusRuntimeException e) {
             status = e.getStatus();
         }
-        String text = String.valueOf(status.getDescription());
-        boolean crashed = CRASHED.contains(status.getCode()) && !text.startsWith("outcome unknown")
-                && isMessage(method, request);
-        assertThat(crashed).as("%s answers %s to %s", method.getFullMethodName(), status, what).isFalse();
+        String description = String.valueOf(status.getDescription());
+        boolean crashed = CRASH_CODES.contains(status.getCode()) && !description.startsWith("outcome unknown")
+                && isParseable(method, request);
+        assertThat(crashed).as("%s answers %s to %s", method.getFullMethodName(), status, input).isFalse();
     }
 
     /**
      * Returns true if the bytes parse as the method's request. Otherwise gRPC itself responds, with the same status as
      * for a handler that threw.
      */
-    private static boolean isMessage(MethodDescriptor<?, ?> method, byte[] bytes) {
+    private static boolean isParseable(MethodDescriptor<?, ?> method, byte[] bytes) {
         try {
             return prototype(method).getParserForType().parseFrom(bytes) != null;
         } catch (IOException e) {
@@ -181,7 +181,7 @@ class RpcFuzzTest {
                 .getId()).isNotEmpty();
     }
 
-    private static MethodDescriptor<byte[], byte[]> bytes(MethodDescriptor<?, ?> method) {
+    private static MethodDescriptor<byte[], byte[]> asRawMethod(MethodDescriptor<?, ?> method) {
         return BytesMarshaller.of(method, method.getType() == MethodDescriptor.MethodType.UNARY
                 ? MethodDescriptor.MethodType.SERVER_STREAMING
                 : method.getType());

@@ -23,17 +23,17 @@ import org.junit.jupiter.params.provider.CsvSource;
 class ConnectBridgeTest extends HttpServerFixture {
 
     @Test
-    void answersUnaryCallsInBothCodecsOnOneConnection() throws IOException {
-        try (RawHttp client = new RawHttp(unix())) {
+    void servesUnaryCallsInBothCodecsOnOneConnection() throws IOException {
+        try (RawHttp client = new RawHttp(unixAddress())) {
             byte[] create =
                     CreateServiceRequest.newBuilder().setSpec(SpecSamples.redis("web", "redis:3.0.6")).build()
                             .toByteArray();
-            RawHttp.Whole created = client.post("/mure.v1.Control/CreateService", "application/proto", create);
+            RawHttp.FullResponse created = client.post("/mure.v1.Control/CreateService", "application/proto", create);
             assertThat(created.status()).isEqualTo(200);
             assertThat(created.headers()).containsEntry("content-type", "application/proto");
             assertThat(CreateServiceResponse.parseFrom(created.body()).getId()).hasSize(25);
 
-            RawHttp.Whole read = client.post("/mure.v1.Control/GetService", "application/json; charset=utf-8",
+            RawHttp.FullResponse read = client.post("/mure.v1.Control/GetService", "application/json; charset=utf-8",
                     utf8("{\"service\":\"web\"}"), "Connect-Protocol-Version: 1", "Connect-Timeout-Ms: 5000");
             assertThat(read.status()).isEqualTo(200);
             assertThat(read.headers()).containsEntry("content-type", "application/json");
@@ -56,38 +56,38 @@ class ConnectBridgeTest extends HttpServerFixture {
             /mure.v1.Peer/GetTerm          | application/json  | {}                       | 404 | not_found        | nothing at
             /mure.v1.Dispatch/Connect      | application/json  | {}                       | 404 | not_found        | nothing at
             """)
-    void saysWhatIsWrong(String path, String contentType, String body, int status, String code, String message)
+    void mapsBadRequestsToErrors(String path, String contentType, String body, int status, String code, String message)
             throws IOException {
-        try (RawHttp client = new RawHttp(unix())) {
-            RawHttp.Whole answer = client.post(path, contentType, utf8(body));
-            assertThat(answer.text()).startsWith("{\"code\":\"" + code + "\",\"message\":\"").contains(message);
-            assertThat(answer.status()).isEqualTo(status);
-            assertThat(answer.headers()).containsEntry("content-type", "application/json");
+        try (RawHttp client = new RawHttp(unixAddress())) {
+            RawHttp.FullResponse response = client.post(path, contentType, utf8(body));
+            assertThat(response.text()).startsWith("{\"code\":\"" + code + "\",\"message\":\"").contains(message);
+            assertThat(response.status()).isEqualTo(status);
+            assertThat(response.headers()).containsEntry("content-type", "application/json");
             assertThat(client.get("/health/live").status()).isEqualTo(200);
         }
     }
 
     @Test
-    void refusesJsonThatIsTooDeep() throws IOException {
-        try (RawHttp client = new RawHttp(unix())) {
+    void rejectsDeeplyNestedJson() throws IOException {
+        try (RawHttp client = new RawHttp(unixAddress())) {
             for (String deep : List.of("{\"spec\":".repeat(100_000), "[".repeat(500_000),
                     "{\"spec\":{\"x\":" + "[".repeat(100_000))) {
-                RawHttp.Whole answer = client.post("/mure.v1.Control/CreateService", "application/json",
+                RawHttp.FullResponse response = client.post("/mure.v1.Control/CreateService", "application/json",
                         deep.getBytes(StandardCharsets.UTF_8));
-                assertThat(answer.status()).isEqualTo(400);
-                assertThat(answer.text()).contains("not a valid json message");
+                assertThat(response.status()).isEqualTo(400);
+                assertThat(response.text()).contains("not a valid json message");
             }
         }
     }
 
     @Test
-    void refusesATakenNameWithConflict() throws IOException {
-        try (RawHttp client = new RawHttp(unix())) {
+    void rejectsADuplicateNameWithConflict() throws IOException {
+        try (RawHttp client = new RawHttp(unixAddress())) {
             byte[] create =
                     CreateServiceRequest.newBuilder().setSpec(SpecSamples.redis("web", "redis:3.0.6")).build()
                             .toByteArray();
             client.post("/mure.v1.Control/CreateService", "application/proto", create);
-            RawHttp.Whole second = client.post("/mure.v1.Control/CreateService", "application/proto", create);
+            RawHttp.FullResponse second = client.post("/mure.v1.Control/CreateService", "application/proto", create);
             assertThat(second.status()).isEqualTo(409);
             assertThat(second.text())
                     .isEqualTo("{\"code\":\"already_exists\",\"message\":\"name conflicts with an existing object:"
@@ -96,38 +96,38 @@ class ConnectBridgeTest extends HttpServerFixture {
     }
 
     @Test
-    void marksTheErrorOfALostQuorum() throws IOException {
+    void addsAnErrorDetailWhenTheQuorumIsLost() throws IOException {
         manager.decisions.leading(false);
         manager.leadership.leader = Optional.empty();
         manager.quorum.lost = Optional.of("2 of 3 managers are unreachable");
-        try (RawHttp client = new RawHttp(unix())) {
-            RawHttp.Whole answer = client.post("/mure.v1.Control/ListServices", "application/json",
+        try (RawHttp client = new RawHttp(unixAddress())) {
+            RawHttp.FullResponse response = client.post("/mure.v1.Control/ListServices", "application/json",
                     "{}".getBytes(StandardCharsets.UTF_8));
-            assertThat(answer.status()).isEqualTo(503);
-            assertThat(answer.text())
+            assertThat(response.status()).isEqualTo(503);
+            assertThat(response.text())
                     .isEqualTo("{\"code\":\"unavailable\",\"message\":\"2 of 3 managers are unreachable\","
                             + "\"details\":[{\"type\":\"mure.v1.QuorumLost\",\"value\":\"\"}]}");
         }
     }
 
     @Test
-    void refusesABodyOverTheLimit() throws IOException {
-        try (RawHttp client = new RawHttp(unix())) {
-            RawHttp.Whole answer =
+    void rejectsAnOversizedBody() throws IOException {
+        try (RawHttp client = new RawHttp(unixAddress())) {
+            RawHttp.FullResponse response =
                     client.post("/mure.v1.Control/CreateService", "application/json", utf8("x".repeat(3 << 20)));
-            assertThat(answer.status()).isEqualTo(429);
-            assertThat(answer.text()).contains("\"resource_exhausted\"", "more than 2097152 bytes");
+            assertThat(response.status()).isEqualTo(429);
+            assertThat(response.text()).contains("\"resource_exhausted\"", "more than 2097152 bytes");
         }
     }
 
     @Test
-    void refusesCompressionWrongMethodsAndBadTimeouts() throws IOException {
-        try (RawHttp client = new RawHttp(unix())) {
+    void rejectsCompressionWrongMethodsAndBadTimeouts() throws IOException {
+        try (RawHttp client = new RawHttp(unixAddress())) {
             assertThat(
                     client.post("/mure.v1.Control/GetCluster", "application/json", utf8("{}"), "Content-Encoding: gzip")
                             .text())
                     .contains("\"unimplemented\"", "use identity");
-            RawHttp.Whole get = client.get("/mure.v1.Control/GetCluster");
+            RawHttp.FullResponse get = client.get("/mure.v1.Control/GetCluster");
             assertThat(get.status()).isEqualTo(405);
             assertThat(get.headers()).containsEntry("allow", "POST");
             assertThat(client
@@ -141,30 +141,30 @@ class ConnectBridgeTest extends HttpServerFixture {
     void endsACallAtItsDeadline() throws IOException {
         manager.decisions.leading(false);
         manager.leadership.leader = Optional.empty();
-        try (RawHttp client = new RawHttp(unix())) {
-            RawHttp.Whole answer = client.post("/mure.v1.Control/GetCluster", "application/json", utf8("{}"),
+        try (RawHttp client = new RawHttp(unixAddress())) {
+            RawHttp.FullResponse response = client.post("/mure.v1.Control/GetCluster", "application/json", utf8("{}"),
                     "Connect-Timeout-Ms: 100");
-            assertThat(answer.status()).isIn(503, 504);
+            assertThat(response.status()).isIn(503, 504);
         }
     }
 
     @Test
-    void streamsEnvelopedMessagesUntilTheServiceIsGone() throws IOException {
-        String id = create("web");
-        try (RawHttp client = new RawHttp(unix())) {
+    void streamsEnvelopedMessagesUntilTheServiceIsRemoved() throws IOException {
+        String id = createService("web");
+        try (RawHttp client = new RawHttp(unixAddress())) {
             client.send("POST", "/mure.v1.Control/WatchService", "application/connect+proto",
                     envelope(WatchServiceRequest.newBuilder().setService("web").build().toByteArray()));
-            RawHttp.Head head = client.head();
+            RawHttp.Head head = client.readHead();
             assertThat(head.status()).isEqualTo(200);
             assertThat(head.headers()).containsEntry("content-type", "application/connect+proto");
-            RawHttp.ChunkedBody body = client.chunked(head);
-            RawHttp.Frame first = client.frame(body);
+            RawHttp.ChunkedBody body = client.streamBody(head);
+            RawHttp.Frame first = client.readFrame(body);
             assertThat(first.flags()).isZero();
             assertThat(ServiceProgress.parseFrom(first.message()).getTasksCount()).isZero();
-            manager.state.apply(task(id, 1));
-            assertThat(ServiceProgress.parseFrom(client.frame(body).message()).getTasksCount()).isEqualTo(1);
+            manager.state.apply(createTaskMutation(id, 1));
+            assertThat(ServiceProgress.parseFrom(client.readFrame(body).message()).getTasksCount()).isEqualTo(1);
             manager.state.apply(Mutation.newBuilder().setRemoveService(id).build());
-            RawHttp.Frame last = client.frame(body);
+            RawHttp.Frame last = client.readFrame(body);
             assertThat(last.flags()).isEqualTo(2);
             assertThat(last.text()).isEqualTo(
                     "{\"error\":{\"code\":\"not_found\",\"message\":\"service web not found: it was removed\"}}");
@@ -173,87 +173,87 @@ class ConnectBridgeTest extends HttpServerFixture {
 
     @Test
     void streamsJson() throws IOException {
-        create("web");
-        try (RawHttp client = as(ADMIN)) {
+        createService("web");
+        try (RawHttp client = connectAs(ADMIN)) {
             client.send("POST", "/mure.v1.Control/WatchService", "application/connect+json",
                     envelope(utf8("{\"service\":\"web\"}")),
                     "Connect-Timeout-Ms: 300");
-            RawHttp.Head head = client.head();
-            RawHttp.ChunkedBody body = client.chunked(head);
-            assertThat(client.frame(body).text()).startsWith("{\"service\":{");
-            RawHttp.Frame last = client.frame(body);
+            RawHttp.Head head = client.readHead();
+            RawHttp.ChunkedBody body = client.streamBody(head);
+            assertThat(client.readFrame(body).text()).startsWith("{\"service\":{");
+            RawHttp.Frame last = client.readFrame(body);
             assertThat(last.flags()).isEqualTo(2);
             assertThat(last.text()).contains("deadline_exceeded");
         }
     }
 
     @Test
-    void answersAFailedStreamWithItsEnd() throws IOException {
-        try (RawHttp client = new RawHttp(unix())) {
+    void reportsAStreamErrorInTheEndFrame() throws IOException {
+        try (RawHttp client = new RawHttp(unixAddress())) {
             client.send("POST", "/mure.v1.Control/WatchService", "application/connect+json",
                     envelope(utf8("{\"service\":\"nope\"}")));
-            RawHttp.Head head = client.head();
+            RawHttp.Head head = client.readHead();
             assertThat(head.status()).isEqualTo(200);
-            RawHttp.Frame only = client.frame(client.chunked(head));
+            RawHttp.Frame only = client.readFrame(client.streamBody(head));
             assertThat(only.flags()).isEqualTo(2);
             assertThat(only.text()).contains("not_found", "service nope not found");
         }
-        try (RawHttp client = new RawHttp(unix())) {
+        try (RawHttp client = new RawHttp(unixAddress())) {
             client.send("POST", "/mure.v1.Control/WatchService", "application/connect+json", utf8("{}"));
-            assertThat(client.frame(client.chunked(client.head())).text()).contains("no enveloped message");
+            assertThat(client.readFrame(client.streamBody(client.readHead())).text()).contains("no enveloped message");
         }
     }
 
     @ParameterizedTest
     @CsvSource({"true", "false"})
-    void cancelsTheCallWhenTheClientIsGone(boolean overUnixSocket) throws IOException {
-        create("web");
-        RawHttp client = overUnixSocket ? new RawHttp(unix()) : as(ADMIN);
+    void cancelsTheCallWhenTheClientDisconnects(boolean overUnixSocket) throws IOException {
+        createService("web");
+        RawHttp client = overUnixSocket ? new RawHttp(unixAddress()) : connectAs(ADMIN);
         client.send("POST", "/mure.v1.Control/WatchService", "application/connect+json",
                 envelope(utf8("{\"service\":\"web\"}")));
-        client.frame(client.chunked(client.head()));
+        client.readFrame(client.streamBody(client.readHead()));
         assertThat(manager.openWatches()).isEqualTo(1);
         client.close();
         await().atMost(Duration.ofSeconds(5)).until(() -> manager.openWatches() == 0);
     }
 
     @Test
-    void leavesOutWhatASlowReaderCannotTake() throws IOException {
-        String id = create("web");
-        try (RawHttp client = new RawHttp(unix())) {
+    void coalescesUpdatesForASlowReader() throws IOException {
+        String id = createService("web");
+        try (RawHttp client = new RawHttp(unixAddress())) {
             client.send("POST", "/mure.v1.Control/WatchService", "application/connect+proto",
                     envelope(WatchServiceRequest.newBuilder().setService("web").build().toByteArray()));
-            RawHttp.ChunkedBody body = client.chunked(client.head());
-            client.frame(body);
+            RawHttp.ChunkedBody body = client.streamBody(client.readHead());
+            client.readFrame(body);
             int changes = 3_000;
             for (int slot = 1; slot <= changes; slot++) {
-                manager.state.apply(task(id, slot));
+                manager.state.apply(createTaskMutation(id, slot));
             }
-            long newest = manager.state.current().index();
+            long latestIndex = manager.state.current().index();
             int frames = 0;
             ServiceProgress progress;
             do {
-                progress = ServiceProgress.parseFrom(client.frame(body).message());
+                progress = ServiceProgress.parseFrom(client.readFrame(body).message());
                 frames++;
-            } while (progress.getIndex() < newest);
+            } while (progress.getIndex() < latestIndex);
             assertThat(progress.getTasksCount()).isEqualTo(changes);
             assertThat(frames).isLessThan(changes);
         }
     }
 
     @Test
-    void letsAReaderLookAndChangeNothing() throws IOException {
-        try (RawHttp reader = as(READER); RawHttp admin = as(ADMIN)) {
+    void aReadOnlyOperatorCanReadButNotWrite() throws IOException {
+        try (RawHttp reader = connectAs(READER); RawHttp admin = connectAs(ADMIN)) {
             assertThat(reader.post("/mure.v1.Control/ListServices", "application/json", utf8("{}")).status())
                     .isEqualTo(200);
             byte[] create =
                     CreateServiceRequest.newBuilder().setSpec(SpecSamples.redis("web", "redis:3.0.6")).build()
                             .toByteArray();
-            RawHttp.Whole refused = reader.post("/mure.v1.Control/CreateService", "application/proto", create);
-            assertThat(refused.status()).isEqualTo(403);
-            assertThat(refused.text()).contains("CreateService is not allowed for read-only operator bob");
-            for (String secret : List.of("GetJoinToken", "IssueClientCertificate")) {
-                assertThat(reader.post("/mure.v1.Control/" + secret, "application/json", utf8("{}")).status())
+            RawHttp.FullResponse denied = reader.post("/mure.v1.Control/CreateService", "application/proto", create);
+            assertThat(denied.status()).isEqualTo(403);
+            assertThat(denied.text()).contains("CreateService is not allowed for read-only operator bob");
+            for (String privilegedMethod : List.of("GetJoinToken", "IssueClientCertificate")) {
+                assertThat(reader.post("/mure.v1.Control/" + privilegedMethod, "application/json", utf8("{}")).status())
                         .isEqualTo(403);
             }
             assertThat(admin.post("/mure.v1.Control/CreateService", "application/proto", create).status())
@@ -261,7 +261,7 @@ class ConnectBridgeTest extends HttpServerFixture {
         }
     }
 
-    private static Mutation task(String serviceId, int slot) {
+    private static Mutation createTaskMutation(String serviceId, int slot) {
         return Mutation.newBuilder()
                 .setCreateTask(
                         Task.newBuilder().setId("task" + slot).setServiceId(serviceId).setRevision(1).setSlot(slot))

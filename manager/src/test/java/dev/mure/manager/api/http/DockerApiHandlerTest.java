@@ -47,37 +47,37 @@ class DockerApiHandlerTest extends HttpServerFixture {
 
     @ParameterizedTest
     @CsvSource({"9, 0", "10, 1"})
-    void storesPlatformsOnlyWhenEveryManagerKnowsThem(int level, int stored) throws IOException {
+    void storesPlatformsOnlyIfEveryManagerSupportsThem(int level, int expectedPlatforms) throws IOException {
         manager.state.apply(
                 Mutation.newBuilder().setPutNode(PutNode.newBuilder().setId("m2").setName("m2")).build(),
                 Mutation.newBuilder().setSetManagerRole(SetManagerRole.newBuilder().setNodeId("m2")
                         .setRole(ManagerRole.newBuilder().setRaftPeerId("m2-1").setFeatureLevel(level))).build());
 
-        RawHttp.Whole created = send("POST", "/services/create",
+        RawHttp.FullResponse created = send("POST", "/services/create",
                 "{\"Name\":\"web\",\"TaskTemplate\":{\"ContainerSpec\":{\"Image\":\"web:1\"},"
                         + "\"Placement\":{\"Platforms\":[{\"Architecture\":\"amd64\",\"OS\":\"linux\"}]}}}");
 
         assertThat(created.status()).as(created.text()).isEqualTo(201);
-        assertThat(revision().getTask().getPlacement().getPlatformsList()).hasSize(stored);
+        assertThat(revision().getTask().getPlacement().getPlatformsList()).hasSize(expectedPlatforms);
     }
 
     @Test
-    void aNodeHasAListOfPluginsAsPortainerNeedsIt() throws IOException {
+    void aNodeHasThePluginListThatPortainerRequires() throws IOException {
         assertThat(get("/nodes/m1").getAsJsonObject().getAsJsonObject("Description").getAsJsonObject("Engine")
                 .get("Plugins").toString()).isEqualTo("[]");
     }
 
     @Test
-    void saysWhatItSpeaks() throws IOException {
-        RawHttp.Whole ping = send("GET", "/_ping", "");
+    void reportsItsApiVersions() throws IOException {
+        RawHttp.FullResponse ping = send("GET", "/_ping", "");
         assertThat(ping.text()).isEqualTo("OK");
         assertThat(ping.headers()).containsEntry("api-version", "1.57").containsEntry("swarm", "active/manager");
         assertThat(get("/version").getAsJsonObject().get("MinAPIVersion").getAsString()).isEqualTo("1.24");
     }
 
     @Test
-    void makesShowsChangesAndRemovesAService() throws IOException {
-        RawHttp.Whole created = send("POST", "/v1.41/services/create", WEB);
+    void createsInspectsUpdatesAndRemovesAService() throws IOException {
+        RawHttp.FullResponse created = send("POST", "/v1.41/services/create", WEB);
         assertThat(created.status()).as(created.text()).isEqualTo(201);
         String id = JsonParser.parseString(created.text()).getAsJsonObject().get("ID").getAsString();
 
@@ -102,9 +102,9 @@ class DockerApiHandlerTest extends HttpServerFixture {
         assertThat(get("/services/web").getAsJsonObject().get("Revision").getAsInt()).as("no task is replaced")
                 .isEqualTo(1);
 
-        RawHttp.Whole late = send("POST", "/services/web/update?version=" + version, spec.toString());
-        assertThat(late.status()).isEqualTo(500);
-        assertThat(late.text()).startsWith("{\"message\":\"rpc error: code = Unknown desc = update out of sequence");
+        RawHttp.FullResponse staleUpdate = send("POST", "/services/web/update?version=" + version, spec.toString());
+        assertThat(staleUpdate.status()).isEqualTo(500);
+        assertThat(staleUpdate.text()).startsWith("{\"message\":\"rpc error: code = Unknown desc = update out of sequence");
 
         assertThat(send("DELETE", "/services/" + id, "").status()).isEqualTo(200);
         assertThat(get("/services").getAsJsonArray()).isEmpty();
@@ -114,7 +114,7 @@ class DockerApiHandlerTest extends HttpServerFixture {
      * Adds a node whose engine resolves {@code host:5000/team/web:1} to the given digest. An empty digest makes the
      * registry unreachable.
      */
-    private void registrySays(String digest) {
+    private void stubRegistry(String digest) {
         manager.state.apply(
                 Mutation.newBuilder()
                         .setPutNode(PutNode.newBuilder().setId("n1").setName("n1")
@@ -130,11 +130,11 @@ class DockerApiHandlerTest extends HttpServerFixture {
                         .setSetNodeState(
                                 SetNodeState.newBuilder().setNodeId("n1").setState(NodeState.NODE_STATE_READY))
                         .build());
-        manager.agents = (_, question, _) -> digest.isEmpty()
+        manager.agents = (_, query, _) -> digest.isEmpty()
                 ? AgentAnswer.newBuilder().setError("connection refused").build()
                 : AgentAnswer.newBuilder()
                         .setImageFound(ImageFound.newBuilder().setDigest(
-                                question.getLookUpImage().getImage().equals("host:5000/team/web:1") ? digest : ""))
+                                query.getLookUpImage().getImage().equals("host:5000/team/web:1") ? digest : ""))
                         .build();
     }
 
@@ -143,9 +143,9 @@ class DockerApiHandlerTest extends HttpServerFixture {
         JsonObject service = get("/services/web").getAsJsonObject();
         JsonObject spec = service.getAsJsonObject("Spec");
         spec.getAsJsonObject("TaskTemplate").getAsJsonObject("ContainerSpec").addProperty("Image", image);
-        RawHttp.Whole answer = send("POST", "/services/web/update?version="
+        RawHttp.FullResponse response = send("POST", "/services/web/update?version="
                 + service.getAsJsonObject("Version").get("Index").getAsString(), spec.toString());
-        assertThat(answer.text()).isEqualTo("{\"Warnings\":[]}\n");
+        assertThat(response.text()).isEqualTo("{\"Warnings\":[]}\n");
     }
 
     private Revision revision() {
@@ -154,9 +154,9 @@ class DockerApiHandlerTest extends HttpServerFixture {
     }
 
     @Test
-    void tellsWhatATagMeansAndTakesTheAnswerForTheRevision() throws IOException {
+    void resolvesATagAndPinsTheDigestInTheRevision() throws IOException {
         String first = "sha256:" + "a".repeat(64);
-        registrySays(first);
+        stubRegistry(first);
         assertThat(get("/distribution/host:5000/team/web:1/json").toString())
                 .isEqualTo("{\"Descriptor\":{\"digest\":\"" + first + "\"},\"Platforms\":[]}");
         assertThat(get("/distribution/local:1/json").toString()).as("it came from no registry").isEqualTo("{}");
@@ -177,9 +177,9 @@ class DockerApiHandlerTest extends HttpServerFixture {
     }
 
     @Test
-    void aBareTagIsLookedUpAndComesBackBare() throws IOException {
+    void resolvesABareTagButReturnsItWithoutTheDigest() throws IOException {
         String first = "sha256:" + "a".repeat(64);
-        registrySays(first);
+        stubRegistry(first);
         String image = "host:5000/team/web:1";
         assertThat(send("POST", "/services/create", WEB.replace("web:1", image)).status()).isEqualTo(201);
         assertThat(revision().getImageDigest()).isEqualTo(first);
@@ -191,18 +191,18 @@ class DockerApiHandlerTest extends HttpServerFixture {
 
     /** Clients print a warning and continue with the tag. */
     @Test
-    void saysWhyATagMeansNothing() throws IOException {
-        registrySays("");
-        RawHttp.Whole answer = send("GET", "/distribution/web:1/json", "");
-        assertThat(answer.status()).isEqualTo(400);
-        assertThat(answer.text()).contains("connection refused");
+    void reportsWhyATagCannotBeResolved() throws IOException {
+        stubRegistry("");
+        RawHttp.FullResponse response = send("GET", "/distribution/web:1/json", "");
+        assertThat(response.status()).isEqualTo(400);
+        assertThat(response.text()).contains("connection refused");
         assertThat(send("GET", "/distribution/Web/json", "").text()).contains("not a valid repository/tag");
         assertThat(send("POST", "/services/create", WEB).status()).isEqualTo(201);
     }
 
     /** docker-java sends the mode twice. */
     @Test
-    void takesAModeThatIsSaidTwice() throws IOException {
+    void acceptsAModeSpecifiedTwice() throws IOException {
         assertThat(send("POST", "/services/create",
                 WEB.replace("\"replicated\":{", "\"mode\":\"REPLICATED\",\"Global\":null,\"Replicated\":{")).status())
                 .isEqualTo(201);
@@ -212,15 +212,15 @@ class DockerApiHandlerTest extends HttpServerFixture {
 
     /** Polls as {@code docker service create} does while it waits for convergence. */
     @Test
-    void letsAClientWaitThatHasSeenAllThereIs() throws IOException {
-        String id = create("web");
+    void longPollsAnUnchangedTaskList() throws IOException {
+        String id = createService("web");
         String tasks = "/tasks?filters=%7B%22_up-to-date%22%3A%7B%22true%22%3Atrue%7D%2C%22service%22%3A%7B%22" + id
                 + "%22%3Atrue%7D%7D";
-        try (RawHttp client = new RawHttp(unix())) {
+        try (RawHttp client = new RawHttp(unixAddress())) {
             String first = client.get(tasks).text();
-            long asked = System.nanoTime();
+            long startNanos = System.nanoTime();
             assertThat(client.get(tasks).text()).isEqualTo(first);
-            assertThat(Duration.ofNanos(System.nanoTime() - asked)).isGreaterThanOrEqualTo(Duration.ofMillis(999));
+            assertThat(Duration.ofNanos(System.nanoTime() - startNanos)).isGreaterThanOrEqualTo(Duration.ofMillis(999));
 
             manager.state.apply(Mutation.newBuilder()
                     .setCreateTask(Task.newBuilder().setId("t1").setServiceId(id).setSlot(1).setRevision(1)).build());
@@ -230,7 +230,7 @@ class DockerApiHandlerTest extends HttpServerFixture {
 
     /** Polls as {@code docker stack rm --detach=false} does. */
     @Test
-    void slowsAClientDownThatWaitsForTheEndOfAStack() throws IOException {
+    void throttlesAClientThatPollsForAStackRemoval() throws IOException {
         String labels = "\"Labels\":{\"com.docker.stack.namespace\":\"shop\"},";
         send("POST", "/services/create", WEB.replace("\"Env\"", labels + "\"Env\""));
         manager.state.apply(Mutation.newBuilder().setCreateTask(
@@ -238,24 +238,24 @@ class DockerApiHandlerTest extends HttpServerFixture {
                 .build());
         send("DELETE", "/services/web", "");
         String tasks = "/tasks?filters=%7B%22label%22%3A%5B%22com.docker.stack.namespace%3Dshop%22%5D%7D";
-        try (RawHttp client = new RawHttp(unix())) {
+        try (RawHttp client = new RawHttp(unixAddress())) {
             String first = client.get(tasks).text();
-            long asked = System.nanoTime();
+            long startNanos = System.nanoTime();
 
             assertThat(client.get(tasks).text()).isEqualTo(first).contains("\"ID\":\"t1\"");
-            assertThat(Duration.ofNanos(System.nanoTime() - asked)).isGreaterThanOrEqualTo(Duration.ofMillis(199));
+            assertThat(Duration.ofNanos(System.nanoTime() - startNanos)).isGreaterThanOrEqualTo(Duration.ofMillis(199));
         }
     }
 
     @Test
-    void showsEachChangeToAClientThatKeepsItsConnection() throws IOException {
+    void servesFreshResponsesOnAKeepAliveConnection() throws IOException {
         send("POST", "/services/create", WEB);
-        create("other");
-        try (RawHttp client = new RawHttp(unix())) {
+        createService("other");
+        try (RawHttp client = new RawHttp(unixAddress())) {
             assertThat(client.get("/nodes").text()).doesNotContain("\"n1\"");
             assertThat(client.get("/services/web").text()).contains("web:1");
             updateTo("web:2");
-            registrySays("");
+            stubRegistry("");
 
             assertThat(client.get("/services/web").text()).contains("web:2");
             assertThat(client.get("/services/other").text()).doesNotContain("web:2");
@@ -265,32 +265,32 @@ class DockerApiHandlerTest extends HttpServerFixture {
     }
 
     @Test
-    void warnsOfWhatHasNoEffect() throws IOException {
+    void warnsOfIgnoredFields() throws IOException {
         assertThat(send("POST", "/services/create", WEB.replace("\"Env\"", "\"OpenStdin\":true,\"Env\"")).text())
                 .endsWith("\"Warnings\":[\"TaskTemplate.ContainerSpec.OpenStdin has no effect here\"]}\n");
     }
 
     /** Clients inspect the network before they create a service with {@code --network host}. */
     @Test
-    void knowsTheNetworkOfTheHost() throws IOException {
+    void servesThePredefinedHostAndBridgeNetworks() throws IOException {
         assertThat(get("/networks/host?scope=swarm").getAsJsonObject().get("Id").getAsString()).isEqualTo("host");
         assertThat(get("/networks/bridge?scope=swarm").getAsJsonObject().get("Id").getAsString()).isEqualTo("bridge");
     }
 
     @Test
-    void tellsEverybodyHowTheSwarmWasSet() throws IOException {
+    void showsTheSwarmSettingsToReadOnlyOperators() throws IOException {
         assertThat(send("POST", "/swarm/update", """
                 {"Orchestration":{"TaskHistoryRetentionLimit":3},"EncryptionConfig":{"AutoLockManagers":true}}""")
                 .text())
                 .isEmpty();
-        try (RawHttp reader = as(READER)) {
+        try (RawHttp reader = connectAs(READER)) {
             assertThat(reader.get("/info").text()).contains("\"TaskHistoryRetentionLimit\":3",
                     "\"AutoLockManagers\":true");
         }
     }
 
     @Test
-    void keepsSecretsToItselfAndShowsConfigs() throws IOException {
+    void hidesSecretDataButShowsConfigData() throws IOException {
         String body = "{\"Name\":\"x\",\"Labels\":{},\"Data\":\"aGVsbG8=\"}";
         assertThat(send("POST", "/secrets/create", body).status()).isEqualTo(201);
         assertThat(send("POST", "/configs/create", body).status()).isEqualTo(201);
@@ -301,7 +301,7 @@ class DockerApiHandlerTest extends HttpServerFixture {
     }
 
     @Test
-    void changesTheSwarmOnlyAsItWasRead() throws IOException {
+    void rejectsASwarmUpdateWithAStaleVersion() throws IOException {
         JsonObject swarm = get("/swarm").getAsJsonObject();
         String update = "/swarm/update?rotateWorkerToken=true&version="
                 + swarm.getAsJsonObject("Version").get("Index").getAsString();
@@ -309,9 +309,9 @@ class DockerApiHandlerTest extends HttpServerFixture {
         JsonObject tokens = get("/swarm").getAsJsonObject().getAsJsonObject("JoinTokens");
         assertThat(tokens).isNotEqualTo(swarm.get("JoinTokens"));
 
-        RawHttp.Whole late = send("POST", update, swarm.get("Spec").toString());
-        assertThat(late.status()).isEqualTo(500);
-        assertThat(late.text()).isEqualTo(
+        RawHttp.FullResponse staleUpdate = send("POST", update, swarm.get("Spec").toString());
+        assertThat(staleUpdate.status()).isEqualTo(500);
+        assertThat(staleUpdate.text()).isEqualTo(
                 "{\"message\":\"rpc error: code = Unknown desc = update out of sequence\"}\n");
         assertThat(get("/swarm").getAsJsonObject().getAsJsonObject("JoinTokens")).isEqualTo(tokens);
         assertThat(send("POST", "/swarm/update?version=x", "{}").text()).contains("invalid swarm version 'x'");
@@ -319,7 +319,7 @@ class DockerApiHandlerTest extends HttpServerFixture {
 
     @ParameterizedTest
     @ValueSource(strings = {"/secrets", "/configs"})
-    void changesTheLabelsOfWhatIsKept(String kind) throws IOException {
+    void updatesOnlyTheLabelsOfSecretsAndConfigs(String kind) throws IOException {
         send("POST", kind + "/create", "{\"Name\":\"x\",\"Labels\":{\"a\":\"1\",\"b\":\"2\"},\"Data\":\"aGVsbG8=\"}");
         JsonObject file = get(kind + "/x").getAsJsonObject();
         String update = kind + "/x/update?version=" + file.getAsJsonObject("Version").get("Index").getAsString();
@@ -330,9 +330,9 @@ class DockerApiHandlerTest extends HttpServerFixture {
         JsonObject changed = get(kind + "/x").getAsJsonObject();
         assertThat(changed.get("ID")).isEqualTo(file.get("ID"));
         assertThat(changed.getAsJsonObject("Spec")).isEqualTo(spec);
-        RawHttp.Whole late = send("POST", update, "{\"Name\":\"x\",\"Labels\":{}}");
-        assertThat(late.status()).isEqualTo(500);
-        assertThat(late.text()).contains("desc = update out of sequence");
+        RawHttp.FullResponse staleUpdate = send("POST", update, "{\"Name\":\"x\",\"Labels\":{}}");
+        assertThat(staleUpdate.status()).isEqualTo(500);
+        assertThat(staleUpdate.text()).contains("desc = update out of sequence");
         assertThat(send("POST", update, "{\"Name\":\"y\"}").text()).contains("only updates to Labels are allowed");
     }
 
@@ -368,40 +368,40 @@ class DockerApiHandlerTest extends HttpServerFixture {
             POST | /swarm/leave                |                               | 503 | mure swarm leave
             POST | /v1.57/swarm/init           |                               | 503 | already part of a swarm
             """)
-    void saysWhatIsWrongInDockersForm(String method, String path, String body, int status, String message)
+    void returnsErrorsInDockersFormat(String method, String path, String body, int status, String message)
             throws IOException {
-        RawHttp.Whole answer = send(method, path, body == null ? "" : body);
-        assertThat(answer.text()).startsWith("{\"message\":\"").contains(message);
-        assertThat(answer.status()).isEqualTo(status);
-        assertThat(answer.headers()).containsEntry("content-type", "application/json");
+        RawHttp.FullResponse response = send(method, path, body == null ? "" : body);
+        assertThat(response.text()).startsWith("{\"message\":\"").contains(message);
+        assertThat(response.status()).isEqualTo(status);
+        assertThat(response.headers()).containsEntry("content-type", "application/json");
         assertThat(get("/services").getAsJsonArray()).isEmpty();
     }
 
     @Test
-    void tellsWhatHappenedAsLinesOfJson() throws IOException {
-        String web = create("web");
+    void streamsEventsAsJsonLines() throws IOException {
+        String web = createService("web");
         String services = "&filters=%7B%22type%22%3A%7B%22service%22%3Atrue%7D%7D";
-        assertThat(events("/v1.41/events?since=0&until=1700000099.5" + services, 1)).containsExactly(line(web, "web"));
-        assertThat(events("/events?until=1600000000" + services, 0)).isEmpty();
-        assertThat(events("/events?since=1700000000" + services, 2)).as("the second comes while it is read")
-                .containsExactly(line(web, "web"), line("0000000000000000000000002", "next"));
+        assertThat(readEvents("/v1.41/events?since=0&until=1700000099.5" + services, 1)).containsExactly(eventLine(web, "web"));
+        assertThat(readEvents("/events?until=1600000000" + services, 0)).isEmpty();
+        assertThat(readEvents("/events?since=1700000000" + services, 2)).as("the second comes while it is read")
+                .containsExactly(eventLine(web, "web"), eventLine("0000000000000000000000002", "next"));
     }
 
     /**
      * Reads the first {@code count} event lines. If the path has an {@code until} parameter, the response must end
      * after them.
      */
-    private List<String> events(String path, int most) throws IOException {
+    private List<String> readEvents(String path, int count) throws IOException {
         List<String> lines = new ArrayList<>();
-        try (RawHttp client = new RawHttp(unix())) {
+        try (RawHttp client = new RawHttp(unixAddress())) {
             client.send("GET", path, "", new byte[0]);
-            RawHttp.Head head = client.head();
+            RawHttp.Head head = client.readHead();
             assertThat(head.status()).isEqualTo(200);
             assertThat(head.headers()).containsEntry("content-type", "application/json");
-            RawHttp.ChunkedBody body = client.chunked(head);
-            while (lines.size() < most) {
+            RawHttp.ChunkedBody body = client.streamBody(head);
+            while (lines.size() < count) {
                 if (lines.size() == 1) {
-                    assertThat(create("next")).isNotEmpty();
+                    assertThat(createService("next")).isNotEmpty();
                 }
                 StringBuilder line = new StringBuilder();
                 while (line.indexOf("\n") < 0) {
@@ -416,24 +416,24 @@ class DockerApiHandlerTest extends HttpServerFixture {
         return lines;
     }
 
-    private static String line(String id, String name) {
+    private static String eventLine(String id, String name) {
         return "{\"Type\":\"service\",\"Action\":\"create\",\"Actor\":{\"ID\":\"" + id
                 + "\",\"Attributes\":{\"by\":\"an operator on a manager's machine\",\"name\":\"" + name + "\"}},"
                 + "\"scope\":\"swarm\",\"time\":1700000000,\"timeNano\":1700000000000000000}\n";
     }
 
     @Test
-    void letsReadersOnlyLook() throws IOException {
-        try (RawHttp reader = as(READER)) {
+    void aReadOnlyOperatorCanReadButNotWrite() throws IOException {
+        try (RawHttp reader = connectAs(READER)) {
             assertThat(reader.get("/services").status()).isEqualTo(200);
-            RawHttp.Whole refused = reader.post("/services/create", "application/json", utf8(WEB));
-            assertThat(refused.status()).isEqualTo(403);
-            assertThat(refused.text()).contains("read-only operator bob");
+            RawHttp.FullResponse denied = reader.post("/services/create", "application/json", utf8(WEB));
+            assertThat(denied.status()).isEqualTo(403);
+            assertThat(denied.text()).contains("read-only operator bob");
         }
     }
 
     @Test
-    void takesNoHugeBody() throws IOException {
+    void rejectsAnOversizedBody() throws IOException {
         assertThat(send("POST", "/services/create", WEB + " ".repeat(3 << 20)).text())
                 .startsWith("{\"message\":\"").contains("the request body has more than");
         assertThat(get("/services").getAsJsonArray()).isEmpty();
@@ -441,8 +441,8 @@ class DockerApiHandlerTest extends HttpServerFixture {
 
     /** The bytes sent are a complete spec, but Content-Length announces more. */
     @Test
-    void takesNoHalfOfARequest() throws IOException {
-        try (SocketChannel client = SocketChannel.open(unix())) {
+    void rejectsATruncatedBody() throws IOException {
+        try (SocketChannel client = SocketChannel.open(unixAddress())) {
             client.write(ByteBuffer.wrap(utf8("POST /services/create HTTP/1.1\r\nHost: localhost\r\n"
                     + "Content-Type: application/json\r\nContent-Length: " + 2 * WEB.length() + "\r\n\r\n" + WEB)));
             client.shutdownOutput();
@@ -453,7 +453,7 @@ class DockerApiHandlerTest extends HttpServerFixture {
     }
 
     @Test
-    void takesNoNestingWithoutEnd() throws IOException {
+    void rejectsDeeplyNestedJson() throws IOException {
         assertThat(send("POST", "/services/create", "{\"a\":".repeat(100_000)).status()).isEqualTo(400);
         assertThat(send("POST", "/services/create", "{\"a\":" + "[".repeat(500_000)).status()).isEqualTo(400);
     }

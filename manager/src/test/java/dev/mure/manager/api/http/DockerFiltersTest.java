@@ -54,15 +54,15 @@ class DockerFiltersTest extends HttpServerFixture {
         "networks | {'name':['((a{999}){999}){999}']} | too large",
         "networks | {'dangling':['yes']}    | invalid value for filter",
         "networks | {'dangling':['0','1']}  | more than one value"})
-    void refusesAnInvalidValue(String list, String filters, String message) throws IOException {
-        RawHttp.Whole response = list(list, filters);
+    void rejectsAnInvalidFilterValue(String list, String filters, String message) throws IOException {
+        RawHttp.FullResponse response = list(list, filters);
 
         assertThat(response.status()).isEqualTo(400);
         assertThat(response.text()).contains(message);
     }
 
     @Test
-    void namesEachNetworkOptionThatIsIgnored() throws IOException {
+    void warnsOfEachIgnoredNetworkOption() throws IOException {
         assertThat(create("networks", "{'Name':'n','EnableIPv6':true,'IPAM':{'Config':[{'Subnet':'10.9.0.0/16',"
                 + "'IPRange':'10.9.5.0/24','AuxiliaryAddresses':{'a':'10.9.0.2'}},{'Subnet':'fd00::/64'}]}}"))
                 .contains("EnableIPv6", "IPRange", "AuxiliaryAddresses", "fd00::/64");
@@ -70,19 +70,19 @@ class DockerFiltersTest extends HttpServerFixture {
     }
 
     private String create(String kind, String json) throws IOException {
-        RawHttp.Whole response = post(kind, json);
+        RawHttp.FullResponse response = post(kind, json);
         assertThat(response.status()).as(response.text()).isEqualTo(201);
         return response.text();
     }
 
-    private RawHttp.Whole post(String kind, String json) throws IOException {
-        try (RawHttp client = new RawHttp(unix())) {
+    private RawHttp.FullResponse post(String kind, String json) throws IOException {
+        try (RawHttp client = new RawHttp(unixAddress())) {
             return client.post("/" + kind + "/create", "application/json", utf8(json.replace('\'', '"')));
         }
     }
 
-    private RawHttp.Whole list(String kind, String filters) throws IOException {
-        try (RawHttp client = new RawHttp(unix())) {
+    private RawHttp.FullResponse list(String kind, String filters) throws IOException {
+        try (RawHttp client = new RawHttp(unixAddress())) {
             return client.get(
                     "/" + kind + "?filters=" + URLEncoder.encode(filters.replace('\'', '"'), StandardCharsets.UTF_8));
         }

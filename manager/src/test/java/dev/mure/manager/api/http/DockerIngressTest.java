@@ -21,10 +21,10 @@ class DockerIngressTest extends HttpServerFixture {
              "EndpointSpec":{"Ports":[{"TargetPort":80,"PublishedPort":8080}]}}""";
 
     private JsonElement call(String method, String path, String body) throws IOException {
-        try (RawHttp client = new RawHttp(unix())) {
+        try (RawHttp client = new RawHttp(unixAddress())) {
             client.send(method, path, body.isEmpty() ? "" : "application/json", utf8(body));
-            RawHttp.Head head = client.head();
-            RawHttp.Whole response = new RawHttp.Whole(head.status(), head.headers(), client.body(head));
+            RawHttp.Head head = client.readHead();
+            RawHttp.FullResponse response = new RawHttp.FullResponse(head.status(), head.headers(), client.readBody(head));
             assertThat(response.status()).as(response.text()).isBetween(200, 201);
             return JsonParser.parseString(response.text());
         }
@@ -33,7 +33,7 @@ class DockerIngressTest extends HttpServerFixture {
     /** Clients fail on the whole response if an address does not parse, so a host name is not shown. */
     @ParameterizedTest
     @CsvSource({"10.0.0.7:7373,10.0.0.7/32", "[fd00::7]:7373,fd00:0:0:0:0:0:0:7/128", "node7:7373,''"})
-    void isThatOfANode(String trafficAddress, String shown) throws IOException {
+    void showsANodeAddressAsTheVirtualIp(String trafficAddress, String expectedAddress) throws IOException {
         manager.state.apply(Mutation.newBuilder().setPutNode(PutNode.newBuilder().setId("n7").setName("n7")).build(),
                 Mutation.newBuilder().setOpenSession(OpenSession.newBuilder().setNodeId("n7").setSessionId("s7")
                         .setDescription(NodeDescription.newBuilder().setTrafficAddress(trafficAddress))).build());
@@ -42,7 +42,7 @@ class DockerIngressTest extends HttpServerFixture {
         for (JsonElement service : List.of(call("GET", "/services/web", ""),
                 call("GET", "/services", "").getAsJsonArray().get(0))) {
             assertThat(String.valueOf(service.getAsJsonObject().getAsJsonObject("Endpoint").get("VirtualIPs")))
-                    .isEqualTo(shown.isEmpty() ? "null" : "[{\"NetworkID\":\"ingress\",\"Addr\":\"" + shown + "\"}]");
+                    .isEqualTo(expectedAddress.isEmpty() ? "null" : "[{\"NetworkID\":\"ingress\",\"Addr\":\"" + expectedAddress + "\"}]");
         }
     }
 }

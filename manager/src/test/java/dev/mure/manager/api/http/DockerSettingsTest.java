@@ -22,7 +22,7 @@ class DockerSettingsTest extends HttpServerFixture {
               "HeartbeatTick":2},
              "Dispatcher":{"HeartbeatPeriod":7000000000},"CAConfig":{"NodeCertExpiry":7200000000000},"TaskDefaults":{},
              "EncryptionConfig":{"AutoLockManagers":true}}""";
-    private static final String ROTATING = "/swarm/update?rotateWorkerToken=true&rotateManagerToken=true";
+    private static final String ROTATE_TOKENS_PATH = "/swarm/update?rotateWorkerToken=true&rotateManagerToken=true";
 
     private Cluster cluster() {
         return manager.state.current().cluster().orElseThrow();
@@ -33,14 +33,14 @@ class DockerSettingsTest extends HttpServerFixture {
         Cluster before = cluster();
         long index = manager.state.current().index();
 
-        assertThat(send("POST", ROTATING, SETTINGS).text()).isEmpty();
+        assertThat(send("POST", ROTATE_TOKENS_PATH, SETTINGS).text()).isEmpty();
 
         assertThat(manager.state.current().index()).isEqualTo(index + 1);
         assertThat(get("/swarm").getAsJsonObject().get("Spec")).isEqualTo(JsonParser.parseString(SETTINGS));
         assertThat(cluster().getTrust().getWorkerSecret()).isNotEqualTo(before.getTrust().getWorkerSecret());
         assertThat(cluster().getTrust().getManagerSecret()).isNotEqualTo(before.getTrust().getManagerSecret());
         assertThat(cluster().getHeartbeatPeriod()).isEqualTo(before.getHeartbeatPeriod());
-        try (RawHttp client = new RawHttp(unix())) {
+        try (RawHttp client = new RawHttp(unixAddress())) {
             assertThat(GetClusterResponse.parseFrom(client.post("/mure.v1.Control/GetCluster", "application/proto",
                     GetClusterRequest.getDefaultInstance().toByteArray()).body()).getCluster().getSentSettings())
                     .isEmpty();
@@ -52,7 +52,7 @@ class DockerSettingsTest extends HttpServerFixture {
         send("POST", "/swarm/update", SETTINGS);
         JsonElement key = get("/swarm/unlockkey");
 
-        assertThat(send("POST", ROTATING + "&rotateManagerUnlockKey=true", SETTINGS).text()).isEmpty();
+        assertThat(send("POST", ROTATE_TOKENS_PATH + "&rotateManagerUnlockKey=true", SETTINGS).text()).isEmpty();
 
         assertThat(get("/swarm/unlockkey")).isNotEqualTo(key);
         assertThat(get("/swarm").getAsJsonObject().get("Spec")).isEqualTo(JsonParser.parseString(SETTINGS));
@@ -66,10 +66,10 @@ class DockerSettingsTest extends HttpServerFixture {
             7000000000}   | "7s"}              | Dispatcher.HeartbeatPeriod: expected a number
             "NodeCert     | "SigningCACert":"x","SigningCAKey":"y","NodeCert | mure swarm ca --rotate --ca-cert
             """)
-    void changesNothingOfTheSwarmIfAnyPartIsRefused(String good, String bad, String message) throws IOException {
+    void changesNothingIfAnyPartOfASwarmUpdateIsRejected(String validFragment, String invalidFragment, String message) throws IOException {
         Cluster before = cluster();
 
-        assertThat(send("POST", ROTATING + "&rotateManagerUnlockKey=true", SETTINGS.replace(good, bad)).text())
+        assertThat(send("POST", ROTATE_TOKENS_PATH + "&rotateManagerUnlockKey=true", SETTINGS.replace(validFragment, invalidFragment)).text())
                 .contains(message);
 
         assertThat(cluster()).isEqualTo(before);
@@ -96,11 +96,11 @@ class DockerSettingsTest extends HttpServerFixture {
 
     @ParameterizedTest
     @CsvSource({"Gateway,10.8.0.1", "Gateway,router", "Gateway,10.9.0.01", "IPRange,10.9.5.0", "IPRange,10.0.0.0/8"})
-    void refusesAddressSettingsOutsideTheSubnet(String field, String value) throws IOException {
-        RawHttp.Whole answer = send("POST", "/networks/create", """
+    void rejectsAddressSettingsOutsideTheSubnet(String field, String value) throws IOException {
+        RawHttp.FullResponse response = send("POST", "/networks/create", """
                 {"Name":"n","IPAM":{"Config":[{"Subnet":"10.9.0.0/16","%s":"%s"}]}}""".formatted(field, value));
 
-        assertThat(answer.status()).isEqualTo(400);
-        assertThat(answer.text()).contains("IPAM.Config." + field, "is not within the subnet");
+        assertThat(response.status()).isEqualTo(400);
+        assertThat(response.text()).contains("IPAM.Config." + field, "is not within the subnet");
     }
 }

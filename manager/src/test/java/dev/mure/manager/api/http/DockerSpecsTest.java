@@ -104,7 +104,7 @@ class DockerSpecsTest extends HttpServerFixture {
         String policy =
                 """
                 {"Parallelism":1,"FailureAction":"pause","Monitor":5000000000,"MaxFailureRatio":0,"Order":"stop-first"}""";
-        try (RawHttp client = new RawHttp(unix())) {
+        try (RawHttp client = new RawHttp(unixAddress())) {
             assertThat(json(client.get("/services/web?insertDefaults=true").text()).get("Spec")).isEqualTo(json("""
                     {"Name":"web","Labels":{},"TaskTemplate":{
                       "ContainerSpec":{"Image":"web:1","StopGracePeriod":10000000000,"DNSConfig":{},"Isolation":"default"},
@@ -118,8 +118,8 @@ class DockerSpecsTest extends HttpServerFixture {
     }
 
     @Test
-    void showsTheDefaultsOfOtherSpecsAndTakesThemBack() throws IOException {
-        create("web");
+    void aSpecCreatedByMureShowsDefaultsAndRoundTrips() throws IOException {
+        createService("web");
         ServiceSpec stored = view().getSpec();
         JsonObject spec = inspect().getAsJsonObject("Spec");
         assertThat(spec.keySet()).contains("UpdateConfig", "RollbackConfig", "EndpointSpec");
@@ -142,14 +142,14 @@ class DockerSpecsTest extends HttpServerFixture {
             post("/services/create",
                     MINIMAL.replace("\"Mode\"", "\"Networks\":" + networks.replace(one, "one") + ",\"Mode\""));
 
-            assertThat(task(inspect(), "Spec").get("Networks").toString()).isEqualTo(networks);
+            assertThat(taskTemplate(inspect(), "Spec").get("Networks").toString()).isEqualTo(networks);
             assertThat(send("DELETE", "/services/web", "").status()).isEqualTo(200);
         }
     }
 
     /** dockerode puts the registry login into the request body. */
     @Test
-    void storesNothingThatIsNoPartOfASpec() throws IOException {
+    void doesNotStoreFieldsOutsideTheSpec() throws IOException {
         String login = "\"authconfig\":{\"username\":\"me\",\"password\":\"hunter2\"},";
         String spec = MINIMAL.replace("\"Mode\"", login + "\"Mode\"").replace("\"Image\"", login + "\"Image\"");
         post("/services/create", spec);
@@ -161,16 +161,16 @@ class DockerSpecsTest extends HttpServerFixture {
 
     @ParameterizedTest
     @ValueSource(strings = {"\"OpenStdin\":\"yes\"", "\"Privileges\":{\"Seccomp\":{\"Profile\":\"{}\"}}"})
-    void refusesFieldsWithoutEffectThatClientsCouldNotReadBack(String field) throws IOException {
-        RawHttp.Whole answer = send("POST", "/services/create", MINIMAL.replace("\"Image\"", field + ",\"Image\""));
+    void rejectsIgnoredFieldsThatClientsCouldNotReadBack(String field) throws IOException {
+        RawHttp.FullResponse response = send("POST", "/services/create", MINIMAL.replace("\"Image\"", field + ",\"Image\""));
 
-        assertThat(answer.status()).isEqualTo(400);
-        assertThat(answer.text()).contains("invalid JSON: TaskTemplate.ContainerSpec.");
+        assertThat(response.status()).isEqualTo(400);
+        assertThat(response.text()).contains("invalid JSON: TaskTemplate.ContainerSpec.");
         assertThat(manager.state.current().services()).isEmpty();
     }
 
     @Test
-    void showsOnlyWhatMureChangedDifferently() throws IOException {
+    void anUpdateThroughMureChangesOnlyTheModifiedFields() throws IOException {
         post("/services/create", FULL);
         updateWithMure(spec -> spec.getReplicatedBuilder().setReplicas(5));
         assertThat(inspect().get("Spec")).isEqualTo(json(FULL.replace("\"Replicas\":2", "\"Replicas\":5")));
@@ -191,7 +191,7 @@ class DockerSpecsTest extends HttpServerFixture {
 
     /** Terraform reads the ports from the endpoint. */
     @Test
-    void showsTheEndpointAsSentWithTheNumbersOfItsPorts() throws IOException {
+    void showsTheEndpointAsSentWithItsAllocatedPorts() throws IOException {
         post("/services/create", FULL);
 
         JsonObject endpoint = inspect().getAsJsonObject("Endpoint");
@@ -202,7 +202,7 @@ class DockerSpecsTest extends HttpServerFixture {
     }
 
     @Test
-    void keepsTheAddressOfAPortWhoseNumberMureChose() throws IOException {
+    void keepsTheBindAddressOfAnAutoAssignedPort() throws IOException {
         post("/services/create", FULL);
         updateWithMure(spec -> spec.getEndpointBuilder().getPortsBuilder(0).setOnlyAt("127.0.0.1"));
         ServiceSpec stored = view().getSpec();
@@ -234,7 +234,7 @@ class DockerSpecsTest extends HttpServerFixture {
     }
 
     @Test
-    void treatsAnUpdateThatChangesNothingAsAnUpdate() throws IOException {
+    void recordsANoOpUpdateAsAnUpdate() throws IOException {
         post("/services/create", MINIMAL);
         markStable();
         String second = MINIMAL.replace("web:1", "web:2");
@@ -252,7 +252,7 @@ class DockerSpecsTest extends HttpServerFixture {
     }
 
     @Test
-    void keepsThePreviousPoliciesThoughRevisionsGetTheNewOnes() throws IOException {
+    void previousSpecKeepsTheOldPoliciesAlthoughTheRevisionIsUpdated() throws IOException {
         post("/services/create", FULL);
         update(FULL.replace("on-failure", "none").replace("\"OpenStdin\":true,", ""));
 
@@ -262,7 +262,7 @@ class DockerSpecsTest extends HttpServerFixture {
     }
 
     @Test
-    void leavesTheControlApiAsItIs() throws IOException {
+    void doesNotAffectTheControlApi() throws IOException {
         post("/services/create", FULL);
         long version = version();
 
@@ -282,9 +282,9 @@ class DockerSpecsTest extends HttpServerFixture {
 
         assertThat(inspect().get("Spec")).isEqualTo(json(FULL));
         assertThat(inspect().get("PreviousSpec")).isEqualTo(json(bad));
-        assertThat(status()).hasValue("rollback_started");
+        assertThat(updateState()).hasValue("rollback_started");
         setRolloutState(RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED);
-        assertThat(status()).hasValue("rollback_completed");
+        assertThat(updateState()).hasValue("rollback_completed");
     }
 
     @Test
@@ -294,11 +294,11 @@ class DockerSpecsTest extends HttpServerFixture {
         setRolloutState(RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED);
         assertThat(inspect().get("Spec")).isEqualTo(json(FULL));
         assertThat(inspect().keySet()).doesNotContain("PreviousSpec");
-        assertThat(status()).hasValue("rollback_completed");
+        assertThat(updateState()).hasValue("rollback_completed");
 
         update(FULL);
 
-        assertThat(status()).isEmpty();
+        assertThat(updateState()).isEmpty();
         assertThat(view().getRollout().getState()).isEqualTo(RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED);
     }
 
@@ -309,33 +309,33 @@ class DockerSpecsTest extends HttpServerFixture {
 
         update(FULL);
 
-        assertThat(status()).hasValue("updating");
+        assertThat(updateState()).hasValue("updating");
         setRolloutState(RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED);
-        assertThat(status()).hasValue("completed");
+        assertThat(updateState()).hasValue("completed");
     }
 
     /** An older leader copies the record of the last update unchanged, because it does not support that field. */
     @Test
-    void reportsARollbackThatBeganAfterTheLastRecordedUpdate() throws IOException {
+    void reportsARollbackStartedAfterTheLastRecordedUpdate() throws IOException {
         post("/services/create", FULL);
         update(FULL);
         markStable();
         manager.state.apply(Mutation.newBuilder().setPutRevision(revision().toBuilder().setNumber(2).setStable(false)
                 .clearSentFields().setImageDigest("sha256:" + "a".repeat(64)).setTagMoved(true)).build(),
                 Mutation.newBuilder().setPutService(service().toBuilder().setRevision(2)).build());
-        assertThat(task(inspect(), "Spec").get("RestartPolicy").toString()).contains("\"Delay\"");
+        assertThat(taskTemplate(inspect(), "Spec").get("RestartPolicy").toString()).contains("\"Delay\"");
 
         rollBackAutomatically();
 
-        assertThat(status()).hasValue("rollback_started");
+        assertThat(updateState()).hasValue("rollback_started");
     }
 
     @Test
-    void showsTheRollbackTargetOfAServiceThatAnOlderBuildUpdated() throws IOException {
+    void showsTheRollbackTargetOfAServiceUpdatedByAnOlderVersion() throws IOException {
         rollOutABadRevision();
         manager.state.apply(Mutation.newBuilder().setPutService(service().toBuilder().clearPrevious()).build());
 
-        assertThat(task(inspect(), "PreviousSpec").toString()).contains("\"web:1\"");
+        assertThat(taskTemplate(inspect(), "PreviousSpec").toString()).contains("\"web:1\"");
     }
 
     private String rollOutABadRevision() throws IOException {
@@ -362,7 +362,7 @@ class DockerSpecsTest extends HttpServerFixture {
         manager.state.apply(Mutation.newBuilder().setPutRollout(rollout.toBuilder().setState(state)).build());
     }
 
-    private Optional<String> status() throws IOException {
+    private Optional<String> updateState() throws IOException {
         return Optional.ofNullable(inspect().getAsJsonObject("UpdateStatus"))
                 .map(status -> status.get("State").getAsString());
     }
@@ -399,12 +399,12 @@ class DockerSpecsTest extends HttpServerFixture {
     }
 
     private JsonObject post(String path, String body) throws IOException {
-        RawHttp.Whole answer = send("POST", path, body);
-        assertThat(answer.status()).as(answer.text()).isBetween(200, 201);
-        return json(answer.text());
+        RawHttp.FullResponse response = send("POST", path, body);
+        assertThat(response.status()).as(response.text()).isBetween(200, 201);
+        return json(response.text());
     }
 
-    private static JsonObject task(JsonObject service, String spec) {
+    private static JsonObject taskTemplate(JsonObject service, String spec) {
         return service.getAsJsonObject(spec).getAsJsonObject("TaskTemplate");
     }
 

@@ -50,47 +50,47 @@ import org.junit.jupiter.params.provider.CsvSource;
 class HttpApiServerTest extends HttpServerFixture {
 
     @Test
-    void answersACommonClientOnTcp() throws Exception {
+    void servesAStandardHttpClientOverTcp() throws Exception {
         try (HttpClient client = HttpClient.newBuilder()
-                .sslContext(ADMIN.jdk(new NodeTls(InMemoryManager.TRUST.credentials("m2", NodeRole.MANAGER))
+                .sslContext(ADMIN.jdkSslContext(new NodeTls(InMemoryManager.TRUST.credentials("m2", NodeRole.MANAGER))
                         .trustManager(Set.of(NodeRole.MANAGER))))
                 .build()) {
-            HttpResponse<String> answer = client.send(
+            HttpResponse<String> response = client.send(
                     HttpRequest
                             .newBuilder(
-                                    URI.create("https://localhost:" + door.tcpPort() + "/mure.v1.Control/GetCluster"))
+                                    URI.create("https://localhost:" + server.tcpPort() + "/mure.v1.Control/GetCluster"))
                             .header("Content-Type", "application/json")
                             .POST(HttpRequest.BodyPublishers.ofString("{}"))
                             .build(),
                     HttpResponse.BodyHandlers.ofString());
-            assertThat(answer.statusCode()).isEqualTo(200);
-            assertThat(answer.body()).contains(InMemoryManager.CLUSTER_ID);
+            assertThat(response.statusCode()).isEqualTo(200);
+            assertThat(response.body()).contains(InMemoryManager.CLUSTER_ID);
         }
     }
 
     @Test
-    void refusesHeadersAndBodiesThatAreTooLarge() throws IOException {
-        try (RawHttp client = new RawHttp(unix())) {
+    void rejectsOversizedHeadersAndBodies() throws IOException {
+        try (RawHttp client = new RawHttp(unixAddress())) {
             assertThat(client.post("/mure.v1.Control/GetCluster", "application/json",
                     " ".repeat(Limits.BODY_BYTES + 1).getBytes(StandardCharsets.UTF_8)).text())
                     .contains("resource_exhausted", "(2 MiB)");
         }
-        try (RawHttp client = new RawHttp(unix())) {
+        try (RawHttp client = new RawHttp(unixAddress())) {
             assertThat(client.get("/", "X: " + "x".repeat(Limits.HTTP_HEADER_BYTES)).status()).isEqualTo(431);
         }
     }
 
     @Test
-    void answersHealthAndUnknownPages() throws IOException {
-        try (RawHttp client = new RawHttp(unix())) {
+    void servesHealthChecksAndNotFound() throws IOException {
+        try (RawHttp client = new RawHttp(unixAddress())) {
             assertThat(client.get("/health/live").text()).isEqualTo("{\"live\":true}");
             assertThat(client.get("/health/ready").text()).isEqualTo("{\"ready\":true}");
-            trouble = Optional.of("no leader for 7 s");
-            RawHttp.Whole sick = client.get("/health/ready");
-            assertThat(sick.status()).isEqualTo(503);
-            assertThat(sick.text()).isEqualTo("{\"ready\":false,\"reason\":\"no leader for 7 s\"}");
+            notReadyReason = Optional.of("no leader for 7 s");
+            RawHttp.FullResponse notReady = client.get("/health/ready");
+            assertThat(notReady.status()).isEqualTo(503);
+            assertThat(notReady.text()).isEqualTo("{\"ready\":false,\"reason\":\"no leader for 7 s\"}");
             assertThat(client.get("/health/live").status()).isEqualTo(200);
-            RawHttp.Whole unknown = client.get("/nope");
+            RawHttp.FullResponse unknown = client.get("/nope");
             assertThat(unknown.status()).isEqualTo(404);
             assertThat(unknown.text()).isEqualTo("{\"code\":\"not_found\",\"message\":\"there is nothing at /nope\"}");
         }
@@ -99,24 +99,24 @@ class HttpApiServerTest extends HttpServerFixture {
     /** The write may have been committed, so its client must receive the response. */
     @ParameterizedTest
     @CsvSource({"true", "false"})
-    void answersWhatIsUnderWayBeforeItCloses(boolean overUnixSocket) throws Exception {
-        try (RawHttp idle = new RawHttp(unix());
-                RawHttp client = overUnixSocket ? new RawHttp(unix()) : as(ADMIN);
-                ExecutorService stopping = Executors.newSingleThreadExecutor()) {
+    void completesInFlightRequestsBeforeStopping(boolean overUnixSocket) throws Exception {
+        try (RawHttp idle = new RawHttp(unixAddress());
+                RawHttp client = overUnixSocket ? new RawHttp(unixAddress()) : connectAs(ADMIN);
+                ExecutorService executor = Executors.newSingleThreadExecutor()) {
             // The request blocks, waiting for a leader.
             manager.decisions.leading(false);
             client.send("POST", "/mure.v1.Control/CreateService", "application/proto",
                     CreateServiceRequest.newBuilder().setSpec(SpecSamples.redis("web", "redis:3.0.6")).build()
                             .toByteArray());
-            assertThat(arrived.await(10, TimeUnit.SECONDS)).isTrue();
-            Future<?> stopped = stopping.submit(() -> {
-                door.stop(Duration.ofMinutes(1));
+            assertThat(requestArrived.await(10, TimeUnit.SECONDS)).isTrue();
+            Future<?> stopped = executor.submit(() -> {
+                server.stop(Duration.ofMinutes(1));
                 return null;
             });
-            assertThat(idle.atEnd()).isTrue();
+            assertThat(idle.isClosedByServer()).isTrue();
             assertThat(stopped).isNotDone();
             manager.decisions.leading(true);
-            RawHttp.Head head = client.head();
+            RawHttp.Head head = client.readHead();
             assertThat(head.status()).isEqualTo(200);
             assertThat(head.headers()).containsEntry("connection", "close");
             stopped.get(10, TimeUnit.SECONDS);
@@ -125,74 +125,74 @@ class HttpApiServerTest extends HttpServerFixture {
 
     @ParameterizedTest
     @CsvSource({"true", "false"})
-    void writesAnswersToTheirEndBeforeItCloses(boolean overUnixSocket) throws Exception {
-        try (RawHttp client = overUnixSocket ? new RawHttp(unix()) : as(ADMIN);
-                ExecutorService stopping = Executors.newSingleThreadExecutor()) {
+    void finishesWritingResponsesBeforeStopping(boolean overUnixSocket) throws Exception {
+        try (RawHttp client = overUnixSocket ? new RawHttp(unixAddress()) : connectAs(ADMIN);
+                ExecutorService executor = Executors.newSingleThreadExecutor()) {
             client.send("GET", "/long", "", new byte[0]);
-            RawHttp.Head head = client.head();
-            Future<?> stopped = stopping.submit(() -> {
-                door.stop(Duration.ofMinutes(1));
+            RawHttp.Head head = client.readHead();
+            Future<?> stopped = executor.submit(() -> {
+                server.stop(Duration.ofMinutes(1));
                 return null;
             });
             // The client does not read during this time.
             await().during(Duration.ofMillis(150)).until(() -> !stopped.isDone());
-            assertThat(client.body(head).size()).isEqualTo(LONG);
+            assertThat(client.readBody(head).size()).isEqualTo(LARGE_BODY_BYTES);
             stopped.get(10, TimeUnit.SECONDS);
         }
     }
 
     @Test
-    void cutsWhatIsNotAnsweredInTimeWhenItCloses() throws Exception {
-        create("web");
-        try (RawHttp client = new RawHttp(unix())) {
+    void closesOpenStreamsAfterTheShutdownTimeout() throws Exception {
+        createService("web");
+        try (RawHttp client = new RawHttp(unixAddress())) {
             client.send("POST", "/mure.v1.Control/WatchService", "application/connect+json",
                     envelope(utf8("{\"service\":\"web\"}")));
-            RawHttp.ChunkedBody body = client.chunked(client.head());
-            client.frame(body);
-            door.stop(Duration.ofMillis(100));
-            assertThat(client.atEnd()).isTrue();
+            RawHttp.ChunkedBody body = client.streamBody(client.readHead());
+            client.readFrame(body);
+            server.stop(Duration.ofMillis(100));
+            assertThat(client.isClosedByServer()).isTrue();
         }
     }
 
     @ParameterizedTest
     @CsvSource({"Host: localhost,,200", "Host: m1:7380,,200", "Host: m1:7380,Origin: https://m1:7380,200",
         "Host: localhost:80,Origin: https://evil.example,403", "Host: localhost,Origin: null,403"})
-    void doesNotAnswerWebPagesOfOthersOnTcp(String host, String origin, int status) throws IOException {
+    void rejectsCrossOriginRequestsOverTcp(String host, String origin, int status) throws IOException {
         String[] headers = origin == null ? new String[]{host} : new String[]{host, origin};
-        try (RawHttp client = as(ADMIN)) {
+        try (RawHttp client = connectAs(ADMIN)) {
             assertThat(client.get("/health/live", headers).status()).isEqualTo(status);
         }
-        try (RawHttp client = new RawHttp(unix())) {
+        try (RawHttp client = new RawHttp(unixAddress())) {
             assertThat(client.get("/health/live", headers).status()).isEqualTo(200);
         }
     }
 
     /** A client without a certificate from the cluster's CA gets no HTTP response at all. */
     @Test
-    void hearsNobodyWithoutACertificateOnTcp() throws Exception {
-        SSLContext nothing = SSLContext.getInstance("TLSv1.3");
-        nothing.init(null, new TrustManager[]{new NodeTls(InMemoryManager.TRUST.credentials("m2", NodeRole.MANAGER))
+    void requiresAClusterCertificateOverTcp() throws Exception {
+        SSLContext withoutCertificate = SSLContext.getInstance("TLSv1.3");
+        withoutCertificate.init(null, new TrustManager[]{new NodeTls(InMemoryManager.TRUST.credentials("m2", NodeRole.MANAGER))
                 .trustManager(Set.of(NodeRole.MANAGER))}, null);
-        TestOperator stranger = new TestTrust(InMemoryManager.CLUSTER_ID).operator("eve", OperatorRole.ADMIN);
-        SSLContext strangers = new TestOperator(stranger.keys(), stranger.certificate(), ADMIN.root()).jdk();
-        for (SSLContext context : List.of(nothing, strangers)) {
+        TestOperator foreignOperator = new TestTrust(InMemoryManager.CLUSTER_ID).operator("eve", OperatorRole.ADMIN);
+        SSLContext withForeignCertificate = new TestOperator(foreignOperator.keys(), foreignOperator.certificate(), ADMIN.root()).jdkSslContext();
+        for (SSLContext context : List.of(withoutCertificate, withForeignCertificate)) {
             assertThatThrownBy(() -> {
-                try (RawHttp client = new RawHttp(tcp(), context)) {
+                try (RawHttp client = new RawHttp(tcpAddress(), context)) {
                     client.get("/health/live");
                 }
             }).isInstanceOf(IOException.class);
         }
-        try (RawHttp clear = new RawHttp(tcp())) {
-            assertThatThrownBy(() -> clear.get("/health/live")).isInstanceOf(IOException.class);
+        try (RawHttp plaintext = new RawHttp(tcpAddress())) {
+            assertThatThrownBy(() -> plaintext.get("/health/live")).isInstanceOf(IOException.class);
         }
     }
 
     @Test
-    void takesWhatANodesCertificateSaysOnTcpToo() throws IOException {
+    void authorizesNodeCertificatesByRoleOverTcp() throws IOException {
         for (NodeRole role : NodeRole.values()) {
             Credentials node = InMemoryManager.TRUST.credentials("m1", role);
             KeyPair keys = new KeyPair(node.certificate().getPublicKey(), node.key());
-            try (RawHttp client = as(new TestOperator(keys, node.certificate(), node.root()))) {
+            try (RawHttp client = connectAs(new TestOperator(keys, node.certificate(), node.root()))) {
                 assertThat(client.post("/mure.v1.Control/ListServices", "application/json", utf8("{}")).status())
                         .isEqualTo(role == NodeRole.MANAGER ? 200 : 403);
             }
@@ -200,10 +200,10 @@ class HttpApiServerTest extends HttpServerFixture {
     }
 
     @Test
-    void noLongerHearsARevokedCertificateOnAnOpenConnection() throws IOException {
+    void rejectsARevokedCertificateOnAnOpenConnection() throws IOException {
         KeyPair keys = TestOperator.newKeys();
         String id = HexFormat.of().formatHex(Certificates.sha256(keys.getPublic().getEncoded())).substring(0, 12);
-        try (RawHttp unix = new RawHttp(unix())) {
+        try (RawHttp unix = new RawHttp(unixAddress())) {
             byte[] request = IssueClientCertificateRequest.newBuilder()
                     .setName("carol")
                     .setRole(dev.mure.v1.OperatorRole.OPERATOR_ROLE_ADMIN)
@@ -213,15 +213,15 @@ class HttpApiServerTest extends HttpServerFixture {
             IssueClientCertificateResponse issued = IssueClientCertificateResponse.parseFrom(
                     unix.post("/mure.v1.Control/IssueClientCertificate", "application/proto", request).body());
             TestOperator carol = new TestOperator(keys, parse(issued.getCertificate()), ADMIN.root());
-            try (RawHttp client = as(carol)) {
+            try (RawHttp client = connectAs(carol)) {
                 assertThat(client.post("/mure.v1.Control/ListServices", "application/json", utf8("{}")).status())
                         .isEqualTo(200);
                 assertThat(unix.post("/mure.v1.Control/RevokeClientCertificate", "application/json",
                         utf8("{\"id\":\"" + id + "\"}")).text()).contains("\"name\":\"carol\"");
-                RawHttp.Whole refused =
+                RawHttp.FullResponse denied =
                         client.post("/mure.v1.Control/ListServices", "application/json", utf8("{}"));
-                assertThat(refused.status()).isEqualTo(403);
-                assertThat(refused.text()).contains("the certificate of carol was revoked");
+                assertThat(denied.status()).isEqualTo(403);
+                assertThat(denied.text()).contains("the certificate of carol was revoked");
             }
         }
     }
@@ -235,7 +235,7 @@ class HttpApiServerTest extends HttpServerFixture {
     }
 
     @Test
-    void saysThatThereIsNoSuchGroupForTheSocket() {
+    void failsToStartWithAnUnknownSocketGroup() {
         HttpApiServer.Socket socket =
                 new HttpApiServer.Socket(directory.resolve("other.sock"), Optional.of("no-such-group"));
         try (HttpApiServer other = new HttpApiServer(socket, Optional.empty(), HttpTimeouts.DEFAULT, List.of())) {
@@ -246,7 +246,7 @@ class HttpApiServerTest extends HttpServerFixture {
     }
 
     @Test
-    void replacesAStaleSocketAndRefusesALiveOne() throws IOException {
+    void replacesAStaleSocketButNotALiveOne() throws IOException {
         Path socket = directory.resolve("mure.sock");
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(socket))).isEqualTo("rw-rw----");
         try (HttpApiServer second =
@@ -257,7 +257,7 @@ class HttpApiServerTest extends HttpServerFixture {
                     .hasMessageContaining("another process serves");
         }
         assertThat(socket).exists();
-        door.close();
+        server.close();
         assertThat(socket).doesNotExist();
         Files.createFile(socket);
         try (HttpApiServer third =
@@ -265,14 +265,14 @@ class HttpApiServerTest extends HttpServerFixture {
                         HttpTimeouts.DEFAULT,
                         List.of(new HealthHandler(Optional::empty)))) {
             third.start();
-            try (RawHttp client = new RawHttp(unix())) {
+            try (RawHttp client = new RawHttp(unixAddress())) {
                 assertThat(client.get("/health/live").status()).isEqualTo(200);
             }
         }
     }
 
     @Test
-    void saysThatASocketPathIsTooLong() {
+    void failsToStartIfTheSocketPathIsTooLong() {
         try (HttpApiServer tooLong = new HttpApiServer(
                 new HttpApiServer.Socket(directory.resolve("d".repeat(120)), Optional.empty()), Optional.empty(),
                 HttpTimeouts.DEFAULT,

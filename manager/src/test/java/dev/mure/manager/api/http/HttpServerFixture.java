@@ -48,20 +48,20 @@ abstract class HttpServerFixture {
     static final TestOperator ADMIN = InMemoryManager.TRUST.operator("alice", OperatorRole.ADMIN);
     static final TestOperator READER = InMemoryManager.TRUST.operator("bob", OperatorRole.READ_ONLY);
 
-    static final int LONG = 8 << 20;
+    static final int LARGE_BODY_BYTES = 8 << 20;
 
     @TempDir
     Path directory;
 
     InMemoryManager manager;
-    private InProcessChannel calls;
-    HttpApiServer door;
-    Optional<String> trouble = Optional.empty();
-    private final HttpTimeouts timeout;
-    final CountDownLatch arrived = new CountDownLatch(1);
+    private InProcessChannel inProcessChannel;
+    HttpApiServer server;
+    Optional<String> notReadyReason = Optional.empty();
+    private final HttpTimeouts timeouts;
+    final CountDownLatch requestArrived = new CountDownLatch(1);
 
-    HttpServerFixture(HttpTimeouts timeout) {
-        this.timeout = timeout;
+    HttpServerFixture(HttpTimeouts timeouts) {
+        this.timeouts = timeouts;
     }
 
     HttpServerFixture() {
@@ -69,33 +69,33 @@ abstract class HttpServerFixture {
     }
 
     @BeforeEach
-    void open() throws IOException {
+    void setUp() throws IOException {
         manager = new InMemoryManager("m1", new FakeState(), Duration.ofSeconds(5));
         manager.initialise();
-        calls = new InProcessChannel(
+        inProcessChannel = new InProcessChannel(
                 List.of(ServerInterceptors.intercept(manager.services.getFirst(), AccessControl.callerFromHeader())));
-        HttpAuthentication callers =
+        HttpAuthentication authentication =
                 new HttpAuthentication(new AccessControl(manager.state, InstantSource.system(), System::nanoTime));
-        door = new HttpApiServer(new HttpApiServer.Socket(directory.resolve("mure.sock"), Optional.empty()),
+        server = new HttpApiServer(new HttpApiServer.Socket(directory.resolve("mure.sock"), Optional.empty()),
                 Optional.of(new HttpApiServer.Tcp(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                         new NodeTls(InMemoryManager.TRUST.credentials("m1", NodeRole.MANAGER)).serverContext())),
-                timeout, List.of(new Arrivals(), new ConnectBridge(calls, callers, timeout),
-                        new DockerApiHandler(calls, callers, new DockerApi(new Random(1)), timeout),
-                        new HealthHandler(() -> trouble)));
-        door.start();
+                timeouts, List.of(new ProbeHandler(), new ConnectBridge(inProcessChannel, authentication, timeouts),
+                        new DockerApiHandler(inProcessChannel, authentication, new DockerApi(new Random(1)), timeouts),
+                        new HealthHandler(() -> notReadyReason)));
+        server.start();
     }
 
     /**
      * Signals each request's arrival and leaves it to the next handler, except for {@code /long}, whose response is
      * larger than the socket buffers.
      */
-    private final class Arrivals extends Handler.Abstract {
+    private final class ProbeHandler extends Handler.Abstract {
         @Override
         public boolean handle(Request request, Response response, Callback callback) {
-            arrived.countDown();
+            requestArrived.countDown();
             if (Request.getPathInContext(request).equals("/long")) {
-                response.getHeaders().put("Content-Length", LONG);
-                response.write(true, ByteBuffer.allocate(LONG), callback);
+                response.getHeaders().put("Content-Length", LARGE_BODY_BYTES);
+                response.write(true, ByteBuffer.allocate(LARGE_BODY_BYTES), callback);
                 return true;
             }
             return false;
@@ -103,46 +103,46 @@ abstract class HttpServerFixture {
     }
 
     @AfterEach
-    void close() {
-        door.close();
-        calls.close();
+    void tearDown() {
+        server.close();
+        inProcessChannel.close();
         manager.close();
     }
 
-    SocketAddress unix() {
+    SocketAddress unixAddress() {
         return UnixDomainSocketAddress.of(directory.resolve("mure.sock"));
     }
 
-    InetSocketAddress tcp() {
-        return new InetSocketAddress(InetAddress.getLoopbackAddress(), door.tcpPort());
+    InetSocketAddress tcpAddress() {
+        return new InetSocketAddress(InetAddress.getLoopbackAddress(), server.tcpPort());
     }
 
-    RawHttp as(TestOperator operator) throws IOException {
-        return new RawHttp(tcp(), operator.jdk());
+    RawHttp connectAs(TestOperator operator) throws IOException {
+        return new RawHttp(tcpAddress(), operator.jdkSslContext());
     }
 
-    RawHttp.Whole send(String method, String path, String body) throws IOException {
-        try (RawHttp client = new RawHttp(unix())) {
+    RawHttp.FullResponse send(String method, String path, String body) throws IOException {
+        try (RawHttp client = new RawHttp(unixAddress())) {
             client.send(method, path, body.isEmpty() ? "" : "application/json", utf8(body));
-            RawHttp.Head head = client.head();
-            return new RawHttp.Whole(head.status(), head.headers(), client.body(head));
+            RawHttp.Head head = client.readHead();
+            return new RawHttp.FullResponse(head.status(), head.headers(), client.readBody(head));
         }
     }
 
     JsonElement get(String path) throws IOException {
-        RawHttp.Whole answer = send("GET", path, "");
-        assertThat(answer.status()).as(answer.text()).isEqualTo(200);
-        assertThat(answer.headers()).containsEntry("content-type", "application/json");
-        return JsonParser.parseString(answer.text());
+        RawHttp.FullResponse response = send("GET", path, "");
+        assertThat(response.status()).as(response.text()).isEqualTo(200);
+        assertThat(response.headers()).containsEntry("content-type", "application/json");
+        return JsonParser.parseString(response.text());
     }
 
-    String create(String name) throws IOException {
-        try (RawHttp client = new RawHttp(unix())) {
-            byte[] create =
+    String createService(String name) throws IOException {
+        try (RawHttp client = new RawHttp(unixAddress())) {
+            byte[] request =
                     CreateServiceRequest.newBuilder().setSpec(SpecSamples.redis(name, "redis:3.0.6")).build()
                             .toByteArray();
             return CreateServiceResponse
-                    .parseFrom(client.post("/mure.v1.Control/CreateService", "application/proto", create).body())
+                    .parseFrom(client.post("/mure.v1.Control/CreateService", "application/proto", request).body())
                     .getId();
         }
     }

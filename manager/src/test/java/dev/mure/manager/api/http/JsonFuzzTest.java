@@ -26,23 +26,23 @@ class JsonFuzzTest {
             UpdateServiceRequest.getDefaultInstance(), ListTasksRequest.getDefaultInstance());
 
     @Test
-    void json() throws IOException {
-        List<String> good =
+    void survivesMalformedJson() throws IOException {
+        List<String> seeds =
                 new ArrayList<>(List.of("{}", "{\"spec\":{\"name\":\"web\",\"update\":{\"delay\":\"1.5s\"}}}",
                         "{\"specVersion\":\"18446744073709551615\",\"ifRevision\":7}", "{\"specVersion\":1e3}",
                         JsonFormat.printer()
                                 .print(CreateServiceRequest.newBuilder()
                                         .setSpec(SpecSamples.redis("web", "redis:3.0.6")))));
         for (int i = 0; i < 5; i++) {
-            good.add(printed(new RandomMessages(Fuzz.random(i)).like(CreateServiceRequest.getDefaultInstance())));
+            seeds.add(toJson(new RandomMessages(Fuzz.random(i)).generate(CreateServiceRequest.getDefaultInstance())));
         }
         int[] run = {0};
-        Fuzz.allowing(IOException.class).fuzzStrings(good,
+        Fuzz.allowing(IOException.class).fuzzStrings(seeds,
                 text -> MessageCodec.JSON.parse(text.getBytes(StandardCharsets.UTF_8),
                         PROTOTYPES.get(run[0]++ % PROTOTYPES.size())));
     }
 
-    private static String printed(Message message) {
+    private static String toJson(Message message) {
         try {
             return JsonFormat.printer().print(message);
         } catch (IOException | IllegalArgumentException e) {
@@ -52,18 +52,18 @@ class JsonFuzzTest {
     }
 
     @Test
-    void protobuf() {
-        List<byte[]> good = new ArrayList<>();
+    void survivesMalformedProtobuf() {
+        List<byte[]> seeds = new ArrayList<>();
         for (Message prototype : PROTOTYPES) {
-            good.add(new RandomMessages(Fuzz.random(1)).like(prototype).toByteArray());
+            seeds.add(new RandomMessages(Fuzz.random(1)).generate(prototype).toByteArray());
         }
-        Fuzz.allowing(IOException.class).fuzzBytes(good,
+        Fuzz.allowing(IOException.class).fuzzBytes(seeds,
                 bytes -> MessageCodec.PROTO.parse(bytes, PROTOTYPES.getFirst()));
     }
 
     @Test
-    void envelopes() {
-        List<byte[]> good = List.of(StreamFrame.of(StreamFrame.MESSAGE, new byte[]{1, 2, 3}).array(), new byte[0]);
-        Fuzz.allowing(StatusException.class).fuzzBytes(good, RequestBody::unwrapSingleMessage);
+    void survivesMalformedEnvelopes() {
+        List<byte[]> seeds = List.of(StreamFrame.of(StreamFrame.MESSAGE, new byte[]{1, 2, 3}).array(), new byte[0]);
+        Fuzz.allowing(StatusException.class).fuzzBytes(seeds, RequestBody::unwrapSingleMessage);
     }
 }

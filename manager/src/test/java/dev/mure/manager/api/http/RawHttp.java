@@ -31,7 +31,7 @@ public final class RawHttp implements AutoCloseable {
     public record Head(int status, Map<String, String> headers) {}
 
     /** A complete response. */
-    public record Whole(int status, Map<String, String> headers, ByteString body) {
+    public record FullResponse(int status, Map<String, String> headers, ByteString body) {
         public String text() {
             return body.toStringUtf8();
         }
@@ -62,76 +62,76 @@ public final class RawHttp implements AutoCloseable {
         out = socket.getOutputStream();
     }
 
-    public Whole post(String path, String contentType, byte[] body, String... headers) throws IOException {
+    public FullResponse post(String path, String contentType, byte[] body, String... headers) throws IOException {
         send("POST", path, contentType, body, headers);
-        Head head = head();
-        return new Whole(head.status, head.headers, body(head));
+        Head head = readHead();
+        return new FullResponse(head.status, head.headers, readBody(head));
     }
 
-    public Whole get(String path, String... headers) throws IOException {
+    public FullResponse get(String path, String... headers) throws IOException {
         send("GET", path, "", new byte[0], headers);
-        Head head = head();
-        return new Whole(head.status, head.headers, body(head));
+        Head head = readHead();
+        return new FullResponse(head.status, head.headers, readBody(head));
     }
 
     /** Writes raw text, which need not be a complete request. */
-    void dribble(String text) throws IOException {
+    void writeRaw(String text) throws IOException {
         out.write(text.getBytes(StandardCharsets.ISO_8859_1));
         out.flush();
     }
 
     void send(String method, String path, String contentType, byte[] body, String... headers) throws IOException {
         StringBuilder text = new StringBuilder(method + ' ' + path + " HTTP/1.1\r\n");
-        boolean ownHost = false;
+        boolean hasHostHeader = false;
         for (String header : headers) {
-            ownHost |= header.startsWith("Host:");
+            hasHostHeader |= header.startsWith("Host:");
             text.append(header).append("\r\n");
         }
-        if (!ownHost) {
+        if (!hasHostHeader) {
             text.append("Host: localhost\r\n");
         }
         if (!contentType.isEmpty()) {
             text.append("Content-Type: ").append(contentType).append("\r\n");
         }
         text.append("Content-Length: ").append(body.length).append("\r\n\r\n");
-        ByteArrayOutputStream whole = new ByteArrayOutputStream();
-        whole.writeBytes(text.toString().getBytes(StandardCharsets.ISO_8859_1));
-        whole.writeBytes(body);
-        out.write(whole.toByteArray());
+        ByteArrayOutputStream request = new ByteArrayOutputStream();
+        request.writeBytes(text.toString().getBytes(StandardCharsets.ISO_8859_1));
+        request.writeBytes(body);
+        out.write(request.toByteArray());
         out.flush();
     }
 
-    Head head() throws IOException {
-        int status = Integer.parseInt(line().split(" ")[1]);
+    Head readHead() throws IOException {
+        int status = Integer.parseInt(readLine().split(" ")[1]);
         Map<String, String> headers = new LinkedHashMap<>();
-        for (String line = line(); !line.isEmpty(); line = line()) {
+        for (String line = readLine(); !line.isEmpty(); line = readLine()) {
             String[] parts = line.split(": ?", 2);
             headers.put(parts[0].toLowerCase(Locale.ROOT), parts[1]);
         }
         return new Head(status, headers);
     }
 
-    ByteString body(Head head) throws IOException {
+    ByteString readBody(Head head) throws IOException {
         return ByteString.copyFrom(
                 in.readNBytes(Integer.parseInt(head.headers.getOrDefault("content-length", "0"))));
     }
 
     /** Reads the next frame of a streamed body, which is either chunked or delimited by the end of the connection. */
-    Frame frame(ChunkedBody body) throws IOException {
+    Frame readFrame(ChunkedBody body) throws IOException {
         byte[] header = body.read(StreamFrame.HEADER_BYTES);
         int length = ByteBuffer.wrap(header, 1, 4).getInt();
         return new Frame(header[0], ByteString.copyFrom(body.read(length)));
     }
 
-    ChunkedBody chunked(Head head) {
+    ChunkedBody streamBody(Head head) {
         return new ChunkedBody("chunked".equals(head.headers.get("transfer-encoding")));
     }
 
     /** Reads a body whose length is not known in advance. */
     final class ChunkedBody {
         private final boolean chunked;
-        private int left;
-        private boolean begun;
+        private int remainingInChunk;
+        private boolean started;
 
         private ChunkedBody(boolean chunked) {
             this.chunked = chunked;
@@ -139,19 +139,19 @@ public final class RawHttp implements AutoCloseable {
 
         /** Returns true if the body ends cleanly after the bytes read so far. */
         boolean isAtEnd() throws IOException {
-            return chunked ? left == 0 && next() == 0 : in.read() < 0;
+            return chunked ? remainingInChunk == 0 && readChunkSize() == 0 : in.read() < 0;
         }
 
         /**
          * Reads the size of the next chunk. The previous chunk's trailing CRLF is read only now, because it may arrive
          * with the next chunk.
          */
-        private int next() throws IOException {
-            if (begun) {
-                line();
+        private int readChunkSize() throws IOException {
+            if (started) {
+                readLine();
             }
-            begun = true;
-            return Integer.parseInt(line(), 16);
+            started = true;
+            return Integer.parseInt(readLine(), 16);
         }
 
         byte[] read(int count) throws IOException {
@@ -160,21 +160,21 @@ public final class RawHttp implements AutoCloseable {
             }
             ByteArrayOutputStream bytes = new ByteArrayOutputStream();
             while (bytes.size() < count) {
-                if (left == 0) {
-                    left = next();
-                    if (left == 0) {
+                if (remainingInChunk == 0) {
+                    remainingInChunk = readChunkSize();
+                    if (remainingInChunk == 0) {
                         throw new IOException("the body ended");
                     }
                 }
-                byte[] part = in.readNBytes(Math.min(left, count - bytes.size()));
+                byte[] part = in.readNBytes(Math.min(remainingInChunk, count - bytes.size()));
                 bytes.writeBytes(part);
-                left -= part.length;
+                remainingInChunk -= part.length;
             }
             return bytes.toByteArray();
         }
     }
 
-    private String line() throws IOException {
+    private String readLine() throws IOException {
         ByteArrayOutputStream line = new ByteArrayOutputStream();
         for (int c = in.read(); c != '\n'; c = in.read()) {
             if (c < 0) {
@@ -186,7 +186,7 @@ public final class RawHttp implements AutoCloseable {
     }
 
     /** Returns true if the server closed the connection. */
-    boolean atEnd() throws IOException {
+    boolean isClosedByServer() throws IOException {
         return in.read() < 0;
     }
 

@@ -24,13 +24,13 @@ import org.junit.jupiter.api.Test;
  */
 class SlowClientsTest extends HttpServerFixture {
 
-    private static final Duration SOON = Duration.ofSeconds(20);
-    private static final Duration PAUSE = Duration.ofMillis(50);
-    private static final HttpTimeouts LITTLE = new HttpTimeouts(Duration.ofMillis(600), Duration.ofMillis(600),
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
+    private static final HttpTimeouts SHORT_TIMEOUTS = new HttpTimeouts(Duration.ofMillis(600), Duration.ofMillis(600),
             Duration.ofMillis(600), Duration.ofMillis(600), Duration.ofSeconds(60));
 
     SlowClientsTest() {
-        super(LITTLE);
+        super(SHORT_TIMEOUTS);
     }
 
     private SocketChannel connect() throws IOException {
@@ -45,8 +45,8 @@ class SlowClientsTest extends HttpServerFixture {
     }
 
     /** Sends a byte periodically until the server closes the connection. */
-    private static void assertCutWhileDribbling(SocketChannel channel) {
-        await().atMost(SOON).pollInterval(PAUSE).until(() -> {
+    private static void assertDisconnectedWhileTrickling(SocketChannel channel) {
+        await().atMost(TIMEOUT).pollInterval(POLL_INTERVAL).until(() -> {
             try {
                 send(channel, "x");
                 return false;
@@ -57,22 +57,22 @@ class SlowClientsTest extends HttpServerFixture {
     }
 
     @Test
-    void cutsAHeadThatDoesNotEnd() throws IOException {
+    void disconnectsOnIncompleteHeaders() throws IOException {
         try (SocketChannel channel = connect()) {
             send(channel, "POST /mure.v1.Control/GetCluster HTTP/1.1\r\nHost: x\r\nX: ");
-            assertCutWhileDribbling(channel);
+            assertDisconnectedWhileTrickling(channel);
         }
     }
 
     @Test
-    void cutsAHeadThatDoesNotEndAfterARequestThatDid() throws IOException {
+    void disconnectsOnIncompleteHeadersOfASecondRequest() throws IOException {
         try (RawHttp client = new RawHttp(UnixDomainSocketAddress.of(directory.resolve("mure.sock")))) {
             assertThat(client.post("/mure.v1.Control/GetCluster", "application/json",
                     "{}".getBytes(StandardCharsets.UTF_8)).status()).isEqualTo(200);
-            client.dribble("POST /mure.v1.Control/GetCluster HTTP/1.1\r\nHost: x\r\nX: ");
-            await().atMost(SOON).pollInterval(PAUSE).until(() -> {
+            client.writeRaw("POST /mure.v1.Control/GetCluster HTTP/1.1\r\nHost: x\r\nX: ");
+            await().atMost(TIMEOUT).pollInterval(POLL_INTERVAL).until(() -> {
                 try {
-                    client.dribble("x");
+                    client.writeRaw("x");
                     return false;
                 } catch (IOException e) {
                     return true;
@@ -82,27 +82,27 @@ class SlowClientsTest extends HttpServerFixture {
     }
 
     @Test
-    void leavesAConnectionAloneThatWaitsBetweenTwoRequests() throws IOException {
+    void keepsAnIdleConnectionOpenBetweenRequests() throws IOException {
         try (RawHttp client = new RawHttp(UnixDomainSocketAddress.of(directory.resolve("mure.sock")))) {
             byte[] body = "{}".getBytes(StandardCharsets.UTF_8);
             assertThat(client.post("/mure.v1.Control/GetCluster", "application/json", body).status()).isEqualTo(200);
-            long until = System.nanoTime() + LITTLE.head().multipliedBy(3).toNanos();
-            await().atMost(SOON).pollInterval(PAUSE).until(() -> System.nanoTime() > until);
+            long untilNanos = System.nanoTime() + SHORT_TIMEOUTS.head().multipliedBy(3).toNanos();
+            await().atMost(TIMEOUT).pollInterval(POLL_INTERVAL).until(() -> System.nanoTime() > untilNanos);
             assertThat(client.post("/mure.v1.Control/GetCluster", "application/json", body).status()).isEqualTo(200);
         }
     }
 
     @Test
-    void cutsABodyThatDoesNotEnd() throws IOException {
+    void disconnectsOnAnIncompleteBody() throws IOException {
         try (SocketChannel channel = connect()) {
             send(channel, String.join("\r\n", "POST /mure.v1.Control/GetCluster HTTP/1.1", "Host: x",
                     "Content-Type: application/json", "Content-Length: 1000000", "", ""));
-            assertCutWhileDribbling(channel);
+            assertDisconnectedWhileTrickling(channel);
         }
     }
 
     @Test
-    void cutsWhoDoesNotReadTheAnswer() throws IOException {
+    void disconnectsAClientThatDoesNotReadTheResponse() throws IOException {
         for (int i = 0; i < 8; i++) {
             Service.Builder large = Service.newBuilder().setId("web" + i).setName("web" + i);
             for (int label = 0; label < 200; label++) {
@@ -115,26 +115,26 @@ class SlowClientsTest extends HttpServerFixture {
                     "Content-Type: application/proto", "Content-Length: 0", "", ""));
             ByteBuffer head = ByteBuffer.allocate(32);
             assertThat(channel.read(head)).isPositive();
-            long until = System.nanoTime() + LITTLE.response().multipliedBy(3).toNanos();
-            await().atMost(SOON).pollInterval(PAUSE).until(() -> System.nanoTime() > until);
-            long rest = 0;
+            long untilNanos = System.nanoTime() + SHORT_TIMEOUTS.response().multipliedBy(3).toNanos();
+            await().atMost(TIMEOUT).pollInterval(POLL_INTERVAL).until(() -> System.nanoTime() > untilNanos);
+            long remainingBytes = 0;
             ByteBuffer buffer = ByteBuffer.allocate(1 << 16);
             for (int read = channel.read(buffer); read >= 0; read = channel.read(buffer.clear())) {
-                rest += read;
+                remainingBytes += read;
             }
             assertThat(new String(head.array(), StandardCharsets.US_ASCII)).startsWith("HTTP/1.1 200");
-            assertThat(rest).isLessThan(8 * 200 * 4_000);
+            assertThat(remainingBytes).isLessThan(8 * 200 * 4_000);
         }
     }
 
     @Test
-    void cutsWhoDoesNotShakeHands() throws IOException {
-        try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), door.tcpPort())) {
-            socket.setSoTimeout((int) SOON.toMillis());
+    void disconnectsOnAnIncompleteTlsHandshake() throws IOException {
+        try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), server.tcpPort())) {
+            socket.setSoTimeout((int) TIMEOUT.toMillis());
             OutputStream out = socket.getOutputStream();
             // The header of a 16 KiB TLS record.
             out.write(new byte[]{22, 3, 1, 0x3f, (byte) 0xff});
-            await().atMost(SOON).pollInterval(PAUSE).until(() -> {
+            await().atMost(TIMEOUT).pollInterval(POLL_INTERVAL).until(() -> {
                 try {
                     out.write(0);
                     return false;

@@ -31,7 +31,7 @@ class AgentReportTest {
     private final FakeState state = new FakeState();
 
     @Test
-    void makesAnUnknownNode() throws RejectedException {
+    void createsAnUnknownNode() throws RejectedException {
         decide(opened("n1", "one", "s1"));
         Node node = state.current().node("n1").orElseThrow();
         assertThat(node.getName()).isEqualTo("one");
@@ -40,7 +40,7 @@ class AgentReportTest {
     }
 
     @Test
-    void namesANodeAfterItsHostIfTheAgentDoesNot() throws RejectedException {
+    void defaultsTheNodeNameToTheHostname() throws RejectedException {
         decide(opened("n1", "", "s1"));
         assertThat(state.current().node("n1").orElseThrow().getName()).isEqualTo("host");
         decide(opened("n1", "one", "s2"));
@@ -50,7 +50,7 @@ class AgentReportTest {
     }
 
     @Test
-    void leavesWhatAUserSaidOfTheNodeAlone() throws RejectedException {
+    void preservesTheNodesAvailabilityAndLabels() throws RejectedException {
         decide(opened("n1", "one", "s1"));
         Label zone = Label.newBuilder().setKey("zone").setValue("a").build();
         state.apply(Mutation.newBuilder()
@@ -69,11 +69,11 @@ class AgentReportTest {
 
     @ParameterizedTest
     @EnumSource(names = {"TASK_STATE_PREPARING", "TASK_STATE_RUNNING", "TASK_STATE_FAILED"})
-    void changesNothingWhenRepeated(TaskState seen) throws RejectedException {
-        ReportRequest report = observed("n1", "s1", "t1", seen).toBuilder()
+    void isIdempotent(TaskState observedState) throws RejectedException {
+        ReportRequest report = observed("n1", "s1", "t1", observedState).toBuilder()
                 .mergeFrom(opened("n1", "one", "s1"))
                 .build();
-        task("t1", "n1");
+        createTask("t1", "n1");
         decide(report);
         long index = state.current().index();
         assertThat(decide(report)).isEmpty();
@@ -83,8 +83,8 @@ class AgentReportTest {
     }
 
     @Test
-    void countsWhatTheSameReportOpened() throws RejectedException {
-        task("t1", "n1");
+    void acceptsObservationsFromASessionOpenedInTheSameReport() throws RejectedException {
+        createTask("t1", "n1");
         decide(opened("n1", "one", "s1").toBuilder()
                 .mergeFrom(observed("n1", "s1", "t1", TaskState.TASK_STATE_RUNNING))
                 .build());
@@ -93,9 +93,9 @@ class AgentReportTest {
     }
 
     @Test
-    void leavesOutWhatDoesNotBelong() throws RejectedException {
-        task("t1", "n1");
-        task("t2", "n2");
+    void ignoresStaleAndMismatchedEntries() throws RejectedException {
+        createTask("t1", "n1");
+        createTask("t2", "n2");
         decide(opened("n1", "one", "s1"));
         assertThat(decide(observed("n1", "older", "t1", TaskState.TASK_STATE_RUNNING))).isEmpty();
         assertThat(decide(observed("n1", "s1", "t2", TaskState.TASK_STATE_RUNNING))).isEmpty();
@@ -108,8 +108,8 @@ class AgentReportTest {
     }
 
     @Test
-    void condemnsOnlyWhatIsUnknownToAll() throws RejectedException {
-        task("t1", "n1");
+    void condemnsOnlyTasksThatTheLeaderDoesNotKnowEither() throws RejectedException {
+        createTask("t1", "n1");
         ReportRequest.Builder report = opened("n1", "one", "s1").toBuilder();
         report.getOpenedBuilder(0).addUnknownTaskIds("t1").addUnknownTaskIds("t9");
         decide(report.build());
@@ -121,12 +121,12 @@ class AgentReportTest {
     }
 
     private List<Mutation> decide(ReportRequest report) throws RejectedException {
-        DecisionResult<ReportResponse> decided = new AgentReport(report).decide(state.current(), 1);
-        if (!decided.mutations().isEmpty()) {
-            state.apply(decided.mutations(), Optional.empty());
+        DecisionResult<ReportResponse> result = new AgentReport(report).decide(state.current(), 1);
+        if (!result.mutations().isEmpty()) {
+            state.apply(result.mutations(), Optional.empty());
         }
-        assertThat(decided.response().getIndex()).isEqualTo(state.current().index());
-        return decided.mutations();
+        assertThat(result.response().getIndex()).isEqualTo(state.current().index());
+        return result.mutations();
     }
 
     private static ReportRequest opened(String nodeId, String name, String sessionId) {
@@ -147,7 +147,7 @@ class AgentReportTest {
                 .build();
     }
 
-    private static ReportRequest observed(String nodeId, String sessionId, String taskId, TaskState seen) {
+    private static ReportRequest observed(String nodeId, String sessionId, String taskId, TaskState observedState) {
         return ReportRequest.newBuilder()
                 .setManagerId("m1")
                 .addObserved(NodeObservations.newBuilder()
@@ -155,11 +155,11 @@ class AgentReportTest {
                         .setSessionId(sessionId)
                         .addObservations(TaskObservation.newBuilder()
                                 .setTaskId(taskId)
-                                .setStatus(TaskStatus.newBuilder().setState(seen))))
+                                .setStatus(TaskStatus.newBuilder().setState(observedState))))
                 .build();
     }
 
-    private void task(String id, String nodeId) {
+    private void createTask(String id, String nodeId) {
         state.apply(Mutation.newBuilder().setCreateTask(Task.newBuilder().setId(id).setNodeId(nodeId)).build());
     }
 }

@@ -25,53 +25,53 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(20)
 class BlockingCallTest {
 
-    private final BlockingQueue<BlockingCall<AgentStreamMessage, TaskInput>> served = new LinkedBlockingQueue<>();
+    private final BlockingQueue<BlockingCall<AgentStreamMessage, TaskInput>> serverCalls = new LinkedBlockingQueue<>();
     private Server server;
     private ManagedChannel channel;
     private BlockingClientCall<AgentStreamMessage, TaskInput> client;
     private BlockingCall<AgentStreamMessage, TaskInput> call;
 
     @BeforeEach
-    void open() throws Exception {
+    void setUp() throws Exception {
         String name = InProcessServerBuilder.generateName();
         server = InProcessServerBuilder.forName(name).addService(new DispatchGrpc.DispatchImplBase() {
             @Override
             public StreamObserver<AgentStreamMessage> serveStream(StreamObserver<TaskInput> out) {
-                BlockingCall<AgentStreamMessage, TaskInput> taken = BlockingCall.bidirectional(out);
-                served.add(taken);
-                return taken;
+                BlockingCall<AgentStreamMessage, TaskInput> accepted = BlockingCall.bidirectional(out);
+                serverCalls.add(accepted);
+                return accepted;
             }
         }).build().start();
         channel = InProcessChannelBuilder.forName(name).build();
         client = DispatchGrpc.newBlockingV2Stub(channel).serveStream();
-        call = served.take();
+        call = serverCalls.take();
     }
 
     @AfterEach
-    void close() {
+    void tearDown() {
         channel.shutdownNow();
         server.shutdownNow();
     }
 
     /** Otherwise a thread would leak for each client that disconnects while its task produces no output. */
     @Test
-    void whoReadsHearsThatAnotherThreadHasEndedTheCall() {
-        CompletableFuture<Boolean> heard = new CompletableFuture<>();
+    void aReadReturnsWhenAnotherThreadFailsTheCall() {
+        CompletableFuture<Boolean> endOfStream = new CompletableFuture<>();
         Thread.ofVirtual().start(() -> {
             try {
-                heard.complete(call.read().isEmpty());
+                endOfStream.complete(call.read().isEmpty());
             } catch (StatusException | InterruptedException e) {
-                heard.completeExceptionally(e);
+                endOfStream.completeExceptionally(e);
             }
         });
         call.fail(Status.CANCELLED.asException());
-        assertThat(heard.join()).isTrue();
+        assertThat(endOfStream.join()).isTrue();
         assertThatExceptionOfType(StatusException.class)
                 .isThrownBy(() -> call.write(TaskInput.getDefaultInstance()));
     }
 
     @Test
-    void whoReadsHearsThatTheOtherEndHasGone() {
+    void aReadFailsWhenTheClientCancels() {
         client.cancel("gone", null);
         assertThatExceptionOfType(StatusException.class).isThrownBy(() -> call.read());
     }

@@ -21,87 +21,87 @@ class PeerHealthMonitorTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
     private final Set<String> dead = ConcurrentHashMap.newKeySet();
-    private final Set<String> answered = ConcurrentHashMap.newKeySet();
+    private final Set<String> probeResults = ConcurrentHashMap.newKeySet();
     private volatile Set<Voter> voters =
             Set.of(new Voter("a-1", "h1:1"), new Voter("b-1", "h2:1"), new Voter("c-1", "h3:1"));
     private volatile boolean healthy;
     private volatile Optional<String> leader = Optional.of("b-1");
-    private final PeerHealthMonitor pulse = new PeerHealthMonitor("a-1", () -> voters, () -> leader,
-            new StateFeed(System::nanoTime), (peer, timeout) -> answer(peer), known -> healthy = known);
+    private final PeerHealthMonitor monitor = new PeerHealthMonitor("a-1", () -> voters, () -> leader,
+            new StateFeed(System::nanoTime), (peer, timeout) -> probe(peer), leaderKnown -> healthy = leaderKnown);
 
     @AfterEach
     void stop() {
-        pulse.close();
+        monitor.close();
     }
 
     @Test
-    void twoOfThreeThatAreSilentAreNamedOnceNoLeaderIsKnown() {
-        pulse.start();
-        await().atMost(TIMEOUT).until(() -> answered.containsAll(Set.of("b-1", "c-1")));
-        Instant alive = Instant.now();
+    void reportsTwoOfThreeUnreachableOnceNoLeaderIsKnown() {
+        monitor.start();
+        await().atMost(TIMEOUT).until(() -> probeResults.containsAll(Set.of("b-1", "c-1")));
+        Instant aliveAt = Instant.now();
         assertThat(healthy).isTrue();
         dead.addAll(Set.of("b-1", "c-1"));
-        assertThat(pulse.lossReason()).as("while a leader is known").isEmpty();
-        assertThat(pulse.leaderlessSince()).isEmpty();
+        assertThat(monitor.lossReason()).as("while a leader is known").isEmpty();
+        assertThat(monitor.leaderlessSince()).isEmpty();
 
         leader = Optional.empty();
 
-        await().atMost(TIMEOUT).until(() -> pulse.lossReason().isPresent() && !healthy);
-        assertThat(pulse.lossReason().orElseThrow()).startsWith("2 of 3 managers are unreachable: b-1 (h2:1) since ")
+        await().atMost(TIMEOUT).until(() -> monitor.lossReason().isPresent() && !healthy);
+        assertThat(monitor.lossReason().orElseThrow()).startsWith("2 of 3 managers are unreachable: b-1 (h2:1) since ")
                 .contains("c-1 (h3:1) since ").contains("; more than half must be online");
-        assertThat(pulse.leaderlessSince()).hasValueSatisfying(since -> assertThat(since).isAfterOrEqualTo(alive));
+        assertThat(monitor.leaderlessSince()).hasValueSatisfying(since -> assertThat(since).isAfterOrEqualTo(aliveAt));
     }
 
     @Test
-    void nothingIsLostWhileAMajorityAnswers() {
+    void keepsTheQuorumWhileAMajorityResponds() {
         dead.add("b-1");
         leader = Optional.empty();
-        pulse.start();
-        await().atMost(TIMEOUT).until(() -> answered.containsAll(Set.of("c-1", "not b-1")));
-        assertThat(pulse.lossReason()).isEmpty();
+        monitor.start();
+        await().atMost(TIMEOUT).until(() -> probeResults.containsAll(Set.of("c-1", "not b-1")));
+        assertThat(monitor.lossReason()).isEmpty();
     }
 
     @Test
-    void nothingIsSaidOfManagersThatWereNotAskedYet() {
+    void reportsNoLossBeforeTheFirstProbe() {
         leader = Optional.empty();
-        assertThat(pulse.lossReason()).isEmpty();
+        assertThat(monitor.lossReason()).isEmpty();
     }
 
     @Test
-    void whoComesBackIsHeard() {
+    void regainsTheQuorumWhenAManagerRecovers() {
         dead.addAll(Set.of("b-1", "c-1"));
         leader = Optional.empty();
-        pulse.start();
-        await().atMost(TIMEOUT).until(() -> pulse.lossReason().isPresent());
+        monitor.start();
+        await().atMost(TIMEOUT).until(() -> monitor.lossReason().isPresent());
 
         dead.remove("c-1");
 
-        await().atMost(TIMEOUT).until(() -> pulse.lossReason().isEmpty());
+        await().atMost(TIMEOUT).until(() -> monitor.lossReason().isEmpty());
     }
 
     @Test
-    void whoJoinsHasTimeToOpenItsDoors() {
+    void aJoiningManagerHasAGracePeriodToStartListening() {
         dead.addAll(Set.of("c-1", "d-1"));
         leader = Optional.empty();
-        pulse.start();
-        await().atMost(TIMEOUT).until(() -> answered.containsAll(Set.of("b-1", "not c-1")));
+        monitor.start();
+        await().atMost(TIMEOUT).until(() -> probeResults.containsAll(Set.of("b-1", "not c-1")));
 
         voters = Set.of(new Voter("a-1", "h1:1"), new Voter("b-1", "h2:1"), new Voter("c-1", "h3:1"),
                 new Voter("d-1", "h4:1"));
 
         for (int round = 0; round < 2; round++) {
-            answered.remove("not d-1");
-            await().atMost(TIMEOUT).until(() -> answered.contains("not d-1"));
+            probeResults.remove("not d-1");
+            await().atMost(TIMEOUT).until(() -> probeResults.contains("not d-1"));
         }
-        assertThat(pulse.lossReason()).as("two of four would be too few").isEmpty();
+        assertThat(monitor.lossReason()).as("two of four would be too few").isEmpty();
     }
 
-    private long answer(String peer) throws IOException {
+    private long probe(String peer) throws IOException {
         if (dead.contains(peer)) {
-            answered.add("not " + peer);
+            probeResults.add("not " + peer);
             throw new IOException("dead");
         }
-        answered.add(peer);
+        probeResults.add(peer);
         return 1;
     }
 }

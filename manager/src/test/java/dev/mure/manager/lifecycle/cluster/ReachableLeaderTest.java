@@ -9,16 +9,16 @@ import org.junit.jupiter.api.Test;
 
 class ReachableLeaderTest {
 
-    private final FakeLeadership known = new FakeLeadership();
-    private final ReachableLeader reached = new ReachableLeader(known, new FakeQuorum());
+    private final FakeLeadership leadership = new FakeLeadership();
+    private final ReachableLeader reachable = new ReachableLeader(leadership, new FakeQuorum());
 
     @Test
-    void aLeaderThatIsHeardButDoesNotAnswerIsNone() {
-        known.leader = Optional.of("silent");
-        assertThat(reached.leaderId()).isEmpty();
-        known.leader = Optional.of("m1");
-        assertThat(reached.leaderId()).contains("m1");
-        known.leader = Optional.empty();
-        assertThat(reached.leaderId()).isEmpty();
+    void aKnownButUnreachableLeaderCountsAsNoLeader() {
+        leadership.leader = Optional.of("silent");
+        assertThat(reachable.leaderId()).isEmpty();
+        leadership.leader = Optional.of("m1");
+        assertThat(reachable.leaderId()).contains("m1");
+        leadership.leader = Optional.empty();
+        assertThat(reachable.leaderId()).isEmpty();
     }
 }

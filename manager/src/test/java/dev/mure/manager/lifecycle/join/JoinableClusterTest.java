@@ -35,17 +35,17 @@ class JoinableClusterTest {
 
     /** Simulates an upgrade in which the first new manager joins a leader of the previous version. */
     @Test
-    void aLeaderOfABuildWithoutDataKeysLetsItIn() throws Exception {
+    void joinsALeaderWhoseVersionHasNoDataKeys() throws Exception {
         TestTrust trust = new TestTrust(CLUSTER);
         BlockingQueue<AdmitManagerRequest> admitted = new LinkedBlockingQueue<>();
         Server leader = NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
                 .sslContext(GrpcTls.server(new NodeTls(trust.credentials("m1", NodeRole.MANAGER))))
                 .addService(new PeerGrpc.PeerImplBase() {
                     @Override
-                    public void admitManager(AdmitManagerRequest request, StreamObserver<AdmitManagerResponse> answer) {
+                    public void admitManager(AdmitManagerRequest request, StreamObserver<AdmitManagerResponse> responseObserver) {
                         admitted.add(request);
-                        answer.onNext(AdmitManagerResponse.getDefaultInstance());
-                        answer.onCompleted();
+                        responseObserver.onNext(AdmitManagerResponse.getDefaultInstance());
+                        responseObserver.onCompleted();
                     }
                 })
                 .build()

@@ -18,7 +18,7 @@ class ManagerCertificateTest {
     private final TestTrust trust = new TestTrust("0cluster00000000000000000");
 
     @Test
-    void aMemberNeedsAManagersCertificate(@TempDir Path dir) throws Exception {
+    void aMemberRequiresAManagerCertificate(@TempDir Path dir) throws Exception {
         DataDirectory directory = DataDirectory.open(dir);
         CredentialFile file = new CredentialFile(directory);
         assertThatThrownBy(() -> ManagerCertificate.require(directory)).isInstanceOf(StartupException.class)

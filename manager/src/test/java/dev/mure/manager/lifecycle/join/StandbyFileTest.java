@@ -19,21 +19,21 @@ class StandbyFileTest {
     @TempDir
     Path directory;
 
-    static Stream<Arguments> stored() {
+    static Stream<Arguments> storedFormats() {
         return Stream.of(Arguments.of("managers=a:1,[::1]:2\n", new Contents(List.of("a:1", "[::1]:2"), true)),
                 Arguments.of("managers=\n", new Contents(List.of(), true)),
                 Arguments.of("demoted=false\nmanagers=a:1\n", new Contents(List.of("a:1"), false)));
     }
 
     @ParameterizedTest
-    @MethodSource("stored")
-    void whatReleasedBuildsWroteIsReadAndWrittenAlike(String text, Contents note) throws IOException {
+    @MethodSource("storedFormats")
+    void readsAndWritesTheFormatOfReleasedVersions(String text, Contents contents) throws IOException {
         Path path = Files.writeString(directory.resolve("standby"), text);
         StandbyFile file = new StandbyFile(directory);
-        assertThat(file.read()).isEqualTo(note);
+        assertThat(file.read()).isEqualTo(contents);
 
         file.delete();
-        file.write(note);
+        file.write(contents);
 
         assertThat(Files.readString(path)).isEqualTo(text);
     }

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 class PostRecoveryTest {
 
     @Test
-    void theEpochRisesAndOnlyTheManagerThatIsLeftStaysOne() throws RejectedException {
+    void incrementsTheEpochAndKeepsOnlyTheSurvivingManager() throws RejectedException {
         ClusterState before = apply(ClusterState.empty(), List.of(
                 Mutation.newBuilder().setPutCluster(Cluster.newBuilder().setId("c").setEpoch(4)).build(),
                 node("left"), manager("left"),
@@ -36,7 +36,7 @@ class PostRecoveryTest {
     }
 
     @Test
-    void agentsOfAManagerThatMovedAreWaitedFor() throws RejectedException {
+    void waitsForTheAgentsOfAManagerWhoseAddressChanged() throws RejectedException {
         ClusterState before = apply(ClusterState.empty(), List.of(
                 Mutation.newBuilder().setPutCluster(Cluster.newBuilder().setId("c").setEpoch(4)).build(),
                 node("left"), manager("left"), node("agent"), session("agent", "left")));

@@ -28,56 +28,56 @@ class RestoredClusterTest {
     private static final Instant NOW = Instant.ofEpochSecond(1_800_000_000);
 
     @Test
-    void theStateStaysAndItsManagersGo() {
-        ClusterState saved = saved(4);
-        ClusterState restored = RestoredCluster.of(saved, FOUNDER, "host", NOW, Duration.ofSeconds(10));
+    void keepsTheStateButRemovesItsManagers() {
+        ClusterState backup = backupState(4);
+        ClusterState restored = RestoredCluster.of(backup, FOUNDER, "host", NOW, Duration.ofSeconds(10));
 
         assertThat(restored.nodes()).extracting(Node::getId).containsExactly("agent", "both", "new");
         assertThat(restored.nodes()).noneMatch(Node::hasManager);
-        assertThat(restored.node("agent")).isEqualTo(saved.node("agent"));
+        assertThat(restored.node("agent")).isEqualTo(backup.node("agent"));
         assertThat(restored.node("new").orElseThrow().getEnrolment().getKeyDigest().toByteArray())
                 .isEqualTo(FOUNDER.keyDigest());
-        assertThat(restored.services()).isEqualTo(saved.services());
-        assertThat(restored.clockMillis()).isEqualTo(saved.clockMillis());
+        assertThat(restored.services()).isEqualTo(backup.services());
+        assertThat(restored.clockMillis()).isEqualTo(backup.clockMillis());
         Cluster cluster = restored.cluster().orElseThrow();
-        assertThat(cluster.getTrust()).isEqualTo(saved.cluster().orElseThrow().getTrust());
-        assertThat(cluster.getAgentsAwaitedUntilClockMillis()).isEqualTo(saved.clockMillis() + 10_000);
+        assertThat(cluster.getTrust()).isEqualTo(backup.cluster().orElseThrow().getTrust());
+        assertThat(cluster.getAgentsAwaitedUntilClockMillis()).isEqualTo(backup.clockMillis() + 10_000);
     }
 
     /** Agents would not accept an epoch that they have already seen at a higher index. */
     @Test
-    void theEpochIsAboveWhateverCameAfterTheBackup() {
-        assertThat(epoch(saved(4), NOW)).isEqualTo(NOW.getEpochSecond());
-        assertThat(epoch(saved(4), NOW.plusSeconds(1))).isGreaterThan(epoch(saved(4), NOW));
-        assertThat(epoch(saved(NOW.getEpochSecond() + 7), NOW)).isEqualTo(NOW.getEpochSecond() + 8);
+    void theEpochExceedsAnyEpochReachedAfterTheBackup() {
+        assertThat(restoredEpoch(backupState(4), NOW)).isEqualTo(NOW.getEpochSecond());
+        assertThat(restoredEpoch(backupState(4), NOW.plusSeconds(1))).isGreaterThan(restoredEpoch(backupState(4), NOW));
+        assertThat(restoredEpoch(backupState(NOW.getEpochSecond() + 7), NOW)).isEqualTo(NOW.getEpochSecond() + 8);
     }
 
     /** The former data keys were lost with the former managers. */
     @Test
-    void itBeginsWithADataKeyOfItsOwnAndTheFormerUnlockKey() {
+    void startsWithANewDataKeyAndTheFormerUnlockKey() {
         ClusterEncryption before = ClusterEncryption.newBuilder().setDataKeyId(4).setSettledDataKeyId(3)
                 .setUnlockKey(ByteString.copyFromUtf8("unlock")).build();
-        ClusterState saved = Applier.applyAhead(saved(1), Transaction.newBuilder().setClockMillis(78_000)
+        ClusterState backup = Applier.applyAhead(backupState(1), Transaction.newBuilder().setClockMillis(78_000)
                 .addMutations(Mutation.newBuilder().setPutCluster(
-                        saved(1).cluster().orElseThrow().toBuilder().setEncryption(before)))
+                        backupState(1).cluster().orElseThrow().toBuilder().setEncryption(before)))
                 .build()).state();
 
-        Cluster cluster = RestoredCluster.of(saved, FOUNDER, "host", NOW, Duration.ZERO).cluster().orElseThrow();
+        Cluster cluster = RestoredCluster.of(backup, FOUNDER, "host", NOW, Duration.ZERO).cluster().orElseThrow();
 
         assertThat(cluster.getEncryption()).isEqualTo(before.toBuilder().setDataKeyId(5).setSettledDataKeyId(5)
-                .setDataKeySinceClockMillis(saved.clockMillis()).build());
+                .setDataKeySinceClockMillis(backup.clockMillis()).build());
     }
 
-    private static long epoch(ClusterState saved, Instant now) {
-        return RestoredCluster.of(saved, FOUNDER, "host", now, Duration.ZERO).cluster().orElseThrow().getEpoch();
+    private static long restoredEpoch(ClusterState backup, Instant now) {
+        return RestoredCluster.of(backup, FOUNDER, "host", now, Duration.ZERO).cluster().orElseThrow().getEpoch();
     }
 
-    private static ClusterState saved(long epoch) {
+    private static ClusterState backupState(long epoch) {
         return Applier.applyAhead(ClusterState.empty(), Transaction.newBuilder().setClockMillis(77_000)
                 .addAllMutations(List.of(
                         Mutation.newBuilder()
                                 .setPutCluster(Cluster.newBuilder().setId(InMemoryManager.CLUSTER_ID).setEpoch(epoch)
-                                        .setTrust(InMemoryManager.TRUST.inState()))
+                                        .setTrust(InMemoryManager.TRUST.toClusterTrust()))
                                 .build(),
                         node("gone"), manager("gone"),
                         node("both"), manager("both"), session("both", "both"),

@@ -25,13 +25,13 @@ class AdvertisedAddressTest {
         "docker0=INNER_BRIDGE:172.17.0.1, 127.0.0.1",
         "'', 127.0.0.1"
     })
-    void isTheOneThatOthersReach(String machine, String advertised) throws Exception {
-        assertThat(AdvertisedAddress.fromLinks(links(machine))).isEqualTo(advertised);
+    void selectsTheAddressThatOtherHostsCanReach(String interfaces, String expected) throws Exception {
+        assertThat(AdvertisedAddress.fromLinks(parseLinks(interfaces))).isEqualTo(expected);
     }
 
     @Test
-    void severalAreListedInOneLine() {
-        assertThatThrownBy(() -> AdvertisedAddress.fromLinks(links("eth1=HARDWARE:192.168.1.1 eth0=HARDWARE:10.0.0.1")))
+    void rejectsAnAmbiguousChoiceAndListsTheAddresses() {
+        assertThatThrownBy(() -> AdvertisedAddress.fromLinks(parseLinks("eth1=HARDWARE:192.168.1.1 eth0=HARDWARE:10.0.0.1")))
                 .isInstanceOf(UsageException.class)
                 .hasMessage(
                         "this machine has several addresses, 10.0.0.1 (eth0), 192.168.1.1 (eth1): add --advertise with"
@@ -39,17 +39,17 @@ class AdvertisedAddressTest {
     }
 
     @Test
-    void whoJoinsIsFoundWhereItTalksToTheOthers() {
+    void aJoiningManagerAdvertisesItsSourceAddressTowardsTheCluster() {
         assertThat(AdvertisedAddress.fromRouteTo(List.of("127.0.0.1:7370"))).contains("127.0.0.1");
         assertThat(AdvertisedAddress.fromRouteTo(List.of("no address", "127.0.0.1:7370"))).contains("127.0.0.1");
     }
 
-    private static List<NetworkLink> links(String machine) {
-        return Arrays.stream(machine.split(" ")).filter(link -> !link.isEmpty()).map(AdvertisedAddressTest::link)
+    private static List<NetworkLink> parseLinks(String interfaces) {
+        return Arrays.stream(interfaces.split(" ")).filter(link -> !link.isEmpty()).map(AdvertisedAddressTest::parseLink)
                 .toList();
     }
 
-    private static NetworkLink link(String text) {
+    private static NetworkLink parseLink(String text) {
         String[] nameAndRest = text.split("=", 2);
         String[] kindAndAddresses = nameAndRest[1].split(":", 2);
         return new NetworkLink(nameAndRest[0], Kind.valueOf(kindAndAddresses[0]),

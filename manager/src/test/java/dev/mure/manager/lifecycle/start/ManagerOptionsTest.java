@@ -19,14 +19,14 @@ class ManagerOptionsTest {
         "10.0.0.1, 10.0.0.1, 10.0.0.1",
         "0.0.0.0, 127.0.0.1, 0.0.0.0"
     })
-    void listensWhereOthersFindIt(String listen, String advertise, String bound) throws Exception {
+    void derivesTheBindAddressFromListenAndAdvertise(String listen, String advertise, String expectedBindHost) throws Exception {
         ManagerOptions options = options(Optional.ofNullable(listen), advertise);
         options.validate();
-        assertThat(options.bindHost()).isEqualTo(bound);
+        assertThat(options.bindHost()).isEqualTo(expectedBindHost);
     }
 
     @Test
-    void refusesToListenWhereNobodyFindsIt() {
+    void rejectsALoopbackListenerWithAnExternalAdvertisedAddress() {
         assertThatThrownBy(() -> options(Optional.of("127.0.0.1"), "10.0.0.1").validate())
                 .isInstanceOf(UsageException.class)
                 .hasMessageContaining("--advertise 10.0.0.1 can't be reached from outside while --listen 127.0.0.1");

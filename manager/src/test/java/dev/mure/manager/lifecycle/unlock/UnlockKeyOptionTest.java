@@ -22,23 +22,23 @@ class UnlockKeyOptionTest {
     Path directory;
 
     @Test
-    void readsFilesAsEditorsAndShellsSaveThem() throws IOException {
-        for (byte[] saved : new byte[][]{(key.format() + "\n").getBytes(StandardCharsets.UTF_8),
+    void readsUtf8AndUtf16WithByteOrderMarksAndLineEndings() throws IOException {
+        for (byte[] content : new byte[][]{(key.format() + "\n").getBytes(StandardCharsets.UTF_8),
             ("\uFEFF" + key.format() + "\r\n").getBytes(StandardCharsets.UTF_8),
             ("\uFEFF" + key.format() + "\r\n").getBytes(StandardCharsets.UTF_16LE)}) {
-            assertThat(in(saved)).contains(key);
+            assertThat(readKeyFrom(content)).contains(key);
         }
     }
 
     @Test
-    void saysWhyAFileIsNoTextWithoutRepeatingIt() {
-        assertThatThrownBy(() -> in(key.format().getBytes(StandardCharsets.UTF_16LE)))
+    void rejectsANonTextFileWithoutEchoingTheKey() {
+        assertThatThrownBy(() -> readKeyFrom(key.format().getBytes(StandardCharsets.UTF_16LE)))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageStartingWith("--unlock-key-file " + directory.resolve("key") + ": line 1 has a NUL byte")
                 .hasMessageNotContaining(key.format());
     }
 
-    private Optional<UnlockKey> in(byte[] saved) throws IOException {
-        return UnlockKeyOption.find(Optional.of(Files.write(directory.resolve("key"), saved)), Map.of());
+    private Optional<UnlockKey> readKeyFrom(byte[] content) throws IOException {
+        return UnlockKeyOption.find(Optional.of(Files.write(directory.resolve("key"), content)), Map.of());
     }
 }

@@ -20,7 +20,7 @@ class ClosedPortsTest {
 
     private final Scenario scenario = Scenario.nodes(3).create("v1", 0).publish(8080).settle();
 
-    private void describe(String node, String address, ClosedPort... closed) {
+    private void reportClosedPorts(String node, String address, ClosedPort... closed) {
         scenario.commit(Mutation.newBuilder()
                 .setOpenSession(OpenSession.newBuilder()
                         .setNodeId(node)
@@ -30,45 +30,45 @@ class ClosedPortsTest {
                                 .addAllClosedPorts(List.of(closed)))));
     }
 
-    private String words() {
+    private String message() {
         ClusterState state = scenario.state();
         return ClosedPorts.describe(state, state.services().iterator().next());
     }
 
     @Test
-    void ofSeveralAgentsOnOneMachineTheFirstAnswersForAll() {
-        describe("n1", "10.0.0.1:7001");
-        describe("n2", "10.0.0.1:7002", CLOSED);
-        describe("n3", "10.0.0.3:7001");
-        assertThat(words()).isEmpty();
+    void theFirstAgentOnAHostServesThePortForAllAgentsOnIt() {
+        reportClosedPorts("n1", "10.0.0.1:7001");
+        reportClosedPorts("n2", "10.0.0.1:7002", CLOSED);
+        reportClosedPorts("n3", "10.0.0.3:7001");
+        assertThat(message()).isEmpty();
 
-        describe("n1", "10.0.0.1:7001", CLOSED);
-        assertThat(words()).isEqualTo("port 8080 does not answer on n1, n2: java (process 4711) has it");
+        reportClosedPorts("n1", "10.0.0.1:7001", CLOSED);
+        assertThat(message()).isEqualTo("port 8080 does not answer on n1, n2: java (process 4711) has it");
     }
 
     @Test
-    void aUdpPortIsClosedWhereNoAgentOfTheMachineHasAnAddress() {
-        describe("n1", "10.0.0.1:7001", CLOSED.toBuilder().addAddresses("10.0.0.1").build());
-        describe("n2", "10.0.0.1:7002", CLOSED.toBuilder().addAddresses("127.0.0.1").build());
-        assertThat(words()).isEmpty();
+    void aPortIsClosedAtAnAddressThatNoAgentOfTheHostServes() {
+        reportClosedPorts("n1", "10.0.0.1:7001", CLOSED.toBuilder().addAddresses("10.0.0.1").build());
+        reportClosedPorts("n2", "10.0.0.1:7002", CLOSED.toBuilder().addAddresses("127.0.0.1").build());
+        assertThat(message()).isEmpty();
 
-        describe("n2", "10.0.0.1:7002", CLOSED);
-        assertThat(words()).isEqualTo("port 8080 does not answer on n1, n2: java (process 4711) has it at 10.0.0.1");
+        reportClosedPorts("n2", "10.0.0.1:7002", CLOSED);
+        assertThat(message()).isEqualTo("port 8080 does not answer on n1, n2: java (process 4711) has it at 10.0.0.1");
     }
 
     @Test
-    void aPortIsClosedIfNoNodeHasItsAddress() {
+    void aPortIsClosedIfNoNodeHasItsBindAddress() {
         var service = scenario.service().toBuilder();
         service.getEndpointBuilder().getPortsBuilder(0).setOnlyAt("10.9.9.9");
         scenario.commit(Mutation.newBuilder().setPutService(service));
         for (String node : List.of("n1", "n2", "n3")) {
-            assertThat(words()).as("%s may have it", node).isEmpty();
+            assertThat(message()).as("%s may have it", node).isEmpty();
             scenario.commit(Mutation.newBuilder().setOpenSession(OpenSession.newBuilder().setNodeId(node)
                     .setSessionId(node + "'").setManagerId("m1")
                     .setDescription(NodeDescription.newBuilder().addMissingPortAddresses("10.9.9.9"))));
         }
 
-        assertThat(words()).isEqualTo("port 8080 does not answer: it is bound to 10.9.9.9, which no ready node has");
+        assertThat(message()).isEqualTo("port 8080 does not answer: it is bound to 10.9.9.9, which no ready node has");
         assertThat(new PortAdvice(scenario.state())
                 .forClosed(scenario.service(), ClosedPorts.of(scenario.state(), scenario.service()).getFirst())
                 .command()).endsWith("--publish-add published=8080,target=80,protocol=tcp,only-at=ADDRESS web");

@@ -60,7 +60,7 @@ class RolloutViewsTest {
     // ---- counts
 
     @Test
-    void countsWhatIsDoneInWorkAndFailed() {
+    void countsDoneInProgressAndFailedSlots() {
         running(1, NEW).slot(1, slot -> slot.setStartedClockMillis(1).setSettledClockMillis(2).setGood(true));
         running(2, NEW).slot(2, slot -> slot.setStartedClockMillis(3));
         running(3, OLD).slot(3, slot -> slot.setFailedTaskId("x"));
@@ -74,13 +74,13 @@ class RolloutViewsTest {
     }
 
     @Test
-    void aSlotThatCameUpAfterItsFailureIsDone() {
+    void aSlotThatRecoveredAfterAFailureCountsAsDone() {
         policy.setMinHealthy(Durations.fromSeconds(10));
         for (int slot = 1; slot <= 2; slot++) {
             int number = slot;
             task(slot, NEW, TaskState.TASK_STATE_RUNNING,
                     task -> task.getStatusBuilder().setRunningClockMillis(NOW - number * 6_000L));
-            slot(slot, known -> known.setStartedClockMillis(1).setSettledClockMillis(2).setFailedTaskId("t"));
+            slot(slot, entry -> entry.setStartedClockMillis(1).setSettledClockMillis(2).setFailedTaskId("t"));
         }
         RolloutView view = view();
         assertThat(view.getDone()).isEqualTo(1);
@@ -92,37 +92,37 @@ class RolloutViewsTest {
 
     @Test
     void waitsForANode() {
-        running(1, OLD).begun(1).task(1, NEW, TaskState.TASK_STATE_PENDING,
+        running(1, OLD).started(1).task(1, NEW, TaskState.TASK_STATE_PENDING,
                 task -> task.clearNodeId().getStatusBuilder().setError("no suitable node (2 nodes not available)"));
-        assertThat(waiting()).containsExactly("web.1 waits for a node: no suitable node (2 nodes not available)");
+        assertThat(waitReasons()).containsExactly("web.1 waits for a node: no suitable node (2 nodes not available)");
     }
 
     @Test
-    void isPrepared() {
-        running(1, OLD).begun(1).task(1, NEW, TaskState.TASK_STATE_PREPARING, task -> {});
-        assertThat(waiting()).containsExactly("web.1 is being prepared on alpha");
+    void waitsForPreparation() {
+        running(1, OLD).started(1).task(1, NEW, TaskState.TASK_STATE_PREPARING, task -> {});
+        assertThat(waitReasons()).containsExactly("web.1 is being prepared on alpha");
     }
 
     @Test
-    void waitsForItsTurnToStopTheOldTask() {
-        running(1, OLD).begun(1).task(1, NEW, TaskState.TASK_STATE_READY, task -> {});
-        assertThat(waiting()).containsExactly(
+    void waitsUntilTheOldTaskMayBeStopped() {
+        running(1, OLD).started(1).task(1, NEW, TaskState.TASK_STATE_READY, task -> {});
+        assertThat(waitReasons()).containsExactly(
                 "web.1 is prepared on alpha, waits until the old task on alpha may be stopped");
     }
 
     @Test
-    void startsBesideTheOldTask() {
-        running(1, OLD).begun(1).task(1, NEW, TaskState.TASK_STATE_READY,
+    void startsAlongsideTheOldTask() {
+        running(1, OLD).started(1).task(1, NEW, TaskState.TASK_STATE_READY,
                 task -> task.getDesiredBuilder().setState(TaskState.TASK_STATE_RUNNING));
-        assertThat(waiting()).containsExactly("web.1 is prepared on alpha, about to start");
+        assertThat(waitReasons()).containsExactly("web.1 is prepared on alpha, about to start");
     }
 
     @Test
-    void waitsForTheEndOfTheOldTask() {
+    void waitsForTheOldTaskToExit() {
         task(1, OLD, TaskState.TASK_STATE_RUNNING,
                 task -> task.getDesiredBuilder().setState(TaskState.TASK_STATE_SHUTDOWN));
-        begun(1).task(1, NEW, TaskState.TASK_STATE_READY, task -> {});
-        assertThat(waiting()).containsExactly(
+        started(1).task(1, NEW, TaskState.TASK_STATE_READY, task -> {});
+        assertThat(waitReasons()).containsExactly(
                 "web.1 is prepared on alpha, waits for the end of the old task on alpha");
     }
 
@@ -132,34 +132,34 @@ class RolloutViewsTest {
                 .getDesiredBuilder().setState(TaskState.TASK_STATE_SHUTDOWN));
         mutations.add(Mutation.newBuilder().setPutCluster(Cluster.newBuilder()
                 .setSettledRoutes(SettledRoutes.newBuilder().setIndex(6).addAwaitedNodeIds("n1"))).build());
-        begun(1).task(1, NEW, TaskState.TASK_STATE_READY, task -> {});
-        assertThat(waiting()).containsExactly("web.1 is prepared on alpha, waits for the end of the old task on alpha,"
+        started(1).task(1, NEW, TaskState.TASK_STATE_READY, task -> {});
+        assertThat(waitReasons()).containsExactly("web.1 is prepared on alpha, waits for the end of the old task on alpha,"
                 + " which stops when alpha sends it no more connections");
     }
 
     @Test
     void waitsForItsHealthCheck() {
-        begun(1).task(1, NEW, TaskState.TASK_STATE_STARTING, task -> {});
-        assertThat(waiting()).containsExactly("web.1 is starting on alpha");
+        started(1).task(1, NEW, TaskState.TASK_STATE_STARTING, task -> {});
+        assertThat(waitReasons()).containsExactly("web.1 is starting on alpha");
         spec = task -> {
             task.getContainerBuilder().getHealthBuilder().addTest("CMD-SHELL").addTest("true");
             return task;
         };
-        assertThat(waiting()).containsExactly("web.1 waits for its health check on alpha");
+        assertThat(waitReasons()).containsExactly("web.1 waits for its health check on alpha");
     }
 
     @Test
-    void waitsForMinHealthyAndSaysWhenTheDeadlineIsNear() {
+    void waitsForMinHealthyAndShowsAnApproachingDeadline() {
         policy.setMinHealthy(Durations.fromSeconds(10));
         task(1, NEW, TaskState.TASK_STATE_RUNNING,
                 task -> task.getStatusBuilder().setRunningClockMillis(NOW - 2_000));
         slot(1, slot -> slot.setStartedClockMillis(1).setDeadlineClockMillis(NOW + 42_000));
-        assertThat(waiting())
+        assertThat(waitReasons())
                 .containsExactly("web.1 runs on alpha, min-healthy: 8s left (start-deadline: 42s left)");
     }
 
     @Test
-    void triesAgain() {
+    void showsAPendingRetry() {
         running(1, OLD).slot(1, slot -> slot.setStartedClockMillis(1)
                 .setSettledClockMillis(2)
                 .setFailedTaskId("t1-failed")
@@ -168,22 +168,22 @@ class RolloutViewsTest {
             task.setId("t1-failed").getDesiredBuilder().setState(TaskState.TASK_STATE_SHUTDOWN);
             task.getStatusBuilder().setError("No such image: redis:4");
         });
-        assertThat(waiting()).contains("web.1 failed (No such image: redis:4); tried again in 3s");
+        assertThat(waitReasons()).contains("web.1 failed (No such image: redis:4); tried again in 3s");
     }
 
     @Test
-    void isInACrashLoop() {
+    void showsACrashLoop() {
         task(1, NEW, TaskState.TASK_STATE_READY, task -> task.setRestart(
                 Restart.newBuilder().setInARow(4).setNotBeforeClockMillis(NOW + 35_000)));
-        assertThat(waiting()).containsExactly("web.1 crash loop: 4 restarts in a row, next in 35s (its exit reason is no longer"
+        assertThat(waitReasons()).containsExactly("web.1 crash loop: 4 restarts in a row, next in 35s (its exit reason is no longer"
                 + " known: the task history limit is 1)");
     }
 
     @Test
     void namesTheSlotOfAGlobalServiceByItsNode() {
         service.getGlobalBuilder();
-        begun(1).task(1, NEW, TaskState.TASK_STATE_STARTING, task -> task.setOnlyNodeId("n1"));
-        assertThat(waiting()).containsExactly("web.alpha is starting on alpha");
+        started(1).task(1, NEW, TaskState.TASK_STATE_STARTING, task -> task.setOnlyNodeId("n1"));
+        assertThat(waitReasons()).containsExactly("web.alpha is starting on alpha");
     }
 
     // ---- wait reasons of the rollout
@@ -193,21 +193,21 @@ class RolloutViewsTest {
         policy.setDelay(Durations.fromSeconds(10));
         running(1, NEW).slot(1, slot -> slot.setStartedClockMillis(1).setSettledClockMillis(NOW - 2_000).setGood(true));
         running(2, OLD);
-        assertThat(waiting()).containsExactly("delay: 8s left until the next slot");
+        assertThat(waitReasons()).containsExactly("delay: 8s left until the next slot");
         assertThat(view(rollout -> rollout.setCanaryUntilClockMillis(NOW + 30_000)).getWaitingForList())
                 .containsExactly("canary: promoted in 30s if all its tasks stay healthy");
     }
 
     @Test
-    void waitsForSlotsThatAreOutOfService() {
+    void waitsForUnavailableSlots() {
         service.setMaxUnavailable(Share.newBuilder().setCount(1));
         running(1, OLD);
         task(2, OLD, TaskState.TASK_STATE_STARTING, task -> {});
-        assertThat(waiting()).containsExactly("max-unavailable: too many slots are out of service to begin another");
+        assertThat(waitReasons()).containsExactly("max-unavailable: too many slots are out of service to begin another");
     }
 
     @Test
-    void watchesWhenAllIsDone() {
+    void monitorsAfterAllSlotsAreDone() {
         running(1, NEW).slot(1, slot -> slot.setStartedClockMillis(1).setSettledClockMillis(NOW).setGood(true));
         RolloutView view = view(rollout -> rollout.setWatchUntilClockMillis(NOW + 4_200));
         assertThat(view.getWaitingForList()).containsExactly("monitor: 5s left");
@@ -215,53 +215,53 @@ class RolloutViewsTest {
     }
 
     @Test
-    void saysWhenTheProgressDeadlineIsNear() {
-        begun(1).task(1, NEW, TaskState.TASK_STATE_STARTING, task -> {});
+    void showsAnApproachingProgressDeadline() {
+        started(1).task(1, NEW, TaskState.TASK_STATE_STARTING, task -> {});
         assertThat(view(rollout -> rollout.setProgressDeadlineClockMillis(NOW + 20_000)).getWaitingForList())
                 .containsExactly("web.1 is starting on alpha", "progress-deadline: 20s left for a slot to become healthy");
     }
 
     @Test
-    void saysWhyItIsPaused() {
+    void showsThePauseReason() {
         RolloutFailure failure = RolloutFailure.newBuilder()
                 .setSlot(2)
                 .setNodeName("alpha")
                 .setError("task: non-zero exit (1)")
                 .build();
-        assertThat(paused(PauseCause.PAUSE_CAUSE_FAILURE, rollout -> rollout.setFailure(failure))).isEqualTo(
+        assertThat(pauseMessage(PauseCause.PAUSE_CAUSE_FAILURE, rollout -> rollout.setFailure(failure))).isEqualTo(
                 "paused: web.2 failed on node alpha: task: non-zero exit (1): update to a fixed image, resume or"
                 + " roll back");
-        assertThat(paused(PauseCause.PAUSE_CAUSE_FAILURE,
+        assertThat(pauseMessage(PauseCause.PAUSE_CAUSE_FAILURE,
                 rollout -> rollout.setFailure(RolloutFailure.newBuilder().setSlot(1))))
                 .isEqualTo("paused: web.1 failed: update to a fixed image, resume or roll back");
-        assertThat(paused(PauseCause.PAUSE_CAUSE_NO_PROGRESS, rollout -> rollout.setFailure(failure)))
+        assertThat(pauseMessage(PauseCause.PAUSE_CAUSE_NO_PROGRESS, rollout -> rollout.setFailure(failure)))
                 .isEqualTo("paused: no slot got good within the progress deadline of 10m0s (last: web.2 failed on"
                 + " node alpha: task: non-zero exit (1)): update to a fixed image, resume or roll back");
-        assertThat(paused(PauseCause.PAUSE_CAUSE_REQUEST, rollout -> rollout))
+        assertThat(pauseMessage(PauseCause.PAUSE_CAUSE_REQUEST, rollout -> rollout))
                 .isEqualTo("paused by request: resume to continue");
-        assertThat(paused(PauseCause.PAUSE_CAUSE_CANARY, rollout -> rollout))
+        assertThat(pauseMessage(PauseCause.PAUSE_CAUSE_CANARY, rollout -> rollout))
                 .isEqualTo("canary: the first slots are done: promote or resume to continue");
-        assertThat(paused(PauseCause.PAUSE_CAUSE_CANARY, rollout -> rollout.setCanaryUntilClockMillis(NOW + 8_000)))
+        assertThat(pauseMessage(PauseCause.PAUSE_CAUSE_CANARY, rollout -> rollout.setCanaryUntilClockMillis(NOW + 8_000)))
                 .isEqualTo("canary: promoted in 8s if all its tasks stay healthy");
-        assertThat(paused(PauseCause.PAUSE_CAUSE_STAGE,
+        assertThat(pauseMessage(PauseCause.PAUSE_CAUSE_STAGE,
                 rollout -> rollout.addSlots(SlotProgress.newBuilder().setSlot(1).setGood(true))))
                 .isEqualTo("stage: 1 slots are done: resume to continue to the next stage, or promote to finish");
-        assertThat(paused(PauseCause.PAUSE_CAUSE_STEP, rollout -> rollout))
+        assertThat(pauseMessage(PauseCause.PAUSE_CAUSE_STEP, rollout -> rollout))
                 .isEqualTo("step: the requested slots are done: step again or resume to continue");
     }
 
-    private String paused(PauseCause cause, UnaryOperator<Rollout.Builder> change) {
+    private String pauseMessage(PauseCause cause, UnaryOperator<Rollout.Builder> change) {
         return view(rollout -> change.apply(rollout)
                 .setState(RolloutState.ROLLOUT_STATE_PAUSED)
                 .setPauseCause(cause)).getWaitingFor(0);
     }
 
     @Test
-    void endsALongListWithANumber() {
+    void truncatesALongListWithACount() {
         for (int slot = 1; slot <= 25; slot++) {
-            begun(slot).task(slot, NEW, TaskState.TASK_STATE_STARTING, task -> {});
+            started(slot).task(slot, NEW, TaskState.TASK_STATE_STARTING, task -> {});
         }
-        assertThat(waiting()).hasSize(21).endsWith("and 5 more");
+        assertThat(waitReasons()).hasSize(21).endsWith("and 5 more");
     }
 
     // ---- estimate
@@ -281,20 +281,20 @@ class RolloutViewsTest {
     }
 
     @Test
-    void saysNothingWhileASlotFindsNoNode() {
-        running(1, OLD).begun(1).task(1, NEW, TaskState.TASK_STATE_PENDING, Task.Builder::clearNodeId);
+    void hasNoEstimateWhileASlotIsUnschedulable() {
+        running(1, OLD).started(1).task(1, NEW, TaskState.TASK_STATE_PENDING, Task.Builder::clearNodeId);
         assertThat(view().hasEstimate()).isFalse();
     }
 
     @Test
-    void estimatesFromWhatTasksTookLately() {
+    void estimatesFromRecentStartTimes() {
         policy.setParallelism(Share.newBuilder().setCount(2));
         running(1, OLD).running(2, OLD).running(3, OLD);
         assertThat(Durations.toMillis(view().getEstimate())).isEqualTo(5_000);
     }
 
     @Test
-    void saysNothingWhereSomebodyHasToSpeakFirst() {
+    void hasNoEstimateIfAManualActionIsRequired() {
         running(1, OLD).running(2, OLD).running(3, OLD);
         policy.setCanary(Share.newBuilder().setCount(1));
         assertThat(view().hasEstimate()).isFalse();
@@ -310,8 +310,8 @@ class RolloutViewsTest {
 
     // ---- helpers
 
-    private RolloutViewsTest begun(int slot) {
-        return slot(slot, known -> known.setStartedClockMillis(1));
+    private RolloutViewsTest started(int slot) {
+        return slot(slot, entry -> entry.setStartedClockMillis(1));
     }
 
     private RolloutViewsTest slot(int number, UnaryOperator<SlotProgress.Builder> change) {
@@ -325,9 +325,9 @@ class RolloutViewsTest {
     }
 
     /** Adds a task. Its desired state is READY until it is observed past READY, and RUNNING after that. */
-    private RolloutViewsTest task(int slot, int revision, TaskState seen,
+    private RolloutViewsTest task(int slot, int revision, TaskState observed,
             Consumer<Task.Builder> change) {
-        TaskState desired = seen.getNumber() <= TaskState.TASK_STATE_READY_VALUE
+        TaskState desired = observed.getNumber() <= TaskState.TASK_STATE_READY_VALUE
                 ? TaskState.TASK_STATE_READY
                 : TaskState.TASK_STATE_RUNNING;
         Task.Builder task = Task.newBuilder()
@@ -337,13 +337,13 @@ class RolloutViewsTest {
                 .setRevision(revision)
                 .setNodeId("n1")
                 .setDesired(DesiredState.newBuilder().setState(desired))
-                .setStatus(TaskStatus.newBuilder().setState(seen));
+                .setStatus(TaskStatus.newBuilder().setState(observed));
         change.accept(task);
         mutations.add(Mutation.newBuilder().setCreateTask(task).build());
         return this;
     }
 
-    private List<String> waiting() {
+    private List<String> waitReasons() {
         return view().getWaitingForList();
     }
 

@@ -19,7 +19,7 @@ class TaskProblemTest {
 
     private static final TaskState FAILED = TaskState.TASK_STATE_FAILED;
 
-    private static String ofNewest(Scenario web) {
+    private static String problemOfNewestTask(Scenario web) {
         Task newest = web.state().tasksOfSlot("web", 1).getLast();
         return new TaskProblem(web.state()).describe(newest);
     }
@@ -29,28 +29,28 @@ class TaskProblemTest {
     }
 
     @Test
-    void theReasonOfAFailureIsKnownFromTheFirstRestartOn() {
+    void reportsTheFailureReasonFromTheFirstRestart() {
         Scenario web = Scenario.nodes(1).create("web", 1).fail(1, TaskState.TASK_STATE_REJECTED,
                 FailureKind.FAILURE_KIND_IMAGE);
-        assertThat(ofNewest(web)).isEqualTo("FAILURE_KIND_IMAGE");
+        assertThat(problemOfNewestTask(web)).isEqualTo("FAILURE_KIND_IMAGE");
         assertThat(view(web).getTrouble()).isEqualTo("web.1: FAILURE_KIND_IMAGE");
         web.settleFor(6_000);
         assertThat(view(web).getTrouble()).isEmpty();
     }
 
     @Test
-    void whereTheAttemptsAreUsedUpItSaysSo() {
+    void reportsExhaustedRestartAttempts() {
         Scenario web = Scenario.nodes(1)
                 .create("web", 1, restart -> restart.setMaxAttempts(1).setWindow(Durations.fromSeconds(30)))
                 .fail(1, FAILED, FailureKind.FAILURE_KIND_APPLICATION);
-        web.pass(5_000).fail(1, FAILED, FailureKind.FAILURE_KIND_APPLICATION);
+        web.advance(5_000).fail(1, FAILED, FailureKind.FAILURE_KIND_APPLICATION);
         assertThat(view(web).getTrouble()).isEqualTo("web.1: FAILURE_KIND_APPLICATION; not started again:"
                 + " restart-max-attempts 1 is used up within 30s");
     }
 
     /** The first slot occupies the lane; the newest revision's restart policy applies to all revisions. */
     @Test
-    void whatAnEarlierRestartPolicyGaveUpSaysSo() {
+    void reportsThatAnEarlierRestartPolicyGaveUp() {
         Scenario web = Scenario.nodes(1)
                 .create("crash", 2, restart -> restart.setMaxAttempts(1).setDelay(Durations.fromSeconds(1)))
                 .settleFor(20_000);
@@ -60,7 +60,7 @@ class TaskProblemTest {
     }
 
     @Test
-    void whatWentWithItsNodeAndIsNotStartedAgainSaysSo() {
+    void reportsATaskLostWithItsNodeAndNotRestarted() {
         Scenario job = Scenario.nodes(2)
                 .create("web", 1, restart -> restart.setCondition(RestartPolicy.Condition.NONE))
                 .settle();
@@ -70,11 +70,11 @@ class TaskProblemTest {
     }
 
     @Test
-    void aTaskThatDidWhatItIsThereForIsNoTrouble() {
+    void aCompletedTaskIsNotAProblem() {
         Scenario job = Scenario.nodes(1)
                 .create("web", 1, restart -> restart.setCondition(RestartPolicy.Condition.NONE))
                 .observe(1, TaskState.TASK_STATE_COMPLETE);
-        assertThat(ofNewest(job)).isEmpty();
+        assertThat(problemOfNewestTask(job)).isEmpty();
     }
 
     @Test
@@ -89,7 +89,7 @@ class TaskProblemTest {
 
     /** The agents of this cluster do not proxy connections. */
     @Test
-    void aTaskThatNoNodeReachesSaysSo() {
+    void reportsATaskThatPublishedPortsCannotReach() {
         Scenario web = Scenario.nodes(2).create("web", 1).settle().publish(8080).scale(2);
         assertThat(new TaskProblem(web.state()).describe(web.state().tasksOfSlot("web", 1).getLast()))
                 .isEqualTo("gets no connections from published ports: its node runs an older agent");
@@ -99,14 +99,14 @@ class TaskProblemTest {
 
     /** Agents of feature level 4 proxy only TCP connections. */
     @Test
-    void datagramsReachOnlyTasksOfNewerAgents() {
-        Scenario dns = Scenario.nodes(2).agentOfLevel("n1", 4).agentOfLevel("n2", 4).create("dns", 1).settle()
+    void udpPortsReachOnlyTasksOnNewerAgents() {
+        Scenario dns = Scenario.nodes(2).agentFeatureLevel("n1", 4).agentFeatureLevel("n2", 4).create("dns", 1).settle()
                 .publish(53, PortConfig.Protocol.UDP).scale(2);
         assertThat(new TaskProblem(dns.state()).describe(dns.state().tasksOfSlot("web", 1).getLast()))
                 .isEqualTo("gets no datagrams from published ports: its node runs an older agent");
         assertThat(dns.state().tasksOfSlot("web", 2).getLast().getStatus().getError())
                 .isEqualTo("no suitable node (2 nodes run an older agent)");
-        dns.agentOfLevel("n2", 5).settle();
+        dns.agentFeatureLevel("n2", 5).settle();
         assertThat(dns.state().tasksOfSlot("web", 2).getLast().getNodeId()).isEqualTo("n2");
     }
 }

@@ -20,74 +20,74 @@ import org.junit.jupiter.api.Test;
 /** Tests the metadata of explanations: urgency, start time, root cause and suggested action. */
 class UrgencyTest {
 
-    private static List<Explanation> all(Scenario cluster) {
+    private static List<Explanation> explainAll(Scenario cluster) {
         return new Explanations(cluster.state(), cluster.now(), ManagerObservations.HEALTHY).all();
     }
 
-    private static long second(Scenario cluster) {
+    private static long wallTimeSeconds(Scenario cluster) {
         return StateTime.wallTime(cluster.state(), cluster.now()).getSeconds();
     }
 
     @Test
-    void whatIsBrokenComesFirstAndSaysWhatItFollowsFrom() {
+    void listsBrokenSubjectsFirstWithTheirRootCause() {
         Scenario cluster = Scenario.nodes(2).create("db", 0).update(spec -> {
             spec.getContainerBuilder()
                     .addMounts(Mount.newBuilder().setType(Mount.Type.VOLUME).setSource("data").setTarget("/data"));
             return spec;
         }).scale(1).settleFor(6_000).availability("n1", Node.Availability.DRAIN);
-        long drained = second(cluster);
-        assertThat(all(cluster.pass(60_000))).extracting(Explanation::getName, Explanation::getUrgency)
+        long drainedAt = wallTimeSeconds(cluster);
+        assertThat(explainAll(cluster.advance(60_000))).extracting(Explanation::getName, Explanation::getUrgency)
                 .containsExactly(tuple("web.1", Urgency.URGENCY_BROKEN), tuple("n1", Urgency.URGENCY_NOTE));
 
-        Explanation waits = all(cluster).getFirst();
-        assertThat(waits.getSince().getSeconds()).isEqualTo(drained);
-        assertThat(waits.getFollowsFromList()).extracting(Origin::getId, Origin::getWords)
+        Explanation blocked = explainAll(cluster).getFirst();
+        assertThat(blocked.getSince().getSeconds()).isEqualTo(drainedAt);
+        assertThat(blocked.getFollowsFromList()).extracting(Origin::getId, Origin::getWords)
                 .containsExactly(tuple("n1", "n1 is drained"));
-        assertThat(waits.getAction()).isEqualTo(
+        assertThat(blocked.getAction()).isEqualTo(
                 Action.newBuilder().setKind(Action.Kind.ACTIVATE_NODE).setTarget("n1").setTargetName("n1").build());
     }
 
     @Test
-    void aPauseKeepsItsTime() {
+    void aPauseKeepsItsStartTime() {
         Scenario cluster = Scenario.nodes(1).create("v1", 3).settleFor(10_000)
-                .policy(policy -> policy.setCanary(Share.newBuilder().setCount(1))).update("v2").settle().pass(5_000);
-        long paused = second(cluster);
+                .updatePolicy(policy -> policy.setCanary(Share.newBuilder().setCount(1))).update("v2").settle().advance(5_000);
+        long pausedAt = wallTimeSeconds(cluster);
 
-        Explanation canary = all(cluster.pass(60_000).scale(4).settle()).getFirst();
+        Explanation canary = explainAll(cluster.advance(60_000).scale(4).settle()).getFirst();
         assertThat(canary.getUrgency()).isEqualTo(Urgency.URGENCY_WAITS);
-        assertThat(canary.getSince().getSeconds()).isEqualTo(paused);
+        assertThat(canary.getSince().getSeconds()).isEqualTo(pausedAt);
         assertThat(cluster.resume().rollout().hasPausedAt()).isFalse();
     }
 
     @Test
-    void aCrashLoopIsAsOldAsItsFirstFailure() {
-        Scenario cluster = Scenario.nodes(1).create("v1", 1).settle().pass(3_000);
-        long first = second(cluster);
+    void aCrashLoopDatesFromItsFirstFailure() {
+        Scenario cluster = Scenario.nodes(1).create("v1", 1).settle().advance(3_000);
+        long firstFailureAt = wallTimeSeconds(cluster);
         for (int i = 0; i < 3; i++) {
-            cluster.pass(i == 0 ? 0 : 60_000).fail(1, TaskState.TASK_STATE_FAILED,
+            cluster.advance(i == 0 ? 0 : 60_000).fail(1, TaskState.TASK_STATE_FAILED,
                     FailureKind.FAILURE_KIND_APPLICATION);
         }
-        Explanation loop = all(cluster).getFirst();
-        assertThat(loop.getSummary()).contains("3 restarts in a row");
-        assertThat(loop.getSince().getSeconds()).isEqualTo(first);
-        assertThat(loop.getUrgency()).isEqualTo(Urgency.URGENCY_BROKEN);
+        Explanation crashLoop = explainAll(cluster).getFirst();
+        assertThat(crashLoop.getSummary()).contains("3 restarts in a row");
+        assertThat(crashLoop.getSince().getSeconds()).isEqualTo(firstFailureAt);
+        assertThat(crashLoop.getUrgency()).isEqualTo(Urgency.URGENCY_BROKEN);
     }
 
     @Test
-    void aNodeIsDownSinceItWasLastHeardOf() {
-        Scenario cluster = Scenario.nodes(2).pass(7_000);
-        long lost = second(cluster);
-        assertThat(all(cluster.nodeDown("n1").pass(60_000)).getFirst().getSince().getSeconds()).isEqualTo(lost);
+    void aNodeIsDownSinceItsSessionWasLost() {
+        Scenario cluster = Scenario.nodes(2).advance(7_000);
+        long lostAt = wallTimeSeconds(cluster);
+        assertThat(explainAll(cluster.nodeDown("n1").advance(60_000)).getFirst().getSince().getSeconds()).isEqualTo(lostAt);
     }
 
     @Test
-    void aFailedUpdateIsTakenBackAndASlowStartOnlyNoted() {
+    void aFailedUpdateSuggestsARollbackAndASlowStartIsOnlyANote() {
         Explanation failed =
-                all(Scenario.nodes(1).create("v1", 2).settleFor(10_000).update("crash").settle()).getFirst();
+                explainAll(Scenario.nodes(1).create("v1", 2).settleFor(10_000).update("crash").settle()).getFirst();
         assertThat(failed.getUrgency()).isEqualTo(Urgency.URGENCY_BROKEN);
         assertThat(failed.getAction().getKind()).isEqualTo(Action.Kind.ROLL_BACK);
 
-        Explanation slow = all(Scenario.nodes(1).create("hang", 1).settle().pass(20_000)).getFirst();
+        Explanation slow = explainAll(Scenario.nodes(1).create("hang", 1).settle().advance(20_000)).getFirst();
         assertThat(slow.getUrgency()).isEqualTo(Urgency.URGENCY_NOTE);
         assertThat(slow.hasAction()).isFalse();
     }

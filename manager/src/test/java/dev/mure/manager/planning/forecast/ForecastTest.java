@@ -25,9 +25,9 @@ import org.junit.jupiter.api.Test;
 class ForecastTest {
 
     @Test
-    void oneSlotAfterTheOther() {
+    void updatesOneSlotAtATime() {
         Scenario cluster = running(3);
-        Forecast forecast = update(cluster);
+        Forecast forecast = forecastUpdate(cluster);
         assertThat(waves(forecast)).isEqualTo("1, 2, 3");
         assertThat(forecast.peakExtraTasks()).isZero();
         assertThat(forecast.blockers()).isEmpty();
@@ -35,32 +35,32 @@ class ForecastTest {
     }
 
     @Test
-    void asManyTogetherAsTheParallelismSays() {
-        assertThat(waves(update(running(5).policy(policy -> policy.setParallelism(count(2))))))
+    void waveSizeFollowsTheParallelism() {
+        assertThat(waves(forecastUpdate(running(5).updatePolicy(policy -> policy.setParallelism(count(2))))))
                 .isEqualTo("1+2, 3+4, 5");
-        assertThat(waves(update(running(5).policy(policy -> policy.setParallelism(count(0)))))).isEqualTo("1+2+3+4+5");
+        assertThat(waves(forecastUpdate(running(5).updatePolicy(policy -> policy.setParallelism(count(0)))))).isEqualTo("1+2+3+4+5");
     }
 
     @Test
-    void saysFromWhereToWhereAndHow() {
+    void reportsSourceNodeTargetNodeAndOrder() {
         Scenario cluster = running(2);
-        assertThat(update(cluster).waves().stream().flatMap(wave -> wave.moves().stream()))
+        assertThat(forecastUpdate(cluster).waves().stream().flatMap(wave -> wave.moves().stream()))
                 .extracting(Move::slot, Move::fromNodeId, Move::toNodeId, Move::order)
                 .containsExactly(
-                        tuple(cluster, 1),
-                        tuple(cluster, 2));
+                        expectedMove(cluster, 1),
+                        expectedMove(cluster, 2));
     }
 
-    private static Tuple tuple(Scenario cluster, int slot) {
+    private static Tuple expectedMove(Scenario cluster, int slot) {
         String node = cluster.newest(slot).getNodeId();
         return Assertions.tuple(slot, node, node, UpdateConfig.Order.STOP_FIRST);
     }
 
     @Test
-    void goesOnPastStagesAndSaysWhereTheyAre() {
-        Scenario staged = running(5).policy(
+    void continuesPastStagesAndMarksTheirPauses() {
+        Scenario staged = running(5).updatePolicy(
                 policy -> policy.setParallelism(count(2)).setCanary(count(1)).addPauseAfter(count(3)));
-        Forecast forecast = update(staged);
+        Forecast forecast = forecastUpdate(staged);
         assertThat(waves(forecast)).isEqualTo("1, 2+3, 4+5");
         assertThat(forecast.waves()).extracting(Forecast.Wave::pause)
                 .containsExactly(Forecast.Pause.CANARY, Forecast.Pause.STAGE, Forecast.Pause.NONE);
@@ -68,9 +68,9 @@ class ForecastTest {
     }
 
     @Test
-    void waitsForACanaryThatIsPromotedByItself() {
-        Forecast forecast = update(running(3)
-                .policy(policy -> policy.setCanary(count(1)).setCanaryWait(Durations.fromSeconds(30))));
+    void includesTheWaitOfAnAutoPromotedCanary() {
+        Forecast forecast = forecastUpdate(running(3)
+                .updatePolicy(policy -> policy.setCanary(count(1)).setCanaryWait(Durations.fromSeconds(30))));
         assertThat(waves(forecast)).isEqualTo("1, 2, 3");
         assertThat(forecast.waves()).extracting(Forecast.Wave::pause)
                 .containsExactly(Forecast.Pause.CANARY, Forecast.Pause.NONE, Forecast.Pause.NONE);
@@ -78,33 +78,33 @@ class ForecastTest {
     }
 
     @Test
-    void startFirstNeedsRoomForOneMore() {
-        Forecast forecast = update(running(3).policy(policy -> policy.setOrder(UpdateConfig.Order.START_FIRST)));
+    void startFirstNeedsCapacityForOneExtraTask() {
+        Forecast forecast = forecastUpdate(running(3).updatePolicy(policy -> policy.setOrder(UpdateConfig.Order.START_FIRST)));
         assertThat(forecast.peakExtraTasks()).isEqualTo(1);
         assertThat(forecast.waves().getFirst().moves().getFirst().order()).isEqualTo(UpdateConfig.Order.START_FIRST);
     }
 
     @Test
-    void takesTheDelaysAndTheWatch() {
-        Forecast forecast = update(running(3).policy(policy -> policy.setDelay(Durations.fromSeconds(10))));
+    void includesTheDelaysAndTheMonitorPeriod() {
+        Forecast forecast = forecastUpdate(running(3).updatePolicy(policy -> policy.setDelay(Durations.fromSeconds(10))));
         // Two delays between three slots, then a monitor period of the delay plus one second.
         assertThat(forecast.durationMillis()).hasValue(2 * 10_000 + 11_000);
     }
 
     @Test
-    void startsTakeAsLongAsTheyTookLately() {
-        Scenario cluster = Scenario.nodes(1).create("redis:1", 1).pass(4_000).settle();
+    void usesRecentStartTimes() {
+        Scenario cluster = Scenario.nodes(1).create("redis:1", 1).advance(4_000).settle();
         assertThat(RecentStarts.medianMillis(cluster.state(), "web")).hasValue(4_000);
-        assertThat(update(cluster).durationMillis()).hasValue(4_000 + 5_000);
+        assertThat(forecastUpdate(cluster).durationMillis()).hasValue(4_000 + 5_000);
     }
 
     @Test
-    void namesWhatWouldWaitForANode() {
+    void reportsUnschedulableSlotsAsBlockers() {
         Scenario cluster = running(2);
         for (String node : List.of("n1", "n2", "n3")) {
             cluster.availability(node, Node.Availability.PAUSE);
         }
-        Forecast forecast = update(cluster);
+        Forecast forecast = forecastUpdate(cluster);
         assertThat(forecast.blockers())
                 .contains(
                         "web.1: no suitable node (3 nodes not available for new tasks): n1 is paused; n2 is paused; n3 is paused");
@@ -113,52 +113,52 @@ class ForecastTest {
     }
 
     @Test
-    void anUpdateThatWouldTurnBackSaysWhatMadeItDoSo() {
+    void reportsTheBlockerOfAnUpdateThatWouldRollBack() {
         Scenario cluster = running(2).settleFor(10_000)
-                .policy(policy -> policy.setFailureAction(UpdateConfig.FailureAction.ROLLBACK));
+                .updatePolicy(policy -> policy.setFailureAction(UpdateConfig.FailureAction.ROLLBACK));
         for (String node : List.of("n1", "n2", "n3")) {
             cluster.availability(node, Node.Availability.PAUSE);
         }
-        Forecast forecast = update(cluster);
+        Forecast forecast = forecastUpdate(cluster);
         assertThat(forecast.blockers()).contains(
                 "web.1: no suitable node (3 nodes not available for new tasks): n1 is paused; n2 is paused; n3 is paused");
         assertThat(forecast.durationMillis()).isEmpty();
     }
 
     @Test
-    void aScaleReplacesNothing() {
+    void scalingReplacesNoSlots() {
         Scenario cluster = running(2);
-        Service more = cluster.service().toBuilder().setReplicated(ReplicatedMode.newBuilder().setReplicas(4)).build();
-        Forecast forecast = forecast(cluster, List.of(Mutation.newBuilder().setPutService(more).build()));
+        Service scaledUp = cluster.service().toBuilder().setReplicated(ReplicatedMode.newBuilder().setReplicas(4)).build();
+        Forecast forecast = forecast(cluster, List.of(Mutation.newBuilder().setPutService(scaledUp).build()));
         assertThat(forecast.waves()).isEmpty();
         assertThat(forecast.blockers()).isEmpty();
     }
 
     @Test
-    void aScaleThatFindsNoNodeIsBlocked() {
+    void anUnschedulableScaleUpIsBlocked() {
         Scenario cluster = running(1).availability("n1", Node.Availability.DRAIN)
                 .availability("n2", Node.Availability.DRAIN)
                 .availability("n3", Node.Availability.PAUSE)
                 .settle();
-        Service more = cluster.service().toBuilder().setReplicated(ReplicatedMode.newBuilder().setReplicas(2)).build();
-        assertThat(forecast(cluster, List.of(Mutation.newBuilder().setPutService(more).build())).blockers())
+        Service scaledUp = cluster.service().toBuilder().setReplicated(ReplicatedMode.newBuilder().setReplicas(2)).build();
+        assertThat(forecast(cluster, List.of(Mutation.newBuilder().setPutService(scaledUp).build())).blockers())
                 .contains(
                         "web.2: no suitable node (3 nodes not available for new tasks): n1 is drained; n2 is drained; n3 is paused");
     }
 
     @Test
-    void anUpdateThatIsUnderWayIsTakenOver() {
+    void supersedesAnUpdateInProgress() {
         Scenario cluster = running(3).update("redis:2").settle();
-        Forecast forecast = update(cluster, "redis:3");
+        Forecast forecast = forecastUpdate(cluster, "redis:3");
         assertThat(forecast.waves().stream().flatMap(wave -> wave.moves().stream()).map(Move::slot))
                 .containsExactlyInAnyOrder(1, 2, 3);
     }
 
     @Test
-    void whatTakesTooLongToForesayIsLeftOut() {
+    void omitsSlotsBeyondTheSimulationBudget() {
         int[] steps = {0};
         Scenario cluster = running(5);
-        Forecast forecast = Forecast.of(cluster.state(), "web", revision(cluster, "redis:2"), cluster.now(),
+        Forecast forecast = Forecast.of(cluster.state(), "web", revisionMutations(cluster, "redis:2"), cluster.now(),
                 () -> ++steps[0] < 6);
         assertThat(forecast.slotsOmitted()).isPositive();
         assertThat(forecast.slotsOmitted()
@@ -167,45 +167,45 @@ class ForecastTest {
     }
 
     @Test
-    void changesNothing() {
+    void doesNotModifyTheState() {
         Scenario cluster = running(3);
         ClusterState before = cluster.state();
-        update(cluster);
+        forecastUpdate(cluster);
         assertThat(cluster.state()).isSameAs(before);
     }
 
     @Test
-    void whatWasRunningOnADeadNodeIsNoExtraTask() {
+    void aTaskOnADownNodeIsNotAnExtraTask() {
         Scenario cluster = running(3).nodeDown("n1").settleFor(6_000);
-        assertThat(update(cluster).peakExtraTasks()).isZero();
-        assertThat(update(cluster.policy(policy -> policy.setOrder(UpdateConfig.Order.START_FIRST))).peakExtraTasks())
+        assertThat(forecastUpdate(cluster).peakExtraTasks()).isZero();
+        assertThat(forecastUpdate(cluster.updatePolicy(policy -> policy.setOrder(UpdateConfig.Order.START_FIRST))).peakExtraTasks())
                 .isEqualTo(1);
     }
 
     @Test
-    void norDoesItHideOneOfAGlobalService() {
+    void aDownNodeDoesNotHideTheExtraTaskOfAGlobalService() {
         Scenario cluster = Scenario.nodes(3).createGlobal("redis:1").settle().nodeDown("n1")
-                .policy(policy -> policy.setOrder(UpdateConfig.Order.START_FIRST));
-        assertThat(update(cluster).peakExtraTasks()).isEqualTo(1);
+                .updatePolicy(policy -> policy.setOrder(UpdateConfig.Order.START_FIRST));
+        assertThat(forecastUpdate(cluster).peakExtraTasks()).isEqualTo(1);
     }
 
     private static Scenario running(int replicas) {
         return Scenario.nodes(3).create("redis:1", replicas).settle();
     }
 
-    private static Forecast update(Scenario cluster) {
-        return update(cluster, "redis:2");
+    private static Forecast forecastUpdate(Scenario cluster) {
+        return forecastUpdate(cluster, "redis:2");
     }
 
-    private static Forecast update(Scenario cluster, String image) {
-        return forecast(cluster, revision(cluster, image));
+    private static Forecast forecastUpdate(Scenario cluster, String image) {
+        return forecast(cluster, revisionMutations(cluster, image));
     }
 
     private static Forecast forecast(Scenario cluster, List<Mutation> update) {
         return Forecast.of(cluster.state(), "web", update, cluster.now(), () -> true);
     }
 
-    private static List<Mutation> revision(Scenario cluster, String image) {
+    private static List<Mutation> revisionMutations(Scenario cluster, String image) {
         Service service = cluster.service();
         Revision.Builder next = cluster.state().currentRevision(service).orElseThrow().toBuilder();
         next.setNumber(service.getRevision() + 1).getTaskBuilder().getContainerBuilder().setImage(image);

@@ -13,69 +13,69 @@ import org.junit.jupiter.api.Test;
 /** Tests the forecast of draining node n1. */
 class NodeForecastTest {
 
-    private static NodeForecast drain(Scenario cluster, boolean mayGoOn) {
+    private static NodeForecast forecastDrain(Scenario cluster, boolean mayContinue) {
         return NodeForecast.of(cluster.state(), "n1", List.of(Mutation.newBuilder()
                 .setPutNode(PutNode.newBuilder().setId("n1").setName("n1").setAvailability(Node.Availability.DRAIN))
-                .build()), cluster.now(), () -> mayGoOn);
+                .build()), cluster.now(), () -> mayContinue);
     }
 
-    private static List<String> fates(Scenario cluster) {
-        return drain(cluster, true).departures().stream()
-                .map(one -> (one.task().getSlot() + " " + one.fate() + ' ' + one.toNodeId() + one.reason()).strip())
+    private static List<String> outcomes(Scenario cluster) {
+        return forecastDrain(cluster, true).departures().stream()
+                .map(departure -> (departure.task().getSlot() + " " + departure.fate() + ' ' + departure.toNodeId() + departure.reason()).strip())
                 .sorted()
                 .toList();
     }
 
     @Test
-    void tasksGoWhereThePlanSays() {
+    void tasksMoveAsPredicted() {
         Scenario cluster = Scenario.nodes(3).create("v1", 6).settleFor(6_000);
-        List<String> planned = fates(cluster);
-        assertThat(drain(cluster, true).durationMillis()).isPresent();
+        List<String> predicted = outcomes(cluster);
+        assertThat(forecastDrain(cluster, true).durationMillis()).isPresent();
 
         cluster.availability("n1", Node.Availability.DRAIN).settleFor(6_000);
-        assertThat(planned).containsExactly("1 MOVES " + cluster.newest(1).getNodeId(),
+        assertThat(predicted).containsExactly("1 MOVES " + cluster.newest(1).getNodeId(),
                 "4 MOVES " + cluster.newest(4).getNodeId());
     }
 
     @Test
-    void aRunningJobFinishesFirstAndNobodyKnowsWhen() {
+    void aRunningJobFinishesFirstSoTheDurationIsUnknown() {
         Scenario cluster = Scenario.nodes(2).createGlobalJob("v1").settle();
-        assertThat(fates(cluster)).containsExactly("1 FINISHES");
-        assertThat(drain(cluster, true).durationMillis()).isEmpty();
+        assertThat(outcomes(cluster)).containsExactly("1 FINISHES");
+        assertThat(forecastDrain(cluster, true).durationMillis()).isEmpty();
     }
 
     @Test
-    void takesAsLongAsTheStartsOneAfterTheOther() {
-        Scenario cluster = Scenario.nodes(2).create("v1", 4).pass(4_000).settle();
-        assertThat(drain(cluster, true).durationMillis().orElseThrow()).isBetween(4_000L, 8_000L);
+    void theDurationCoversTheSequentialStarts() {
+        Scenario cluster = Scenario.nodes(2).create("v1", 4).advance(4_000).settle();
+        assertThat(forecastDrain(cluster, true).durationMillis().orElseThrow()).isBetween(4_000L, 8_000L);
     }
 
     @Test
-    void whatFindsNoOtherNodeStaysAndADeadOneIsNone() {
+    void aTaskStaysIfTheOnlyOtherNodeIsDown() {
         Scenario cluster = Scenario.nodes(2).create("v1", 1).settle().nodeDown("n2");
-        assertThat(fates(cluster)).singleElement().asString().startsWith("1 STAYS no suitable node");
+        assertThat(outcomes(cluster)).singleElement().asString().startsWith("1 STAYS no suitable node");
     }
 
     @Test
-    void whatHasItsDataThereIsStranded() {
+    void aTaskWithDataOnTheNodeIsStranded() {
         Scenario cluster = Scenario.nodes(2).create("db", 0).update(spec -> {
             spec.getContainerBuilder()
                     .addMounts(Mount.newBuilder().setType(Mount.Type.VOLUME).setSource("data").setTarget("/data"));
             return spec;
         }).scale(1).settleFor(6_000);
-        assertThat(fates(cluster)).singleElement().asString().startsWith("1 STRANDED its data (data) is on n1");
+        assertThat(outcomes(cluster)).singleElement().asString().startsWith("1 STRANDED its data (data) is on n1");
     }
 
     @Test
-    void aGlobalServiceJustEndsThere() {
-        assertThat(fates(Scenario.nodes(2).createGlobal("v1").settle())).containsExactly("1 ENDS");
+    void aGlobalTaskStopsWithoutAReplacement() {
+        assertThat(outcomes(Scenario.nodes(2).createGlobal("v1").settle())).containsExactly("1 ENDS");
     }
 
     @Test
-    void whatWasNotFollowedToItsEndIsLeftOpen() {
-        NodeForecast forecast = drain(Scenario.nodes(2).create("v1", 12).settle(), false);
+    void anInterruptedSimulationLeavesOutcomesUnspecified() {
+        NodeForecast forecast = forecastDrain(Scenario.nodes(2).create("v1", 12).settle(), false);
         assertThat(forecast.durationMillis()).isEmpty();
-        assertThat(forecast.departures()).extracting(one -> one.fate().name()).containsOnly("MOVES",
+        assertThat(forecast.departures()).extracting(departure -> departure.fate().name()).containsOnly("MOVES",
                 "FATE_UNSPECIFIED");
     }
 }

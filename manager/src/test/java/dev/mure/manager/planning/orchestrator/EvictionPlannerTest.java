@@ -21,16 +21,16 @@ class EvictionPlannerTest {
                 .create("v1", replicas)
                 .settleFor(5_000)
                 .availability("n2", Node.Availability.ACTIVE)
-                .nodeBack("n2");
+                .nodeUp("n2");
     }
 
-    private static Scenario drained(Scenario web) {
+    private static Scenario drain(Scenario web) {
         return web.availability("n1", Node.Availability.DRAIN);
     }
 
     @Test
     void theNewTaskIsPreparedElsewhereBeforeTheOldOneIsStopped() {
-        Scenario web = drained(onOneNode(1));
+        Scenario web = drain(onOneNode(1));
         assertThat(web.slot(1)).isEqualTo("v1 running/running, v1 ready/assigned");
         web.observe(1, READY);
         assertThat(web.slot(1)).isEqualTo("v1 shutdown/running, v1 ready/ready");
@@ -39,46 +39,46 @@ class EvictionPlannerTest {
     }
 
     @Test
-    void aDrainNeverTakesMoreOutThanTheUpdateMay() {
-        Scenario web = drained(onOneNode(5).policy(update -> update.setParallelism(Share.newBuilder().setCount(2))));
-        long out = 0;
+    void aDrainDisruptsNoMoreSlotsThanAnUpdateMay() {
+        Scenario web = drain(onOneNode(5).updatePolicy(update -> update.setParallelism(Share.newBuilder().setCount(2))));
+        long maxUnavailable = 0;
         do {
-            out = Math.max(out, 5 - web.running("v1"));
-        } while (web.agentsStep());
-        assertThat(out).isEqualTo(2);
+            maxUnavailable = Math.max(maxUnavailable, 5 - web.countRunning("v1"));
+        } while (web.stepAgents());
+        assertThat(maxUnavailable).isEqualTo(2);
         assertThat(web.placement()).isEqualTo("1@n2 2@n2 3@n2 4@n2 5@n2");
     }
 
     @Test
-    void startFirstTakesNothingOut() {
-        Scenario web = drained(onOneNode(3).policy(update -> update.setOrder(Order.START_FIRST)));
+    void startFirstKeepsAllSlotsAvailable() {
+        Scenario web = drain(onOneNode(3).updatePolicy(update -> update.setOrder(Order.START_FIRST)));
         for (int second = 0; second < 20; second++) {
             do {
-                assertThat(web.running("v1")).isGreaterThanOrEqualTo(3);
-            } while (web.agentsStep());
-            web.pass(1_000);
+                assertThat(web.countRunning("v1")).isGreaterThanOrEqualTo(3);
+            } while (web.stepAgents());
+            web.advance(1_000);
         }
         assertThat(web.placement()).isEqualTo("1@n2 2@n2 3@n2");
     }
 
     @Test
-    void withoutAnotherNodeEverythingGoesOnAndSaysWhy() {
+    void withoutAnotherNodeTasksKeepRunningAndTheReasonIsReported() {
         Scenario web = Scenario.nodes(1).create("v1", 2).settleFor(5_000);
-        drained(web).settleFor(60_000);
-        assertThat(web.running("v1")).isEqualTo(2);
+        drain(web).settleFor(60_000);
+        assertThat(web.countRunning("v1")).isEqualTo(2);
         assertThat(web.newest(1).getStatus().getError())
                 .isEqualTo("no suitable node (1 node not available for new tasks): n1 is drained");
     }
 
     @Test
-    void aDrainThatIsTakenBackLeavesEverythingAsItWas() {
-        Scenario web = drained(onOneNode(2)).availability("n1", Node.Availability.ACTIVE).settleFor(10_000);
+    void aCancelledDrainChangesNothing() {
+        Scenario web = drain(onOneNode(2)).availability("n1", Node.Availability.ACTIVE).settleFor(10_000);
         assertThat(web.placement()).isEqualTo("1@n1 2@n1");
         assertThat(web.tasks(1)).hasSize(1);
     }
 
     @Test
-    void aReplacementThatIsStillToBePlacedCountsAsOut() {
+    void anUnscheduledReplacementCountsAsUnavailable() {
         Scenario web = Scenario.nodes(4).create("v1", 3).settleFor(5_000);
         web.observe(web.oldest(1), TaskState.TASK_STATE_FAILED).observe(1, READY);
         web.availability(web.oldest(2).getNodeId(), Node.Availability.DRAIN).observe(2, READY);
@@ -87,68 +87,68 @@ class EvictionPlannerTest {
         assertThat(web.slot(1)).endsWith("v1 ready/assigned");
         assertThat(web.slot(2)).isEqualTo("v1 running/running, v1 ready/ready");
         web.settleFor(1_000);
-        assertThat(web.running("v1")).isEqualTo(3);
+        assertThat(web.countRunning("v1")).isEqualTo(3);
     }
 
     @Test
-    void anUpdateMovesWhatHasToLeaveFirstAndAtOnceToItsNewPlace() {
+    void anUpdateMovesDrainedSlotsFirstAndDirectlyToTheNewRevision() {
         Scenario web = Scenario.nodes(3).create("v1", 3).settleFor(5_000);
         web.update("v2").availability("n3", Node.Availability.DRAIN).settleFor(10_000);
         assertThat(web.update()).isEqualTo("completed: update completed");
-        assertThat(web.running("v2")).isEqualTo(3);
+        assertThat(web.countRunning("v2")).isEqualTo(3);
         assertThat(web.placement()).doesNotContain("n3");
     }
 
     @Test
     void drainAndUpdateShareOneBudget() {
         Scenario web = onOneNode(4).update("v2");
-        drained(web);
-        long out = 0;
+        drain(web);
+        long maxUnavailable = 0;
         do {
-            out = Math.max(out, 4 - web.running("v1") - web.running("v2"));
-        } while (web.agentsStep());
-        assertThat(out).isEqualTo(1);
+            maxUnavailable = Math.max(maxUnavailable, 4 - web.countRunning("v1") - web.countRunning("v2"));
+        } while (web.stepAgents());
+        assertThat(maxUnavailable).isEqualTo(1);
     }
 
     @Test
-    void aPausedUpdateDoesNotKeepANodeFromBeingDrained() {
+    void aPausedUpdateDoesNotBlockADrain() {
         Scenario web = onOneNode(3).update("bad").settle();
         assertThat(web.update()).startsWith("paused: ");
-        drained(web).settleFor(20_000);
+        drain(web).settleFor(20_000);
         assertThat(web.placement()).isEqualTo("1@n2 2@n2 3@n2");
-        assertThat(web.running("v1")).as("on its own revision").isEqualTo(3);
+        assertThat(web.countRunning("v1")).as("on its own revision").isEqualTo(3);
     }
 
     @Test
-    void aTaskThatFailsElsewhereIsTriedAgainLaterEachTimeWhileTheOldOneServes() {
-        Scenario web = drained(onOneNode(1));
+    void retriesAFailingSuccessorWithBackoffWhileTheOldTaskServes() {
+        Scenario web = drain(onOneNode(1));
         web.observe(1, TaskState.TASK_STATE_REJECTED);
-        assertThat(web.wanted()).isEqualTo("1 v1 running/running");
-        web.pass(4_999);
-        assertThat(web.wanted()).isEqualTo("1 v1 running/running");
-        web.pass(1);
-        assertThat(web.wanted()).isEqualTo("1 v1 running/running+v1 ready/assigned");
-        web.observe(1, TaskState.TASK_STATE_REJECTED).pass(9_999);
-        assertThat(web.wanted()).isEqualTo("1 v1 running/running");
-        web.pass(1).settle();
+        assertThat(web.desiredTasks()).isEqualTo("1 v1 running/running");
+        web.advance(4_999);
+        assertThat(web.desiredTasks()).isEqualTo("1 v1 running/running");
+        web.advance(1);
+        assertThat(web.desiredTasks()).isEqualTo("1 v1 running/running+v1 ready/assigned");
+        web.observe(1, TaskState.TASK_STATE_REJECTED).advance(9_999);
+        assertThat(web.desiredTasks()).isEqualTo("1 v1 running/running");
+        web.advance(1).settle();
         assertThat(web.placement()).isEqualTo("1@n2");
     }
 
     @Test
-    void whatWaitsForItsNextStartThereMovesAndWaitsNoLongerThanBefore() {
+    void movesATaskAwaitingRestartWithoutExtendingItsDelay() {
         Scenario web = onOneNode(1);
         web.observe(1, TaskState.TASK_STATE_FAILED).settle();
         Restart restart = web.newest(1).getRestart();
         assertThat(web.placement()).isEqualTo("1@n1");
-        drained(web).settle();
+        drain(web).settle();
         assertThat(web.placement()).isEqualTo("1@n2");
         assertThat(web.newest(1).getRestart()).isEqualTo(restart);
-        web.pass(5_000).settle();
-        assertThat(web.running("v1")).isEqualTo(1);
+        web.advance(5_000).settle();
+        assertThat(web.countRunning("v1")).isEqualTo(1);
     }
 
     @Test
-    void whatAnUpdatePreparedThereIsPreparedElsewhere() {
+    void movesATaskThatAnUpdatePreparedOnTheDrainedNode() {
         Scenario web = onOneNode(2).update("v2");
         assertThat(web.newest(1).getNodeId()).isEqualTo("n2");
         web.availability("n2", Node.Availability.DRAIN);

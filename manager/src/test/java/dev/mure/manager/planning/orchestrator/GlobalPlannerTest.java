@@ -15,20 +15,20 @@ class GlobalPlannerTest {
     }
 
     @Test
-    void eachNodeThatTakesTasksGetsOne() {
+    void eachEligibleNodeGetsOneTask() {
         Scenario web = running(3);
         assertThat(web.placement()).isEqualTo("1@n1 2@n2 3@n3");
-        assertThat(web.running("v1")).isEqualTo(3);
+        assertThat(web.countRunning("v1")).isEqualTo(3);
     }
 
     @Test
-    void aNodeThatJoinsGetsOne() {
-        Scenario web = running(2).availability("n9", Node.Availability.ACTIVE).nodeBack("n9").settle();
+    void aJoiningNodeGetsATask() {
+        Scenario web = running(2).availability("n9", Node.Availability.ACTIVE).nodeUp("n9").settle();
         assertThat(web.placement()).isEqualTo("1@n1 2@n2 3@n9");
     }
 
     @Test
-    void aDrainedNodeLosesItAndGetsItBack() {
+    void aDrainedNodeLosesItsTaskUntilItIsActiveAgain() {
         Scenario web = running(3).availability("n2", Node.Availability.DRAIN).settle();
         assertThat(web.placement()).isEqualTo("1@n1 3@n3");
         web.availability("n2", Node.Availability.ACTIVE).settle();
@@ -36,61 +36,61 @@ class GlobalPlannerTest {
     }
 
     @Test
-    void aPausedNodeKeepsWhatItHas() {
+    void aPausedNodeKeepsItsTask() {
         Scenario web = running(2).availability("n2", Node.Availability.PAUSE).settle();
-        assertThat(web.running("v1")).isEqualTo(2);
+        assertThat(web.countRunning("v1")).isEqualTo(2);
     }
 
     @Test
-    void whatFailsIsRestartedOnItsNode() {
+    void aFailedTaskIsRestartedOnItsNode() {
         Scenario web = running(3).observe(2, TaskState.TASK_STATE_FAILED).settleFor(6_000);
         assertThat(web.placement()).isEqualTo("1@n1 2@n2 3@n3");
         assertThat(web.slot(2)).isEqualTo("v1 shutdown/failed, v1 running/running");
     }
 
     @Test
-    void ofANodeThatIsDownNothingIsReplacedAndNothingIsStopped() {
+    void theTaskOfADownNodeIsNeitherReplacedNorStopped() {
         Scenario web = running(3).nodeDown("n2").settleFor(20_000);
         assertThat(web.slot(2)).isEqualTo("v1 running/running");
-        web.nodeBack("n2").settleFor(5_000);
+        web.nodeUp("n2").settleFor(5_000);
         assertThat(web.slot(2)).isEqualTo("v1 running/running");
     }
 
     @Test
-    void anUpdateGoesNodeByNode() {
+    void anUpdateProceedsNodeByNode() {
         Scenario web = running(3).update("v2");
         do {
-            assertThat(3 - web.running("v1") - web.running("v2")).isLessThanOrEqualTo(1);
-        } while (web.agentsStep());
+            assertThat(3 - web.countRunning("v1") - web.countRunning("v2")).isLessThanOrEqualTo(1);
+        } while (web.stepAgents());
         web.settleFor(6_000);
         assertThat(web.update()).isEqualTo("completed: update completed");
         assertThat(web.placement()).isEqualTo("1@n1 2@n2 3@n3");
     }
 
     @Test
-    void anUpdateDoesNotWaitForANodeThatIsDownAndCatchesUpByTheRules() {
+    void anUpdateSkipsADownNodeAndUpdatesItByARolloutWhenItReturns() {
         Scenario web = running(3).nodeDown("n2").update("v2").settleFor(10_000);
         assertThat(web.update()).isEqualTo("completed: update completed");
         assertThat(web.slot(2)).isEqualTo("v1 running/running");
-        web.nodeBack("n2");
+        web.nodeUp("n2");
         assertThat(web.update()).as("not past the limits of an update").isEqualTo("updating: update in progress");
         web.settleFor(10_000);
         assertThat(web.update()).isEqualTo("completed: update completed");
-        assertThat(web.running("v2")).isEqualTo(3);
+        assertThat(web.countRunning("v2")).isEqualTo(3);
     }
 
     @Test
-    void aNodeEventDoesNotMoveATaskPastAPause() {
+    void aNodeEventDoesNotUpdateATaskWhileTheRolloutIsPaused() {
         Scenario web = running(3).update("crash").settle();
         assertThat(web.update()).startsWith("paused: ");
-        web.sessionLost("n3").nodeBack("n3").settleFor(10_000);
+        web.sessionLost("n3").nodeUp("n3").settleFor(10_000);
         assertThat(web.slot(3)).isEqualTo("v1 running/running");
     }
 
     @Test
-    void aFailedUpdateOfAGlobalServiceCanBeTakenBack() {
+    void aFailedUpdateCanBeRolledBack() {
         Scenario web = running(3).update("crash").settle().rollback().settleFor(10_000);
         assertThat(web.update()).isEqualTo("rollback_completed: rollback completed");
-        assertThat(web.running("v1")).isEqualTo(3);
+        assertThat(web.countRunning("v1")).isEqualTo(3);
     }
 }

@@ -22,7 +22,7 @@ class JobPlacementTest {
     private static final TaskState FAILED = TaskState.TASK_STATE_FAILED;
     private static final String ZONE_A = "node.labels.zone==a";
 
-    private static Scenario constrained(Scenario job, String... constraints) {
+    private static Scenario setConstraints(Scenario job, String... constraints) {
         return job.update(spec -> spec.setPlacement(Placement.newBuilder().addAllConstraints(List.of(constraints))));
     }
 
@@ -30,7 +30,7 @@ class JobPlacementTest {
     private static Scenario running(boolean global) {
         Scenario job = Scenario.nodes(2).zone("n1", "a").zone("n2", global ? "b" : "a")
                 .availability("n1", Node.Availability.PAUSE).availability("n2", Node.Availability.PAUSE);
-        constrained(global ? job.createGlobalJob("v1") : job.createJob("v1", 1, 1, Condition.NONE), ZONE_A);
+        setConstraints(global ? job.createGlobalJob("v1") : job.createJob("v1", 1, 1, Condition.NONE), ZONE_A);
         job.zone("n1", "a").availability("n1", Node.Availability.ACTIVE).settle()
                 .availability("n2", Node.Availability.ACTIVE);
         assertThat(job.placement()).isEqualTo("1@n1");
@@ -47,7 +47,7 @@ class JobPlacementTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void finishesOnADrainedNodeAndTheDrainSaysSo(boolean global) {
+    void finishesOnADrainedNodeAndTheDrainReportsTheWait(boolean global) {
         Scenario job = running(global).availability("n1", Node.Availability.DRAIN);
         assertThat(new Explanations(job.state(), job.now(), ManagerObservations.HEALTHY)
                 .of(job.state().node("n1").orElseThrow()))
@@ -65,11 +65,11 @@ class JobPlacementTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void finishesWhenItsConstraintsChange(boolean global) {
-        assertFinishesOnce(constrained(running(global), "node.labels.zone==c"));
+        assertFinishesOnce(setConstraints(running(global), "node.labels.zone==c"));
     }
 
     @Test
-    void aTaskThatWasToldToRunMayHaveStarted() {
+    void doesNotEvictATaskThatMayAlreadyHaveStarted() {
         Scenario job = Scenario.nodes(2).createJob("v1", 1, 1, Condition.NONE);
         assertThat(job.availability("n1", Node.Availability.DRAIN).slot(1)).isEqualTo("v1 running/assigned");
     }
@@ -82,42 +82,42 @@ class JobPlacementTest {
     }
 
     @Test
-    void aGlobalJobThatFailsOnADrainedNodeDoesNotWaitForIt() {
+    void aGlobalJobThatFailsOnADrainedNodeDoesNotWaitForThatNode() {
         Scenario job = running(true).availability("n1", Node.Availability.DRAIN).observe(1, FAILED);
         assertThat(job.placement()).isEmpty();
     }
 
     @Test
-    void changesOfThePlacementDoNotRerunAFinishedJob() {
+    void placementChangesDoNotRerunAFinishedJob() {
         Scenario job = running(false).observe(1, COMPLETE);
         for (int i = 0; i < 15; i++) {
-            constrained(job, "node.labels.zone!=" + i).settle();
+            setConstraints(job, "node.labels.zone!=" + i).settle();
         }
         job.update(spec -> spec.setPlacement(Placement.newBuilder().setMaxReplicas(1))).settle();
         assertThat(job.slot(1)).isEqualTo("v1 shutdown/complete");
         assertThat(JobRuns.isFinished(job.state(), job.service())).isTrue();
 
         assertThat(job.update("v2").settle().slot(1)).isEqualTo("v1 shutdown/complete, v2 running/running");
-        assertThat(job.observe(1, COMPLETE).update("v1").settle().running("v1")).isEqualTo(1);
+        assertThat(job.observe(1, COMPLETE).update("v1").settle().countRunning("v1")).isEqualTo(1);
     }
 
     @Test
     void aFailedJobWithConditionNoneStaysFailed() {
-        assertThat(constrained(running(false).observe(1, FAILED)).settleFor(60_000).slot(1))
+        assertThat(setConstraints(running(false).observe(1, FAILED)).settleFor(60_000).slot(1))
                 .isEqualTo("v1 shutdown/failed");
     }
 
     @Test
-    void workThatHasNotStartedFollowsTheNewPlacement() {
+    void pendingRunsFollowTheNewPlacement() {
         Scenario job = Scenario.nodes(2).zone("n1", "a").createJob("v1", 2, 1, Condition.NONE).settle();
-        constrained(job, "node.labels.zone==c").observe(1, COMPLETE);
-        assertThat(job.wanted()).endsWith("2 v1 running/pending");
-        assertThat(constrained(job, "node.labels.zone!=a").settle().placement()).isEqualTo("2@n2");
+        setConstraints(job, "node.labels.zone==c").observe(1, COMPLETE);
+        assertThat(job.desiredTasks()).endsWith("2 v1 running/pending");
+        assertThat(setConstraints(job, "node.labels.zone!=a").settle().placement()).isEqualTo("2@n2");
         assertThat(job.slot(1)).isEqualTo("v1 shutdown/complete");
     }
 
     @Test
     void aGlobalJobRunsOnlyOnTheNodesThatANewPlacementAdds() {
-        assertThat(constrained(running(true).observe(1, COMPLETE)).settle().placement()).isEqualTo("2@n2");
+        assertThat(setConstraints(running(true).observe(1, COMPLETE)).settle().placement()).isEqualTo("2@n2");
     }
 }

@@ -37,17 +37,17 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 class LargeChangesTest {
 
-    private static final int SHARE = 3;
+    private static final int BATCH_SIZE = 3;
 
     private static Scenario running(int replicas) {
         return Scenario.nodes(2).create("v1", replicas).settle();
     }
 
-    private static Scenario waiting(int replicas) {
+    private static Scenario pending(int replicas) {
         return Scenario.nodes(1).availability("n1", Node.Availability.PAUSE).create("v1", replicas);
     }
 
-    private static Scenario waitingBehindTooLargeOnes(int tooLarge, int replicas) {
+    private static Scenario pendingBehindOversizedTasks(int oversized, int replicas) {
         TaskSpec.Builder spec = TaskSpec.newBuilder();
         spec.getResourcesBuilder().getReservationsBuilder().setNanoCpus(Long.MAX_VALUE);
         return Scenario.nodes(1)
@@ -58,7 +58,7 @@ class LargeChangesTest {
                                 .setPutService(Service.newBuilder()
                                         .setId("large")
                                         .setName("large")
-                                        .setReplicated(ReplicatedMode.newBuilder().setReplicas(tooLarge))
+                                        .setReplicated(ReplicatedMode.newBuilder().setReplicas(oversized))
                                         .setRevision(1)))
                 .create("v1", replicas);
     }
@@ -68,45 +68,45 @@ class LargeChangesTest {
         return Stream.of(
                 arguments("more replicas", running(2), replicas(10), "5/5 8/8 10/10"),
                 arguments("fewer replicas", running(8), replicas(1), "5/5 2/2 1/1"),
-                arguments("fewer replicas, none of which runs", waiting(8), replicas(1), "5/0 2/0 1/0"),
+                arguments("fewer replicas, none of which runs", pending(8), replicas(1), "5/0 2/0 1/0"),
                 arguments("a service goes", running(8), removal(), "5/5 2/2 0/0"),
-                arguments("a service goes that waits", waiting(8), removal(), "5/0 2/0 0/0"),
+                arguments("a service goes that waits", pending(8), removal(), "5/0 2/0 0/0"),
                 arguments("a task for each node", Scenario.nodes(8).create("v1", 0),
-                        service(web -> web.setGlobal(GlobalMode.getDefaultInstance())), "3/3 6/6 8/8"),
+                        modifyService(web -> web.setGlobal(GlobalMode.getDefaultInstance())), "3/3 6/6 8/8"),
                 arguments("none of the nodes has one any more", Scenario.nodes(8).createGlobal("v1").settle(),
-                        nodes(Node.Availability.DRAIN), "5/5 2/2 0/0"),
-                arguments("a node for those that wait", waiting(8), nodes(Node.Availability.ACTIVE), "8/3 8/6 8/8"),
+                        setAllNodes(Node.Availability.DRAIN), "5/5 2/2 0/0"),
+                arguments("a node for those that wait", pending(8), setAllNodes(Node.Availability.ACTIVE), "8/3 8/6 8/8"),
                 arguments("a node for those whose own was lost",
                         Scenario.nodes(2).availability("n2", Node.Availability.PAUSE).create("v1", 8).settle()
                                 .nodeDown("n1"),
-                        nodes(Node.Availability.ACTIVE), "16/11 16/14 16/16"),
-                arguments("a node for those behind others that no node can take", waitingBehindTooLargeOnes(4, 8),
-                        nodes(Node.Availability.ACTIVE), "12/3 12/6 12/8"));
+                        setAllNodes(Node.Availability.ACTIVE), "16/11 16/14 16/16"),
+                arguments("a node for those behind others that no node can take", pendingBehindOversizedTasks(4, 8),
+                        setAllNodes(Node.Availability.ACTIVE), "12/3 12/6 12/8"));
     }
 
     @ParameterizedTest(name = "{0}")
     @MethodSource("changes")
-    void areMadeInSteps(String name, Scenario before, Function<ClusterState, List<Mutation>> change, String tasks) {
+    void areAppliedInBatches(String name, Scenario before, Function<ClusterState, List<Mutation>> change, String expectedCounts) {
         AtomicInteger ids = new AtomicInteger();
-        PlanningRound round = new PlanningRound(Planners.inOrder(() -> "new" + ids.incrementAndGet(), SHARE));
+        PlanningRound round = new PlanningRound(Planners.inOrder(() -> "new" + ids.incrementAndGet(), BATCH_SIZE));
         ApplyResult applied = apply(before.state(), change.apply(before.state()));
         ClusterState state = applied.state();
         Changes changes = Changes.between(before.state(), applied.delta(), state);
-        List<String> seen = new ArrayList<>();
+        List<String> counts = new ArrayList<>();
         while (!changes.isEmpty()) {
             Plan plan = round.run(state, changes, state.clockMillis());
             state = apply(state, plan.mutations()).state();
-            seen.add(count(state));
+            counts.add(countTasks(state));
             long now = state.clockMillis();
-            changes = Changes.due(plan.wakeups().times().entrySet().stream().filter(each -> each.getValue() <= now)
+            changes = Changes.due(plan.wakeups().times().entrySet().stream().filter(wakeup -> wakeup.getValue() <= now)
                     .map(Map.Entry::getKey).toList());
         }
-        assertThat(seen).containsExactly(tasks.split(" ", -1));
+        assertThat(counts).containsExactly(expectedCounts.split(" ", -1));
         assertThat(round.run(state, Changes.everything(state), state.clockMillis()).mutations()).as("what is left")
                 .isEmpty();
     }
 
-    private static String count(ClusterState state) {
+    private static String countTasks(ClusterState state) {
         List<String> nodes =
                 state.tasks().stream().filter(TaskStates::isDesired).map(task -> task.getNodeId()).toList();
         return nodes.size() + "/" + nodes.stream().filter(node -> !node.isEmpty()).count();
@@ -118,19 +118,19 @@ class LargeChangesTest {
     }
 
     private static Function<ClusterState, List<Mutation>> replicas(int count) {
-        return service(web -> web.setReplicated(ReplicatedMode.newBuilder().setReplicas(count)));
+        return modifyService(web -> web.setReplicated(ReplicatedMode.newBuilder().setReplicas(count)));
     }
 
     private static Function<ClusterState, List<Mutation>> removal() {
-        return service(web -> web.setRemoved(true));
+        return modifyService(web -> web.setRemoved(true));
     }
 
-    private static Function<ClusterState, List<Mutation>> service(UnaryOperator<Service.Builder> change) {
+    private static Function<ClusterState, List<Mutation>> modifyService(UnaryOperator<Service.Builder> change) {
         return state -> List.of(Mutation.newBuilder()
                 .setPutService(change.apply(state.services().iterator().next().toBuilder())).build());
     }
 
-    private static Function<ClusterState, List<Mutation>> nodes(Node.Availability availability) {
+    private static Function<ClusterState, List<Mutation>> setAllNodes(Node.Availability availability) {
         return state -> state.nodes().stream().map(node -> Mutation.newBuilder()
                 .setPutNode(PutNode.newBuilder().setId(node.getId()).setName(node.getName())
                         .setAvailability(availability))

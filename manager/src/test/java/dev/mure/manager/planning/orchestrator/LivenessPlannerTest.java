@@ -20,10 +20,10 @@ class LivenessPlannerTest {
     }
 
     @Test
-    void aLostSessionIsNoLostNodeUntilTheGraceIsOver() {
-        Scenario cluster = Scenario.nodes(1).sessionLost("n1").pass(4_999);
+    void aNodeStaysReadyUntilTheGracePeriodExpires() {
+        Scenario cluster = Scenario.nodes(1).sessionLost("n1").advance(4_999);
         assertThat(stateOf(cluster)).isEqualTo(NodeState.NODE_STATE_READY);
-        cluster.pass(1);
+        cluster.advance(1);
         assertThat(stateOf(cluster)).isEqualTo(NodeState.NODE_STATE_DOWN);
         assertThat(cluster.state().node("n1").orElseThrow().getMessage())
                 .isEqualTo("agent not heard from since 2023-11-14T22:13:21Z, longer than the grace period of 5s");
@@ -34,83 +34,83 @@ class LivenessPlannerTest {
      * eight.
      */
     @Test
-    void theLastMissedHeartbeatCountsAgainstTheGraceOfASilentNode() {
-        Scenario cluster = Scenario.nodes(1).pass(10_000);
-        cluster.cluster(settings -> settings.setHeartbeatPeriod(Durations.fromSeconds(1)));
-        assertThat(stateOf(cluster.sessionLost("n1").pass(3_999))).isEqualTo(NodeState.NODE_STATE_READY);
-        assertThat(stateOf(cluster.pass(1))).isEqualTo(NodeState.NODE_STATE_DOWN);
+    void theLastMissedHeartbeatCountsTowardsTheGracePeriod() {
+        Scenario cluster = Scenario.nodes(1).advance(10_000);
+        cluster.updateCluster(settings -> settings.setHeartbeatPeriod(Durations.fromSeconds(1)));
+        assertThat(stateOf(cluster.sessionLost("n1").advance(3_999))).isEqualTo(NodeState.NODE_STATE_READY);
+        assertThat(stateOf(cluster.advance(1))).isEqualTo(NodeState.NODE_STATE_DOWN);
     }
 
     /** On a busy host, starting an agent takes longer than the grace period of an unresponsive node. */
     @Test
-    void anAgentThatStartsAgainHasThreeTimesTheGrace() {
-        Scenario cluster = Scenario.nodes(1).agentGone("n1").pass(14_999);
+    void aRestartingAgentGetsThreeTimesTheGracePeriod() {
+        Scenario cluster = Scenario.nodes(1).agentExited("n1").advance(14_999);
         assertThat(stateOf(cluster)).isEqualTo(NodeState.NODE_STATE_READY);
-        cluster.pass(1);
+        cluster.advance(1);
         assertThat(stateOf(cluster)).isEqualTo(NodeState.NODE_STATE_DOWN);
         assertThat(cluster.state().node("n1").orElseThrow().getMessage()).endsWith("longer than the grace period of 15s");
     }
 
     @Test
-    void aSessionThatComesBackInTimeChangesNothing() {
+    void reconnectingWithinTheGracePeriodChangesNothing() {
         Scenario web =
-                Scenario.nodes(1).create("v1", 1).settle().sessionLost("n1").pass(4_000).nodeBack("n1").pass(60_000);
+                Scenario.nodes(1).create("v1", 1).settle().sessionLost("n1").advance(4_000).nodeUp("n1").advance(60_000);
         assertThat(stateOf(web)).isEqualTo(NodeState.NODE_STATE_READY);
         assertThat(web.slot(1)).isEqualTo("v1 running/running");
     }
 
     @Test
-    void aNodeThatComesBackLaterIsReadyAgain() {
-        Scenario cluster = Scenario.nodes(1).nodeDown("n1").nodeBack("n1");
+    void aDownNodeBecomesReadyWhenItReconnects() {
+        Scenario cluster = Scenario.nodes(1).nodeDown("n1").nodeUp("n1");
         assertThat(stateOf(cluster)).isEqualTo(NodeState.NODE_STATE_READY);
         assertThat(cluster.state().node("n1").orElseThrow().getMessage()).isEmpty();
     }
 
     @Test
-    void aNewLeaderDeclaresNothingLost() {
-        Scenario web = Scenario.nodes(3).create("v1", 3).settle().pass(3_600_000).leaderChange().pass(60_000);
+    void aLeaderChangeDeclaresNoNodeDown() {
+        Scenario web = Scenario.nodes(3).create("v1", 3).settle().advance(3_600_000).leaderChange().advance(60_000);
         assertThat(web.state().nodes()).allMatch(node -> node.getState() == NodeState.NODE_STATE_READY);
-        assertThat(web.running("v1")).isEqualTo(3);
+        assertThat(web.countRunning("v1")).isEqualTo(3);
     }
 
     /** The agent could not reconnect while there was no leader. */
     @Test
-    void aNewLeaderGivesTheWholeGrace() {
-        Scenario cluster = Scenario.nodes(1).sessionLost("n1").passWithoutLeader(60_000).leaderChange().pass(4_999);
+    void aNewLeaderRestartsTheGracePeriod() {
+        Scenario cluster = Scenario.nodes(1).sessionLost("n1").advanceWithoutLeader(60_000).leaderChange().advance(4_999);
         assertThat(stateOf(cluster)).isEqualTo(NodeState.NODE_STATE_READY);
-        cluster.pass(1);
+        cluster.advance(1);
         assertThat(stateOf(cluster)).isEqualTo(NodeState.NODE_STATE_DOWN);
     }
 
     @Test
-    void aShorterGraceAppliesToSessionsAlreadyLost() {
-        Scenario cluster = Scenario.nodes(1).sessionLost("n1").pass(2_000);
-        cluster.cluster(settings -> settings.setNodeGrace(Durations.fromSeconds(1)));
+    void aShorterGracePeriodAppliesToSessionsAlreadyLost() {
+        Scenario cluster = Scenario.nodes(1).sessionLost("n1").advance(2_000);
+        cluster.updateCluster(settings -> settings.setNodeGrace(Durations.fromSeconds(1)));
         assertThat(stateOf(cluster)).isEqualTo(NodeState.NODE_STATE_DOWN);
     }
 
     /** The session's manager is no longer a manager, so the agent has to find another one. */
     @Test
-    void afterARestoreTheAgentsOfFormerManagersAreAwaited() {
+    void afterARestoreAgentsOfFormerManagersGetAnExtendedDeadline() {
         Scenario web = Scenario.nodes(1).create("v1", 1).settle();
         long start = web.state().clockMillis();
-        web.cluster(settings -> settings.setAgentsAwaitedUntilClockMillis(start + 60_000)).sessionLost("n1");
-        web.pass(start + 59_999 - web.state().clockMillis());
+        web.updateCluster(settings -> settings.setAgentsAwaitedUntilClockMillis(start + 60_000)).sessionLost("n1");
+        web.advance(start + 59_999 - web.state().clockMillis());
         assertThat(stateOf(web)).isEqualTo(NodeState.NODE_STATE_READY);
         assertThat(web.slot(1)).isEqualTo("v1 running/running");
-        web.pass(1);
+        web.advance(1);
         assertThat(stateOf(web)).isEqualTo(NodeState.NODE_STATE_DOWN);
     }
 
     @Test
-    void afterARestoreAnAgentOfAPresentManagerHasTheUsualGrace() {
+    void afterARestoreAnAgentOfACurrentManagerGetsTheNormalGracePeriod() {
         Scenario cluster = Scenario.nodes(1).commit(Mutation.newBuilder()
                 .setPutNode(PutNode.newBuilder().setId("m1").setName("m1").setAvailability(Node.Availability.ACTIVE)),
                 Mutation.newBuilder()
                         .setSetManagerRole(SetManagerRole.newBuilder().setNodeId("m1")
                                 .setRole(ManagerRole.newBuilder().setRaftPeerId("m1-1"))));
         long start = cluster.state().clockMillis();
-        cluster.cluster(settings -> settings.setAgentsAwaitedUntilClockMillis(start + 60_000)).nodeDown("n1");
+        cluster.updateCluster(settings -> settings.setAgentsAwaitedUntilClockMillis(start + 60_000)).nodeDown("n1");
         assertThat(stateOf(cluster)).isEqualTo(NodeState.NODE_STATE_DOWN);
     }
 }

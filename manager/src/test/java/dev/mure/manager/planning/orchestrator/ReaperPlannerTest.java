@@ -13,58 +13,58 @@ class ReaperPlannerTest {
 
     private static final TaskState FAILED = TaskState.TASK_STATE_FAILED;
 
-    private static Scenario failed(int limit, int times) {
+    private static Scenario afterFailures(int historyLimit, int times) {
         Scenario web =
                 Scenario.nodes(1)
-                        .cluster(settings -> settings.setTaskHistoryLimit(limit))
+                        .updateCluster(settings -> settings.setTaskHistoryLimit(historyLimit))
                         .create("v1", 1, restart -> restart.setMaxDelay(restart.getDelay()))
                         .settle();
         for (int i = 0; i < times; i++) {
-            web.observe(1, FAILED).pass(5_000).settle();
+            web.observe(1, FAILED).advance(5_000).settle();
         }
         return web;
     }
 
     @Test
-    void fiveTasksPerSlotAreKeptTheLiveOneIncluded() {
-        Scenario web = failed(5, 8);
+    void retainsFiveTasksPerSlotIncludingTheLiveOne() {
+        Scenario web = afterFailures(5, 8);
         assertThat(web.tasks(1)).hasSize(5);
         assertThat(web.slot(1)).endsWith("v1 running/running");
     }
 
     @Test
-    void aNegativeLimitKeepsAll() {
-        assertThat(failed(-1, 8).tasks(1)).hasSize(9);
+    void aNegativeLimitRetainsAllTasks() {
+        assertThat(afterFailures(-1, 8).tasks(1)).hasSize(9);
     }
 
     @Test
-    void aLimitOfZeroKeepsWhatLives() {
-        assertThat(failed(0, 3).slot(1)).isEqualTo("v1 running/running");
+    void aLimitOfZeroRetainsOnlyLiveTasks() {
+        assertThat(afterFailures(0, 3).slot(1)).isEqualTo("v1 running/running");
     }
 
     @Test
-    void whateverTheLimitACompletedSlotIsNotFilledAgain() {
-        Scenario web = Scenario.nodes(1).cluster(settings -> settings.setTaskHistoryLimit(0));
+    void aCompletedSlotIsNotRefilledRegardlessOfTheLimit() {
+        Scenario web = Scenario.nodes(1).updateCluster(settings -> settings.setTaskHistoryLimit(0));
         web.create("v1", 1, restart -> restart.setCondition(RestartPolicy.Condition.NONE)).settle();
         web.observe(1, TaskState.TASK_STATE_COMPLETE).leaderChange();
         assertThat(web.slot(1)).isEqualTo("v1 shutdown/complete");
     }
 
     @Test
-    void aSmallerLimitAppliesAtOnce() {
-        Scenario web = failed(5, 8).cluster(settings -> settings.setTaskHistoryLimit(2));
+    void aSmallerLimitAppliesImmediately() {
+        Scenario web = afterFailures(5, 8).updateCluster(settings -> settings.setTaskHistoryLimit(2));
         assertThat(web.tasks(1)).hasSize(2);
     }
 
     @Test
-    void aTaskThatStillStopsIsNeverForgotten() {
-        Scenario web = Scenario.nodes(1).cluster(settings -> settings.setTaskHistoryLimit(1)).create("v1", 1).settle();
+    void neverPrunesATaskThatIsStillStopping() {
+        Scenario web = Scenario.nodes(1).updateCluster(settings -> settings.setTaskHistoryLimit(1)).create("v1", 1).settle();
         web.update("v2").observe(1, TaskState.TASK_STATE_READY);
         assertThat(web.slot(1)).isEqualTo("v1 shutdown/running, v2 running/ready");
     }
 
     @Test
-    void aRemovedServiceGoesWhenItsLastTaskHasEnded() {
+    void deletesARemovedServiceWhenItsLastTaskHasTerminated() {
         Scenario web = Scenario.nodes(2).create("v1", 2).settle().remove();
         assertThat(web.slot(1)).isEqualTo("v1 remove/running");
         web.observe(web.oldest(1), TaskState.TASK_STATE_SHUTDOWN);
@@ -82,14 +82,14 @@ class ReaperPlannerTest {
     }
 
     @Test
-    void theHistoryOfANodeThatIsDownStays() {
+    void retainsTheTaskHistoryOfADownNode() {
         Scenario web = Scenario.nodes(2).create("v1", 1).settle();
         web.nodeDown(web.newest(1).getNodeId()).settle();
         assertThat(web.slot(1)).isEqualTo("v1 shutdown/running, v1 running/running");
     }
 
     @Test
-    void aCondemnedTaskGoesWhenItEnded() {
+    void deletesACondemnedTaskWhenItHasTerminated() {
         Scenario cluster = Scenario.nodes(1).condemn("stray", "n1");
         assertThat(cluster.state().task("stray")).isPresent();
         cluster.settle();
@@ -97,12 +97,12 @@ class ReaperPlannerTest {
     }
 
     @Test
-    void aCondemnedTaskGoesWhenItsNodeIsDown() {
+    void deletesACondemnedTaskWhenItsNodeIsDown() {
         assertThat(Scenario.nodes(1).condemn("stray", "n1").nodeDown("n1").state().tasks()).isEmpty();
     }
 
     @Test
-    void tenRevisionsAreKept() {
+    void retainsTenRevisions() {
         Scenario web = Scenario.nodes(1).create("v1", 1).settle();
         for (int i = 2; i <= 15; i++) {
             web.update("v" + i).settleFor(5_000);
@@ -114,7 +114,7 @@ class ReaperPlannerTest {
     }
 
     @Test
-    void aRevisionThatATaskRunsIsKept() {
+    void retainsARevisionThatATaskStillRuns() {
         Scenario web = Scenario.nodes(1).create("v1", 1).settle();
         for (int i = 2; i <= 15; i++) {
             web.update("bad" + i).observe(1, TaskState.TASK_STATE_REJECTED);

@@ -12,13 +12,13 @@ import org.junit.jupiter.api.Test;
 class ReplicatedPlannerTest {
 
     @Test
-    void aServiceGetsItsSlotsAtOnce() {
+    void aNewServiceGetsAllItsSlotsImmediately() {
         Scenario web = Scenario.nodes(3).create("v1", 3);
-        assertThat(web.wanted()).isEqualTo("1 v1 running/assigned, 2 v1 running/assigned, 3 v1 running/assigned");
+        assertThat(web.desiredTasks()).isEqualTo("1 v1 running/assigned, 2 v1 running/assigned, 3 v1 running/assigned");
     }
 
     @Test
-    void scalingUpFillsTheLowestFreeNumbersWithTheCurrentRevision() {
+    void scalingUpFillsTheLowestFreeSlotsWithTheCurrentRevision() {
         Scenario web = Scenario.nodes(3).create("v1", 6).settle().scale(3).settle();
         assertThat(web.placement()).isEqualTo("1@n1 2@n2 3@n3");
         web.scale(5);
@@ -26,7 +26,7 @@ class ReplicatedPlannerTest {
     }
 
     @Test
-    void scalingDownKeepsTheRestSpread() {
+    void scalingDownKeepsTheRemainingReplicasSpread() {
         // n1 has slots 1 and 4, n2 has 2 and 5, n3 has 3 and 6: one replica stays on each node.
         Scenario web = Scenario.nodes(3).create("v1", 6).settle().scale(3);
         assertThat(web.placement()).isEqualTo("1@n1 2@n2 3@n3");
@@ -34,14 +34,14 @@ class ReplicatedPlannerTest {
     }
 
     @Test
-    void scalingDownCountsRunningCopiesBeforeOthers() {
+    void scalingDownPrefersToKeepRunningReplicas() {
         Scenario web = Scenario.nodes(2).create("v1", 4).settle().observe(1, TaskState.TASK_STATE_FAILED);
         web.scale(2);
-        assertThat(web.wanted()).isEqualTo("2 v1 running/running, 3 v1 running/running");
+        assertThat(web.desiredTasks()).isEqualTo("2 v1 running/running, 3 v1 running/running");
     }
 
     @Test
-    void scalingDownTakesSlotsWithoutANodeFirst() {
+    void scalingDownRemovesUnscheduledSlotsFirst() {
         Scenario web = Scenario.nodes(1).create("v1", 1).settle();
         web.availability("n1", dev.mure.v1.Node.Availability.PAUSE).scale(3).scale(1);
         assertThat(web.placement()).isEqualTo("1@n1");
@@ -49,14 +49,14 @@ class ReplicatedPlannerTest {
     }
 
     @Test
-    void scalingDownTakesSlotsThatAreBeingReplacedFirst() {
+    void scalingDownRemovesSlotsThatAreBeingReplacedFirst() {
         Scenario web = Scenario.nodes(3).create("v1", 3).settle().update("v2").scale(2);
-        assertThat(web.wanted())
+        assertThat(web.desiredTasks())
                 .isEqualTo("1 v1 running/running+v2 ready/assigned, 3 v1 running/running+v2 ready/assigned");
     }
 
     @Test
-    void scaledDownTasksAreForgottenWhenTheyEnded() {
+    void scaledDownTasksAreDeletedOnceTerminated() {
         Scenario web = Scenario.nodes(1).create("v1", 2).settle().scale(1);
         assertThat(web.slot(2)).isEqualTo("v1 remove/running");
         web.settle();
@@ -64,14 +64,14 @@ class ReplicatedPlannerTest {
     }
 
     @Test
-    void scaledToZeroTheServiceStays() {
+    void scalingToZeroKeepsTheService() {
         Scenario web = Scenario.nodes(1).create("v1", 2).settle().scale(0).settle();
         assertThat(web.state().tasks()).isEmpty();
         assertThat(web.service().getRemoved()).isFalse();
     }
 
     @Test
-    void aNumberThatIsUsedAgainWaitsForItsFormerTask() {
+    void aReusedSlotWaitsForItsFormerTaskToStop() {
         Scenario web = Scenario.nodes(2).create("v1", 2).settle().scale(1).scale(2);
         assertThat(web.slot(2)).isEqualTo("v1 remove/running, v1 running/assigned");
         Task second = web.newest(2);
@@ -81,7 +81,7 @@ class ReplicatedPlannerTest {
     }
 
     @Test
-    void aSlotThatCompletedIsNotFilledAgain() {
+    void aCompletedSlotIsNotRefilled() {
         Scenario web = Scenario.nodes(1)
                 .create("v1", 2, restart -> restart.setCondition(RestartPolicy.Condition.NONE))
                 .settle();

@@ -27,14 +27,14 @@ class RestartPlannerTest {
     private static final TaskState COMPLETE = TaskState.TASK_STATE_COMPLETE;
     private static final TaskState FAILED = TaskState.TASK_STATE_FAILED;
 
-    private static Scenario one(UnaryOperator<RestartPolicy.Builder> policy) {
+    private static Scenario singleReplica(UnaryOperator<RestartPolicy.Builder> policy) {
         return Scenario.nodes(2).create("v1", 1, policy).settle();
     }
 
     /** Fails the task and waits out the restart delay, the given number of times. */
-    private static Scenario failing(Scenario web, int times) {
+    private static Scenario failRepeatedly(Scenario web, int times) {
         for (int i = 0; i < times; i++) {
-            web.observe(1, FAILED).pass(5_000).settle();
+            web.observe(1, FAILED).advance(5_000).settle();
         }
         return web;
     }
@@ -42,66 +42,66 @@ class RestartPlannerTest {
     @ParameterizedTest
     @CsvSource({"ANY, COMPLETE, true", "ANY, FAILED, true", "ANY, REJECTED, true", "ON_FAILURE, COMPLETE, false",
         "ON_FAILURE, FAILED, true", "ON_FAILURE, REJECTED, true", "NONE, COMPLETE, false", "NONE, FAILED, false"})
-    void theConditionSaysWhatIsRestarted(Condition condition, String end, boolean restarted) {
+    void theRestartConditionDeterminesWhichTasksRestart(Condition condition, String terminalState, boolean restarted) {
         Scenario web = Scenario.nodes(1).create("v1", 1, policy -> policy.setCondition(condition));
-        web.observe(1, TaskState.valueOf("TASK_STATE_" + end));
+        web.observe(1, TaskState.valueOf("TASK_STATE_" + terminalState));
         assertThat(web.tasks(1)).hasSize(restarted ? 2 : 1);
         assertThat(web.oldest(1).getDesired().getState()).isEqualTo(TaskState.TASK_STATE_SHUTDOWN);
     }
 
     @Test
-    void theReplacementIsPreparedWhileTheDelayRuns() {
-        Scenario web = one(policy -> policy).observe(1, FAILED).settle();
+    void theReplacementIsPreparedDuringTheDelay() {
+        Scenario web = singleReplica(policy -> policy).observe(1, FAILED).settle();
         assertThat(web.slot(1)).isEqualTo("v1 shutdown/failed, v1 ready/ready");
-        web.pass(4_999);
+        web.advance(4_999);
         assertThat(web.slot(1)).isEqualTo("v1 shutdown/failed, v1 ready/ready");
-        web.pass(1);
+        web.advance(1);
         assertThat(web.slot(1)).isEqualTo("v1 shutdown/failed, v1 running/ready");
     }
 
     @Test
-    void theDelayCountsFromTheEndOfTheOldTaskAlsoUnderANewLeader() {
-        Scenario web = one(policy -> policy).observe(1, FAILED).settle().pass(3_000).leaderChange().pass(1_999);
+    void theDelayCountsFromTheOldTasksExitAcrossALeaderChange() {
+        Scenario web = singleReplica(policy -> policy).observe(1, FAILED).settle().advance(3_000).leaderChange().advance(1_999);
         assertThat(web.slot(1)).isEqualTo("v1 shutdown/failed, v1 ready/ready");
-        web.pass(1);
+        web.advance(1);
         assertThat(web.slot(1)).isEqualTo("v1 shutdown/failed, v1 running/ready");
     }
 
     @Test
     void attemptsAreCountedPerSlotAndRevision() {
-        Scenario web = failing(one(policy -> policy), 3);
+        Scenario web = failRepeatedly(singleReplica(policy -> policy), 3);
         assertThat(web.newest(1).getRestart().getAttempts()).isEqualTo(3);
         web.update("v2").settle().observe(1, FAILED);
         assertThat(web.newest(1).getRestart().getAttempts()).isEqualTo(1);
     }
 
     @Test
-    void whenTheAttemptsAreUsedUpTheSlotStaysDead() {
-        Scenario web = failing(one(policy -> policy.setMaxAttempts(2)), 2).observe(1, FAILED).settleFor(20_000);
+    void theSlotStaysDownOnceAttemptsAreExhausted() {
+        Scenario web = failRepeatedly(singleReplica(policy -> policy.setMaxAttempts(2)), 2).observe(1, FAILED).settleFor(20_000);
         assertThat(web.slot(1)).isEqualTo("v1 shutdown/failed, v1 shutdown/failed, v1 shutdown/failed");
         web.update("v2").settle();
-        assertThat(web.wanted()).as("until an update touches it").isEqualTo("1 v2 running/running");
+        assertThat(web.desiredTasks()).as("until an update touches it").isEqualTo("1 v2 running/running");
     }
 
     @Test
-    void withAWindowOnlyItsRestartsCount() {
-        Scenario web = failing(one(policy -> policy.setMaxAttempts(2).setWindow(Durations.fromSeconds(60))), 2);
+    void onlyRestartsWithinTheWindowCount() {
+        Scenario web = failRepeatedly(singleReplica(policy -> policy.setMaxAttempts(2).setWindow(Durations.fromSeconds(60))), 2);
         assertThat(web.newest(1).getRestart().getRecentClockMillisList()).hasSize(2);
-        web.pass(60_000).observe(1, FAILED);
+        web.advance(60_000).observe(1, FAILED);
         assertThat(web.newest(1).getRestart().getRecentClockMillisList()).as("the old ones are out of the window")
                 .hasSize(1);
         assertThat(web.newest(1).getRestart().getAttempts()).isEqualTo(3);
     }
 
     @Test
-    void tooManyRestartsInTheWindowEndTheSlot() {
-        Scenario web = failing(one(policy -> policy.setMaxAttempts(2).setWindow(Durations.fromSeconds(60))), 2);
+    void tooManyRestartsInTheWindowStopTheSlot() {
+        Scenario web = failRepeatedly(singleReplica(policy -> policy.setMaxAttempts(2).setWindow(Durations.fromSeconds(60))), 2);
         web.observe(1, FAILED);
-        assertThat(web.wanted()).isEqualTo("1 ");
+        assertThat(web.desiredTasks()).isEqualTo("1 ");
     }
 
     @Test
-    void growingPausesDoNotLeaveTheWindow() {
+    void backoffDoesNotPushAttemptsOutOfTheWindow() {
         Scenario web = Scenario.nodes(1).create("crash", 1, restart -> restart.setDelay(Durations.fromSeconds(1))
                 .setWindow(Durations.fromSeconds(30))
                 .setMaxAttempts(5)).settleFor(120_000);
@@ -111,50 +111,50 @@ class RestartPlannerTest {
     }
 
     @Test
-    void aLostNodesTasksStartElsewhereWithoutDelayAndWithoutCounting() {
-        Scenario web = failing(one(policy -> policy.setMaxAttempts(1)), 1);
+    void aLostNodesTasksAreReplacedImmediatelyWithoutCountingAnAttempt() {
+        Scenario web = failRepeatedly(singleReplica(policy -> policy.setMaxAttempts(1)), 1);
         String node = web.newest(1).getNodeId();
         web.nodeDown(node).observe(1, TaskState.TASK_STATE_READY);
         assertThat(web.newest(1).getNodeId()).isNotEqualTo(node);
         assertThat(web.newest(1).getDesired().getState()).isEqualTo(RUNNING);
         assertThat(web.newest(1).getRestart().getAttempts()).isEqualTo(1);
         web.settle().observe(1, FAILED);
-        assertThat(web.wanted()).as("the count went on").isEqualTo("1 ");
+        assertThat(web.desiredTasks()).as("the count went on").isEqualTo("1 ");
     }
 
     @Test
-    void whatGivesWayForARegistryIsReplacedWithoutDelayAndWithoutCounting() {
+    void aTaskRejectedByABusyRegistryIsReplacedImmediatelyWithoutCountingAnAttempt() {
         Scenario web = Scenario.nodes(2).create("v1", 1, policy -> policy.setMaxAttempts(1));
         String node = web.newest(1).getNodeId();
         web.registryBusy(1, TaskState.TASK_STATE_REJECTED);
         assertThat(web.newest(1).getNodeId()).isNotEqualTo(node).isNotEmpty();
         web.registryBusy(1, TaskState.TASK_STATE_REJECTED);
-        assertThat(web.settle().wanted()).isEqualTo("1 v1 running/running");
+        assertThat(web.settle().desiredTasks()).isEqualTo("1 v1 running/running");
     }
 
     @Test
-    void aNewLoginEndsThePauseOfTasksThatWereRefusedAndOfNoOthers() {
+    void aNewRegistryLoginEndsTheBackoffOnlyOfTasksWithImageFailures() {
         Scenario web = Scenario.nodes(1).create("v1", 3).settle().scale(2);
         for (int i = 0; i < 5; i++) {
             web.observe(1, FAILED).fail(2, TaskState.TASK_STATE_REJECTED, FailureKind.FAILURE_KIND_IMAGE)
-                    .pass(i < 4 ? 300_000 : 1_000).settle();
+                    .advance(i < 4 ? 300_000 : 1_000).settle();
         }
-        assertThat(web.wanted()).isEqualTo("1 v1 ready/ready, 2 v1 ready/pending");
+        assertThat(web.desiredTasks()).isEqualTo("1 v1 ready/ready, 2 v1 ready/pending");
         web.put(NamedObject.newBuilder().setId("web@docker.io").setName("web@docker.io")
                 .setRegistryLogin(RegistryLogin.newBuilder().setRegistry("docker.io").setPassword("new")).build());
-        assertThat(web.settle().wanted()).isEqualTo("1 v1 ready/ready, 2 v1 running/running");
+        assertThat(web.settle().desiredTasks()).isEqualTo("1 v1 ready/ready, 2 v1 running/running");
     }
 
     @Test
-    void theConditionNoneIsKeptWhenANodeIsLost() {
-        Scenario web = one(policy -> policy.setCondition(Condition.NONE));
+    void conditionNoneAlsoAppliesWhenANodeIsLost() {
+        Scenario web = singleReplica(policy -> policy.setCondition(Condition.NONE));
         web.nodeDown(web.newest(1).getNodeId());
         assertThat(web.slot(1)).isEqualTo("v1 shutdown/running");
     }
 
     @Test
-    void whatANodeThatLeavesGivesUpIsReplacedAndStartsWhenTheOldTaskHasEnded() {
-        Scenario web = one(policy -> policy);
+    void theReplacementForALeavingNodeStartsAfterTheOldTaskExits() {
+        Scenario web = singleReplica(policy -> policy);
         String node = web.newest(1).getNodeId();
         web.commit(Mutation.newBuilder().setLeaveNode(node));
         assertThat(web.slot(1)).isEqualTo("v1 shutdown/running, v1 ready/assigned");
@@ -165,29 +165,29 @@ class RestartPlannerTest {
     }
 
     @Test
-    void whatStillRunsWhenItsNodeIsBackStaysUnlessAnotherHasStarted() {
-        Scenario web = one(policy -> policy);
+    void aTaskOnAReturningNodeIsKeptUnlessItsReplacementHasStarted() {
+        Scenario web = singleReplica(policy -> policy);
         Task running = web.newest(1);
         web.nodeDown(running.getNodeId());
         assertThat(web.slot(1)).isEqualTo("v1 running/running, v1 ready/assigned");
-        web.nodeBack(running.getNodeId()).settle();
+        web.nodeUp(running.getNodeId()).settle();
         assertThat(web.slot(1)).isEqualTo("v1 running/running");
         assertThat(web.newest(1)).isEqualTo(running);
     }
 
     @Test
-    void aLostTaskIsReplacedAlsoWhereAnUpdateIsAboutToMoveIt() {
+    void aLostTaskIsReplacedEvenIfAnUpdateIsAboutToMoveIt() {
         Scenario web = Scenario.nodes(2).create("v1", 4).settle().update(spec -> {
             spec.getPlacementBuilder().addConstraints("node.id!=n1");
             return spec;
         }).nodeDown("n1");
-        assertThat(web.settleFor(60_000).wanted())
+        assertThat(web.settleFor(60_000).desiredTasks())
                 .isEqualTo("1 v1 running/running, 2 v1 running/running, 3 v1 running/running, 4 v1 running/running");
         assertThat(web.tasks(3).getLast().getNodeId()).isEqualTo("n2");
     }
 
     @Test
-    void whatWasPreparedInVainIsNotWhereTheDataIs() {
+    void anUnusedPreparedTaskDoesNotDetermineTheDataLocation() {
         Scenario web = Scenario.nodes(2).create("db:1", 0).update(spec -> {
             spec.getContainerBuilder()
                     .addMounts(Mount.newBuilder().setType(Mount.Type.VOLUME).setSource("db").setTarget("/data"));
@@ -196,13 +196,13 @@ class RestartPlannerTest {
         String node = web.newest(1).getNodeId();
         web.nodeDown(node);
         assertThat(web.newest(1).getNodeId()).isNotEqualTo(node);
-        web.nodeBack(node).update("db:2");
+        web.nodeUp(node).update("db:2");
         assertThat(web.slot(1)).isEqualTo("db:1 running/assigned, db:1 remove/assigned, db:2 ready/assigned");
         assertThat(web.newest(1).getNodeId()).isEqualTo(node);
     }
 
     /** Builds a service with a bind mount, pinned to its node by a constraint. */
-    private static Scenario boundWithADirectory() {
+    private static Scenario pinnedWithBindMount() {
         return Scenario.nodes(2).create("db:1", 0).update(spec -> {
             spec.getPlacementBuilder().addConstraints("node.id==n2");
             spec.getContainerBuilder()
@@ -213,66 +213,66 @@ class RestartPlannerTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void whatIsBoundToItsNodeByAConstraintGoesOnThere(boolean newLeader) {
-        Scenario web = boundWithADirectory();
+    void aTaskPinnedByAConstraintContinuesWhenItsNodeReturns(boolean newLeader) {
+        Scenario web = pinnedWithBindMount();
         Task running = web.newest(1);
         web.nodeDown("n2").settleFor(20_000);
         assertThat(web.slot(1)).isEqualTo("db:1 running/running, db:1 ready/pending");
-        (newLeader ? web.leaderChange() : web).nodeBack("n2").settleFor(1_000);
+        (newLeader ? web.leaderChange() : web).nodeUp("n2").settleFor(1_000);
         assertThat(web.slot(1)).isEqualTo("db:1 running/running");
         assertThat(web.newest(1)).as("the container that ran all the time").isEqualTo(running);
     }
 
     @Test
-    void anUpdateMeanwhileStartsOnTheSameDirectoryWhenTheOldTaskHasEnded() {
-        Scenario web = boundWithADirectory().nodeDown("n2").update("db:2").settleFor(20_000);
+    void anUpdateDuringAnOutageStartsOnTheSameBindMountAfterTheOldTaskExits() {
+        Scenario web = pinnedWithBindMount().nodeDown("n2").update("db:2").settleFor(20_000);
         assertThat(web.slot(1)).isEqualTo("db:1 shutdown/running, db:2 ready/pending");
-        web.nodeBack("n2");
+        web.nodeUp("n2");
         assertThat(web.newest(1).getDesired().getStartAfterStopOf()).isEqualTo(web.oldest(1).getId());
         assertThat(web.settle().slot(1)).isEqualTo("db:1 shutdown/shutdown, db:2 running/running");
     }
 
     @Test
-    void aSuccessorThatCanNotBePreparedIsTriedWithGrowingPauses() {
-        Scenario web = one(policy -> policy).nodeDown("n1");
+    void aRejectedSuccessorIsRetriedWithBackoff() {
+        Scenario web = singleReplica(policy -> policy).nodeDown("n1");
         for (long seconds : new long[]{5, 10, 20}) {
             web.observe(1, TaskState.TASK_STATE_REJECTED);
             assertThat(delayOfNextRestart(web)).isEqualTo(seconds * 1_000);
-            web.pass(seconds * 1_000);
+            web.advance(seconds * 1_000);
         }
-        web.nodeBack("n1").settle();
-        assertThat(web.running("v1")).isEqualTo(1);
+        web.nodeUp("n1").settle();
+        assertThat(web.countRunning("v1")).isEqualTo(1);
         assertThat(web.placement()).isEqualTo("1@n1");
     }
 
     @Test
-    void theTasksOfANodeThatComesBackAreStopped() {
-        Scenario web = one(policy -> policy);
+    void replacedTasksOfAReturningNodeAreStopped() {
+        Scenario web = singleReplica(policy -> policy);
         String node = web.newest(1).getNodeId();
         web.nodeDown(node).settle();
         assertThat(web.slot(1)).isEqualTo("v1 shutdown/running, v1 running/running");
-        web.nodeBack(node).settle();
+        web.nodeUp(node).settle();
         assertThat(web.slot(1)).isEqualTo("v1 shutdown/shutdown, v1 running/running");
     }
 
     @Test
-    void aTaskWithoutANodeWaitsForOneWhateverHappensToNodes() {
+    void aReplacementWithoutANodeStaysPendingUntilTheOldNodeReturns() {
         Scenario web = Scenario.nodes(1).create("v1", 1).settle().nodeDown("n1");
         assertThat(web.slot(1)).isEqualTo("v1 running/running, v1 ready/pending");
-        web.nodeBack("n1").settle();
+        web.nodeUp("n1").settle();
         assertThat(web.slot(1)).isEqualTo("v1 running/running");
     }
 
     @Test
-    void aNodeThatComesBackBeforeTheSuccessorStartedIsWaitedFor() {
-        Scenario web = Scenario.nodes(1).create("v1", 1).settle().nodeDown("n1").nodeBack("n1");
+    void oneTaskRunsIfTheNodeReturnsBeforeTheSuccessorStarts() {
+        Scenario web = Scenario.nodes(1).create("v1", 1).settle().nodeDown("n1").nodeUp("n1");
         web.settle();
-        assertThat(web.running("v1")).isEqualTo(1);
+        assertThat(web.countRunning("v1")).isEqualTo(1);
     }
 
     @Test
-    void aCompletedTaskIsNotRestartedByAnything() {
-        Scenario web = one(policy -> policy.setCondition(Condition.ON_FAILURE)).observe(1, COMPLETE);
+    void aCompletedTaskIsNotRestartedByNodeLossOrALeaderChange() {
+        Scenario web = singleReplica(policy -> policy.setCondition(Condition.ON_FAILURE)).observe(1, COMPLETE);
         web.nodeDown(web.oldest(1).getNodeId()).leaderChange().settleFor(10_000);
         assertThat(web.slot(1)).isEqualTo("v1 shutdown/complete");
     }
@@ -284,40 +284,40 @@ class RestartPlannerTest {
     }
 
     @Test
-    void theDelayDoublesWithEachRestartInARowUpToTheCap() {
+    void theDelayDoublesWithEachConsecutiveRestartUpToTheCap() {
         Scenario web = Scenario.nodes(1)
                 .create("v1", 1, restart -> restart.setMaxDelay(Durations.fromSeconds(30)))
                 .settle();
         for (long seconds : new long[]{5, 10, 20, 30, 30}) {
             web.observe(1, FAILED);
             assertThat(delayOfNextRestart(web)).isEqualTo(seconds * 1_000);
-            web.pass(seconds * 1_000).settle();
+            web.advance(seconds * 1_000).settle();
         }
         assertThat(web.newest(1).getRestart().getInARow()).isEqualTo(5);
     }
 
     @Test
-    void aTaskThatRanWellBeginsANewRow() {
+    void aSufficientlyLongRunResetsTheBackoff() {
         Scenario web = Scenario.nodes(1)
                 .create("v1", 1, restart -> restart.setMaxDelay(Durations.fromSeconds(30)))
                 .settle();
-        web.observe(1, FAILED).pass(5_000).settle().observe(1, FAILED).pass(10_000).settle();
-        web.pass(29_999).observe(1, FAILED);
+        web.observe(1, FAILED).advance(5_000).settle().observe(1, FAILED).advance(10_000).settle();
+        web.advance(29_999).observe(1, FAILED);
         assertThat(delayOfNextRestart(web)).isEqualTo(20_000);
-        web.pass(20_000).settle().pass(30_000).observe(1, FAILED);
+        web.advance(20_000).settle().advance(30_000).observe(1, FAILED);
         assertThat(delayOfNextRestart(web)).isEqualTo(5_000);
         assertThat(web.newest(1).getRestart().getInARow()).isEqualTo(1);
     }
 
     @Test
-    void aCapBelowTheDelayMeansNoBackOff() {
+    void aCapBelowTheDelayDisablesBackoff() {
         Scenario web = Scenario.nodes(1)
                 .create("v1", 1, restart -> restart.setMaxDelay(Durations.fromSeconds(1)))
                 .settle();
         for (int i = 0; i < 5; i++) {
             web.observe(1, FAILED);
             assertThat(delayOfNextRestart(web)).isEqualTo(5_000);
-            web.pass(5_000).settle();
+            web.advance(5_000).settle();
         }
     }
 }

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 /** Tests which revisions are marked as stable. */
 class RevisionPlannerTest {
 
-    private static List<Long> stable(Scenario web) {
+    private static List<Long> stableRevisions(Scenario web) {
         return web.state()
                 .revisionsOf("web")
                 .stream()
@@ -23,65 +23,65 @@ class RevisionPlannerTest {
     }
 
     @Test
-    void theFirstRevisionIsStableWhenAllSlotsRanForTheMonitorTime() {
-        Scenario web = Scenario.nodes(3).create("v1", 3).settle().pass(4_999);
-        assertThat(stable(web)).isEmpty();
-        web.pass(1);
-        assertThat(stable(web)).containsExactly(1L);
+    void theFirstRevisionIsStableOnceAllSlotsHaveRunForTheMonitorPeriod() {
+        Scenario web = Scenario.nodes(3).create("v1", 3).settle().advance(4_999);
+        assertThat(stableRevisions(web)).isEmpty();
+        web.advance(1);
+        assertThat(stableRevisions(web)).containsExactly(1L);
     }
 
     @Test
-    void oneThatNeverRanIsNot() {
-        assertThat(stable(Scenario.nodes(3).create("crash", 3).settleFor(60_000))).isEmpty();
+    void aRevisionThatNeverRanIsNotStable() {
+        assertThat(stableRevisions(Scenario.nodes(3).create("crash", 3).settleFor(60_000))).isEmpty();
     }
 
     @Test
     void aRevisionWhoseRolloutCompletedIsStable() {
         Scenario web = Scenario.nodes(3).create("v1", 3).settleFor(5_000).update("v2").settle();
-        assertThat(stable(web)).containsExactly(1L);
-        web.pass(5_000);
-        assertThat(stable(web)).containsExactly(1L, 2L);
+        assertThat(stableRevisions(web)).containsExactly(1L);
+        web.advance(5_000);
+        assertThat(stableRevisions(web)).containsExactly(1L, 2L);
     }
 
     @Test
-    void aRolloutThatCompletedOnlyBecauseFailuresWereNotActedOnMakesNoneStable() {
+    void aRolloutThatCompletedByIgnoringFailuresMarksNoRevisionStable() {
         Scenario web = Scenario.nodes(3)
                 .create("v1", 3)
                 .settleFor(5_000)
-                .policy(update -> update.setFailureAction(FailureAction.CONTINUE))
+                .updatePolicy(update -> update.setFailureAction(FailureAction.CONTINUE))
                 .update("crash")
                 .settleFor(60_000);
         assertThat(web.update()).isEqualTo("completed: update completed");
-        assertThat(stable(web)).containsExactly(1L);
+        assertThat(stableRevisions(web)).containsExactly(1L);
     }
 
     @Test
-    void whileARolloutIsPausedItsRevisionIsNotStable() {
+    void theRevisionOfAPausedRolloutIsNotStable() {
         Scenario web = Scenario.nodes(3).create("v1", 2).settleFor(5_000).update("v2").settle();
         web.observe(2, TaskState.TASK_STATE_FAILED).settleFor(60_000);
         assertThat(web.update()).startsWith("paused: ");
-        assertThat(web.running("v2")).isEqualTo(2);
-        assertThat(stable(web)).containsExactly(1L);
+        assertThat(web.countRunning("v2")).isEqualTo(2);
+        assertThat(stableRevisions(web)).containsExactly(1L);
     }
 
     @Test
-    void oneWhoseTasksDidWhatTheyAreThereForIsStable() {
+    void aRevisionWhoseTasksCompletedSuccessfullyIsStable() {
         Scenario job = Scenario.nodes(1)
                 .create("v1", 2, restart -> restart.setCondition(RestartPolicy.Condition.ON_FAILURE))
-                .agents(1);
-        job.observe(1, TaskState.TASK_STATE_COMPLETE).observe(2, TaskState.TASK_STATE_FAILED).pass(5_000);
-        assertThat(stable(job)).isEmpty();
-        job.observe(2, TaskState.TASK_STATE_COMPLETE).pass(5_000);
-        assertThat(stable(job)).containsExactly(1L);
+                .runAgentSteps(1);
+        job.observe(1, TaskState.TASK_STATE_COMPLETE).observe(2, TaskState.TASK_STATE_FAILED).advance(5_000);
+        assertThat(stableRevisions(job)).isEmpty();
+        job.observe(2, TaskState.TASK_STATE_COMPLETE).advance(5_000);
+        assertThat(stableRevisions(job)).containsExactly(1L);
     }
 
     @Test
-    void theNewestStableRevisionIsNeverForgotten() {
+    void theNewestStableRevisionIsNeverPruned() {
         Scenario web = Scenario.nodes(1).create("v1", 1).settleFor(5_000);
         for (int i = 2; i <= 20; i++) {
             web.update("bad" + i).settle();
         }
-        assertThat(stable(web)).containsExactly(1L);
+        assertThat(stableRevisions(web)).containsExactly(1L);
         assertThat(web.state().revisionsOf("web")).hasSizeLessThanOrEqualTo(12);
         web.rollback().settleFor(10_000);
         assertThat(web.update()).isEqualTo("rollback_completed: rollback completed");

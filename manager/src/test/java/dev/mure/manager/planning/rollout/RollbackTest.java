@@ -16,15 +16,15 @@ class RollbackTest {
         return Scenario.nodes(3).create("v1", replicas).settleFor(5_000);
     }
 
-    private static Scenario rollingBack(int replicas) {
-        return stable(replicas).policy(update -> update.setFailureAction(FailureAction.ROLLBACK));
+    private static Scenario withAutoRollback(int replicas) {
+        return stable(replicas).updatePolicy(update -> update.setFailureAction(FailureAction.ROLLBACK));
     }
 
     // ---- automatic
 
     @Test
-    void tooManyFailuresTurnTheUpdateBack() {
-        Scenario web = rollingBack(3).update("crash").settle();
+    void tooManyFailuresRollBackTheUpdate() {
+        Scenario web = withAutoRollback(3).update("crash").settle();
         assertThat(web.update()).isEqualTo("rollback_started: update rolled back due to failure or early termination of"
                 + " task " + web.rollout().getFailure().getTaskId());
         assertThat(web.service().getRevision()).isEqualTo(1);
@@ -32,31 +32,31 @@ class RollbackTest {
         assertThat(web.rollout().getToRevision()).isEqualTo(1);
         web.settleFor(6_000);
         assertThat(web.update()).isEqualTo("rollback_completed: rollback completed");
-        assertThat(web.running("v1")).isEqualTo(3);
+        assertThat(web.countRunning("v1")).isEqualTo(3);
         assertThat(web.rollout().hasCompletedAt()).isTrue();
     }
 
     @Test
     void slotsThatTheUpdateDidNotReachAreNotTouched() {
-        Scenario web = rollingBack(3).update("crash").settleFor(20_000);
+        Scenario web = withAutoRollback(3).update("crash").settleFor(20_000);
         assertThat(web.slot(3)).isEqualTo("v1 running/running");
         assertThat(web.rollout().getSlotsTotal()).as("only what the update had moved").isEqualTo(1);
     }
 
     @Test
-    void theStartStaysThatOfTheUpdate() {
-        Scenario web = rollingBack(3).pass(7_000).update("crash");
-        var started = web.rollout().getStartedAt();
+    void aRollbackKeepsTheStartTimeOfTheUpdate() {
+        Scenario web = withAutoRollback(3).advance(7_000).update("crash");
+        var startedAt = web.rollout().getStartedAt();
         web.settleFor(2_000);
         assertThat(web.rollout().getState()).isEqualTo(RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED);
-        assertThat(web.rollout().getStartedAt()).isEqualTo(started);
+        assertThat(web.rollout().getStartedAt()).isEqualTo(startedAt);
     }
 
     @Test
-    void aServiceThatNeverWorkedHasNothingToGoBackToAndSaysSo() {
+    void pausesAndReportsIfThereIsNoStableRevision() {
         Scenario web = Scenario.nodes(3)
                 .create("crash1", 3)
-                .policy(update -> update.setFailureAction(FailureAction.ROLLBACK))
+                .updatePolicy(update -> update.setFailureAction(FailureAction.ROLLBACK))
                 .update("crash2")
                 .settle();
         assertThat(web.update()).startsWith("paused: update paused due to failure or early termination of task ")
@@ -64,32 +64,32 @@ class RollbackTest {
     }
 
     @Test
-    void theWayBackLeadsToWhatWorkedNotToWhatWasThereBefore() {
-        Scenario web = rollingBack(3).policy(update -> update.setFailureAction(FailureAction.PAUSE))
+    void targetsTheLastStableRevisionNotThePreviousOne() {
+        Scenario web = withAutoRollback(3).updatePolicy(update -> update.setFailureAction(FailureAction.PAUSE))
                 .update("crash2")
                 .settle()
-                .policy(update -> update.setFailureAction(FailureAction.ROLLBACK))
+                .updatePolicy(update -> update.setFailureAction(FailureAction.ROLLBACK))
                 .update("crash3")
                 .settleFor(8_000);
         assertThat(web.update()).isEqualTo("rollback_completed: rollback completed");
         assertThat(web.service().getRevision()).as("not revision 2, which never worked").isEqualTo(1);
-        assertThat(web.running("v1")).isEqualTo(3);
+        assertThat(web.countRunning("v1")).isEqualTo(3);
     }
 
     @Test
-    void theWayBackDoesNotLeadToAnotherRevisionOfTheSameSpec() {
+    void skipsRevisionsWithTheSameSpec() {
         Scenario web = stable(2).update("v2").settleFor(10_000).rollback().settleFor(10_000);
         web.update("v2").settleFor(10_000);
         assertThat(web.service().getRevision()).isEqualTo(3);
         web.rollback().settleFor(10_000);
         assertThat(web.update()).isEqualTo("rollback_completed: rollback completed");
         assertThat(web.service().getRevision()).as("not revision 2, which is what is to be left").isEqualTo(1);
-        assertThat(web.running("v1")).isEqualTo(2);
+        assertThat(web.countRunning("v1")).isEqualTo(2);
     }
 
     @Test
-    void theRollbackGoesByItsOwnPolicy() {
-        Scenario web = rollingBack(4).policy(update -> update.setMaxFailureRatio(0.5f))
+    void aRollbackUsesTheRollbackPolicy() {
+        Scenario web = withAutoRollback(4).updatePolicy(update -> update.setMaxFailureRatio(0.5f))
                 .rollbackPolicy(policy -> policy.setParallelism(dev.mure.v1.Share.newBuilder().setCount(0)))
                 .update("crash")
                 .settle();
@@ -98,8 +98,8 @@ class RollbackTest {
     }
 
     @Test
-    void aRollbackThatFailsPausesAndIsCalledARollback() {
-        Scenario web = rollingBack(3).update("crash").settle();
+    void aFailingRollbackPausesAsRollbackPaused() {
+        Scenario web = withAutoRollback(3).update("crash").settle();
         web.observe(1, TaskState.TASK_STATE_FAILED);
         assertThat(web.update()).startsWith("rollback_paused: rollback paused due to failure or early termination of");
         web.settleFor(60_000);
@@ -109,31 +109,31 @@ class RollbackTest {
     }
 
     @Test
-    void replicasStayAsTheyAre() {
-        Scenario web = rollingBack(2).update("crash").scale(4).settleFor(20_000);
+    void keepsTheReplicaCount() {
+        Scenario web = withAutoRollback(2).update("crash").scale(4).settleFor(20_000);
         assertThat(web.update()).isEqualTo("rollback_completed: rollback completed");
-        assertThat(web.running("v1")).isEqualTo(4);
+        assertThat(web.countRunning("v1")).isEqualTo(4);
     }
 
     @Test
-    void whatIsAddedMeanwhileCountsWhenItFails() {
+    void failuresOfSlotsAddedDuringTheUpdateCount() {
         Scenario web = Scenario.nodes(3).create("v1", 3).settleFor(5_000).update("crash").scale(5);
         web.observe(4, TaskState.TASK_STATE_READY).observe(4, TaskState.TASK_STATE_FAILED);
         assertThat(web.update()).startsWith("paused: update paused due to failure");
     }
 
     @Test
-    void aLeaderThatFindsTheRollbackBegunCarriesItThrough() {
-        Scenario web = rollingBack(3).update("crash");
-        for (int planning = 0; planning < 40; planning++) {
-            Scenario.Failover failover = new Scenario.Failover(planning, 1, 150);
-            Scenario disturbed = Scenario.nodes(3, failover)
+    void aNewLeaderCompletesAPartlyCommittedRollback() {
+        Scenario web = withAutoRollback(3).update("crash");
+        for (int planIndex = 0; planIndex < 40; planIndex++) {
+            Scenario.Failover failover = new Scenario.Failover(planIndex, 1, 150);
+            Scenario withFailover = Scenario.nodes(3, failover)
                     .create("v1", 3)
                     .settleFor(5_000)
-                    .policy(update -> update.setFailureAction(FailureAction.ROLLBACK))
+                    .updatePolicy(update -> update.setFailureAction(FailureAction.ROLLBACK))
                     .update("crash")
                     .settleFor(20_000);
-            assertThat(disturbed.update()).as(failover.toString()).isEqualTo("rollback_completed: rollback completed");
+            assertThat(withFailover.update()).as(failover.toString()).isEqualTo("rollback_completed: rollback completed");
         }
         assertThat(web.rollout().getState()).isEqualTo(RolloutState.ROLLOUT_STATE_UPDATING);
     }
@@ -141,35 +141,35 @@ class RollbackTest {
     // ---- manual
 
     @Test
-    void aManualRollbackIsCalledSo() {
+    void aManualRollbackIsReportedAsManual() {
         Scenario web = stable(3).update("v2").settleFor(10_000).rollback();
         assertThat(web.update()).isEqualTo("rollback_started: manually requested rollback");
         web.settleFor(10_000);
         assertThat(web.update()).isEqualTo("rollback_completed: rollback completed");
-        assertThat(web.running("v1")).isEqualTo(3);
+        assertThat(web.countRunning("v1")).isEqualTo(3);
     }
 
     @Test
-    void anUpdateInProgressCanBeTakenBackAtAnyMoment() {
-        Scenario whole = stable(3);
+    void anUpdateInProgressCanBeRolledBackAtAnyStep() {
+        Scenario reference = stable(3);
         int steps = 0;
-        whole.update("v2");
-        while (whole.agentsStep()) {
+        reference.update("v2");
+        while (reference.stepAgents()) {
             steps++;
         }
         for (int step = 0; step <= steps; step++) {
             Scenario web = stable(3).update("v2");
             for (int i = 0; i < step; i++) {
-                web.agentsStep();
+                web.stepAgents();
             }
             web.rollback().settleFor(15_000);
             assertThat(web.update()).as("after step " + step).isEqualTo("rollback_completed: rollback completed");
-            assertThat(web.wanted()).isEqualTo("1 v1 running/running, 2 v1 running/running, 3 v1 running/running");
+            assertThat(web.desiredTasks()).isEqualTo("1 v1 running/running, 2 v1 running/running, 3 v1 running/running");
         }
     }
 
     @Test
-    void afterARollbackTheNextUpdateGetsANewNumber() {
+    void theUpdateAfterARollbackGetsANewRevisionNumber() {
         Scenario web = stable(1).update("v2").settleFor(10_000).rollback().settleFor(10_000).update("v3");
         assertThat(web.service().getRevision()).isEqualTo(3);
     }
@@ -177,17 +177,17 @@ class RollbackTest {
     // ---- abort
 
     @Test
-    void anAbortLeadsToTheLastStableRevision() {
+    void anAbortRollsBackToTheLastStableRevision() {
         Scenario web = stable(3).update("v2").settle();
-        web.steer(RolloutControl.abort(web.state(), web.service(), web.now()));
+        web.control(RolloutControl.abort(web.state(), web.service(), web.now()));
         assertThat(web.update())
                 .isEqualTo("rollback_started: update aborted by request, rolling back to revision 1");
         web.settleFor(20_000);
-        assertThat(web.running("v1")).isEqualTo(3);
+        assertThat(web.countRunning("v1")).isEqualTo(3);
     }
 
     @Test
-    void whatIsFinishedOrTurnedBackAlreadyCannotBeAborted() {
+    void aFinishedUpdateOrARollbackCannotBeAborted() {
         Scenario web = stable(2).update("v2").settleFor(10_000);
         assertThat(RolloutControl.abort(web.state(), web.service(), web.now()))
                 .isEqualTo(new RolloutControl.Outcome.Rejected("service web has no update in progress: to roll back a finished one, use `service rollback`"));
@@ -197,18 +197,18 @@ class RollbackTest {
     }
 
     @Test
-    void theWayBackLeadsToNoOtherNameOfTheSameImage() {
+    void skipsRevisionsWithAnEquivalentImageName() {
         Scenario web = Scenario.nodes(1).create("old", 1).settleFor(5_000);
         web.update("web").settleFor(6_000).update("broken").settle().update("web:latest").settleFor(6_000);
         web.rollback().settleFor(6_000);
-        assertThat(web.running("old")).isEqualTo(1);
+        assertThat(web.countRunning("old")).isEqualTo(1);
     }
 
     @Test
-    void whatAllTasksRanIsSomethingToGoBackToWhenNothingIsStable() {
+    void fallsBackToARevisionThatAllSlotsRanIfNoneIsStable() {
         Scenario web = Scenario.nodes(1).create("v1", 2).settle().update("crash").settleFor(60_000);
         assertThat(web.update()).startsWith("paused: ");
         web.rollback().settleFor(10_000);
-        assertThat(web.running("v1")).isEqualTo(2);
+        assertThat(web.countRunning("v1")).isEqualTo(2);
     }
 }

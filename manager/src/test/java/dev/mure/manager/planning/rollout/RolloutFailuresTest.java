@@ -28,9 +28,9 @@ class RolloutFailuresTest {
     // ---- counting failures
 
     @Test
-    void aNewTaskThatCannotBePreparedCostsNoService() {
+    void aNewTaskThatCannotBePreparedCausesNoDowntime() {
         Scenario web = running(3).update("bad").settle();
-        assertThat(web.running("v1")).isEqualTo(3);
+        assertThat(web.countRunning("v1")).isEqualTo(3);
         assertThat(web.slot(1)).isEqualTo("v1 running/running, bad shutdown/rejected");
     }
 
@@ -41,28 +41,28 @@ class RolloutFailuresTest {
         assertThat(web.update())
                 .isEqualTo("paused: update paused due to failure or early termination of task " + failed.getId());
         assertThat(web.rollout().hasCompletedAt()).isFalse();
-        assertThat(web.running("v1")).isEqualTo(2);
+        assertThat(web.countRunning("v1")).isEqualTo(2);
     }
 
     @Test
-    void theOracle_fiveReplicasRatioAQuarter_exactlyTwoSlotsAreReplaced() {
-        Scenario web = running(5).policy(update -> update.setMaxFailureRatio(0.25f)).update("crash").settleFor(60_000);
+    void fiveReplicasWithAFailureRatioOfAQuarterReplaceExactlyTwoSlots() {
+        Scenario web = running(5).updatePolicy(update -> update.setMaxFailureRatio(0.25f)).update("crash").settleFor(60_000);
         assertThat(web.update()).startsWith("paused: update paused due to failure or early termination of task ");
-        assertThat(web.running("v1")).isEqualTo(3);
+        assertThat(web.countRunning("v1")).isEqualTo(3);
         assertThat(web.rollout().getSlotsList()).extracting(SlotProgress::getSlot).containsExactly(1, 2);
     }
 
     @Test
-    void theOracleWithAnImageThatDoesNotExist_twoSlotsAreTriedAndAllServe() {
-        Scenario web = running(5).policy(update -> update.setMaxFailureRatio(0.25f)).update("bad").settleFor(60_000);
+    void aMissingImageWithAFailureRatioOfAQuarterTriesTwoSlotsAndStopsNone() {
+        Scenario web = running(5).updatePolicy(update -> update.setMaxFailureRatio(0.25f)).update("bad").settleFor(60_000);
         assertThat(web.update()).startsWith("paused: ");
         assertThat(web.rollout().getSlotsList()).extracting(SlotProgress::getSlot).containsExactly(1, 2);
-        assertThat(web.running("v1")).isEqualTo(5);
+        assertThat(web.countRunning("v1")).isEqualTo(5);
     }
 
     @Test
-    void theRatioIsStrict() {
-        Scenario web = running(4).policy(update -> update.setMaxFailureRatio(0.25f)).update("v2");
+    void pausesOnlyWhenTheFailureRatioIsExceeded() {
+        Scenario web = running(4).updatePolicy(update -> update.setMaxFailureRatio(0.25f)).update("v2");
         web.observe(1, REJECTED);
         assertThat(web.update()).isEqualTo("updating: update in progress");
         web.observe(2, REJECTED);
@@ -71,41 +71,41 @@ class RolloutFailuresTest {
 
     @Test
     void aFailureCountsAsLongAsTheRolloutRuns() {
-        Scenario web = running(2).policy(update -> update.setDelay(Durations.fromSeconds(60)))
+        Scenario web = running(2).updatePolicy(update -> update.setDelay(Durations.fromSeconds(60)))
                 .update("v2")
                 .settle()
-                .pass(59_000);
+                .advance(59_000);
         web.observe(1, FAILED);
         assertThat(web.update()).startsWith("paused: ");
     }
 
     @Test
-    void aFailureWhileItWatchesPauses() {
-        Scenario web = running(2).update("v2").settle().pass(4_999);
+    void aFailureDuringTheMonitorPeriodPauses() {
+        Scenario web = running(2).update("v2").settle().advance(4_999);
         web.observe(2, FAILED);
         assertThat(web.update()).endsWith("of task " + web.rollout().getSlots(1).getFailedTaskId());
     }
 
     @Test
-    void aFailureAfterItCompletedDoesNotCount() {
-        Scenario web = running(2).update("v2").settle().pass(5_000).observe(2, FAILED);
+    void aFailureAfterCompletionDoesNotCount() {
+        Scenario web = running(2).update("v2").settle().advance(5_000).observe(2, FAILED);
         assertThat(web.update()).isEqualTo("completed: update completed");
     }
 
     @Test
     void aSlotCountsOnceHoweverOftenItFails() {
         Scenario web =
-                running(5).policy(update -> update.setMaxFailureRatio(0.2f).setDelay(Durations.fromSeconds(100)));
+                running(5).updatePolicy(update -> update.setMaxFailureRatio(0.2f).setDelay(Durations.fromSeconds(100)));
         web.update("crash").settleFor(30_000);
         assertThat(web.tasks(1)).hasSize(5);
         assertThat(web.rollout().getState()).isEqualTo(RolloutState.ROLLOUT_STATE_UPDATING);
     }
 
     @Test
-    void aReplacementMadeByTheRestartPolicyCountsToo() {
-        Scenario web = running(2).policy(update -> update.setDelay(Durations.fromSeconds(60))).update("v2").settle();
-        String first = web.newest(1).getNodeId();
-        web.nodeDown(first).settle();
+    void aFailureOfARestartedTaskAlsoCounts() {
+        Scenario web = running(2).updatePolicy(update -> update.setDelay(Durations.fromSeconds(60))).update("v2").settle();
+        String firstNode = web.newest(1).getNodeId();
+        web.nodeDown(firstNode).settle();
         assertThat(web.update()).as("the loss of a node is no failure").isEqualTo("updating: update in progress");
         web.observe(1, FAILED);
         assertThat(web.update()).startsWith("paused: ");
@@ -118,12 +118,12 @@ class RolloutFailuresTest {
     }
 
     @Test
-    void anEarlyEndWithExitCodeZeroCountsWhereThePolicyRestartsAlways() {
+    void anEarlyExitWithCodeZeroCountsUnderRestartConditionAny() {
         assertThat(running(2).update("v2").settle().observe(1, COMPLETE).update()).startsWith("paused: ");
     }
 
     @Test
-    void anEndWithExitCodeZeroIsNoFailureWhereThePolicySaysSo() {
+    void anExitWithCodeZeroDoesNotCountUnderRestartConditionOnFailure() {
         Scenario web =
                 Scenario.nodes(1).create("v1", 2, restart -> restart.setCondition(RestartPolicy.Condition.ON_FAILURE));
         web.settle().update("v2").settle().observe(1, COMPLETE).observe(2, COMPLETE).settleFor(5_000);
@@ -134,67 +134,67 @@ class RolloutFailuresTest {
     // ---- tolerated failures
 
     @Test
-    void continueGoesOnThroughFailures() {
-        Scenario web = running(3).policy(update -> update.setFailureAction(UpdateConfig.FailureAction.CONTINUE));
+    void failureActionContinueCompletesDespiteFailures() {
+        Scenario web = running(3).updatePolicy(update -> update.setFailureAction(UpdateConfig.FailureAction.CONTINUE));
         web.update("crash").settleFor(20_000);
         assertThat(web.update()).isEqualTo("completed: update completed");
-        assertThat(web.running("v1")).isZero();
+        assertThat(web.countRunning("v1")).isZero();
     }
 
     @Test
-    void anImageThatDoesNotExistIsTriedAgainAfterTheRestartDelayAndTheLaneIsFreeMeanwhile() {
+    void aMissingImageIsRetriedAfterTheRestartDelayWithoutHoldingTheLane() {
         Scenario web =
-                running(2).policy(update -> update.setFailureAction(UpdateConfig.FailureAction.CONTINUE)).update("bad");
+                running(2).updatePolicy(update -> update.setFailureAction(UpdateConfig.FailureAction.CONTINUE)).update("bad");
         web.observe(1, REJECTED);
         assertThat(web.rollout().getSlots(0).getRetryClockMillis()).isEqualTo(web.now() + 5_000);
         assertThat(web.rollout().getSlotsList()).as("the lane went on").hasSize(2);
-        web.observe(2, REJECTED).pass(4_999);
-        assertThat(web.wanted()).isEqualTo("1 v1 running/running, 2 v1 running/running");
-        web.pass(1);
-        assertThat(web.wanted()).isEqualTo("1 v1 running/running+bad ready/assigned, 2 v1 running/running");
+        web.observe(2, REJECTED).advance(4_999);
+        assertThat(web.desiredTasks()).isEqualTo("1 v1 running/running, 2 v1 running/running");
+        web.advance(1);
+        assertThat(web.desiredTasks()).isEqualTo("1 v1 running/running+bad ready/assigned, 2 v1 running/running");
     }
 
     @Test
-    void whatIsTriedAgainCanSucceed() {
-        Scenario web = running(2).policy(update -> update.setMaxFailureRatio(0.5f)).update("v2");
+    void aRetriedSlotCanSucceed() {
+        Scenario web = running(2).updatePolicy(update -> update.setMaxFailureRatio(0.5f)).update("v2");
         web.observe(1, REJECTED).settleFor(12_000);
         assertThat(web.update()).isEqualTo("completed: update completed");
-        assertThat(web.running("v2")).isEqualTo(2);
+        assertThat(web.countRunning("v2")).isEqualTo(2);
         assertThat(web.rollout().getSlots(0).getFailedTaskId()).isNotEmpty();
     }
 
     // ---- pause
 
     @Test
-    void aPauseHandsOutNoMoreSlotsAndFinishesThoseBetweenTwoTasks() {
-        Scenario web = running(4).policy(update -> update.setParallelism(Share.newBuilder().setCount(2))).update("v2")
+    void aPauseStartsNoMoreSlotsButFinishesSwapsInProgress() {
+        Scenario web = running(4).updatePolicy(update -> update.setParallelism(Share.newBuilder().setCount(2))).update("v2")
                 .observe(2, READY)
                 .observe(1, REJECTED);
         assertThat(web.update()).startsWith("paused: ");
         web.settleFor(60_000);
-        assertThat(web.wanted()).isEqualTo(
+        assertThat(web.desiredTasks()).isEqualTo(
                 "1 v1 running/running, 2 v2 running/running, 3 v1 running/running, 4 v1 running/running");
     }
 
     @Test
-    void aPauseTakesBackWhatWasOnlyPrepared() {
-        Scenario web = running(4).policy(update -> update.setParallelism(Share.newBuilder().setCount(2))).update("v2")
+    void aPauseCancelsTasksThatWereOnlyPrepared() {
+        Scenario web = running(4).updatePolicy(update -> update.setParallelism(Share.newBuilder().setCount(2))).update("v2")
                 .observe(1, REJECTED);
         assertThat(web.update()).startsWith("paused: ");
         web.settleFor(60_000);
-        assertThat(web.running("v1")).isEqualTo(4);
+        assertThat(web.countRunning("v1")).isEqualTo(4);
         assertThat(web.rollout().getSlotsList()).extracting(SlotProgress::getSlot).containsExactly(1);
     }
 
     @Test
-    void aPausedUpdateDoesNotCreepOnThroughCrashesOfOldTasks() {
+    void anOldTaskThatCrashesDuringAPauseRestartsOnItsOldRevision() {
         Scenario web = running(3).update("crash").settle().observe(3, FAILED).settleFor(6_000);
         assertThat(web.slot(3)).isEqualTo("v1 shutdown/failed, v1 running/running");
         assertThat(web.update()).startsWith("paused: ");
     }
 
     @Test
-    void aPausedUpdateGoesOnRestartingWhatItReplaced() {
+    void aPausedUpdateKeepsRestartingUpdatedSlots() {
         Scenario web = running(3).update("crash").settleFor(6_000);
         assertThat(web.slot(1))
                 .startsWith("v1 shutdown/shutdown, crash shutdown/failed, crash shutdown/failed, crash ready/");
@@ -203,31 +203,31 @@ class RolloutFailuresTest {
     // ---- resume
 
     @Test
-    void resumeMakesNoRevisionAndCountsAnew() {
+    void resumeCreatesNoRevisionAndResetsTheFailureCount() {
         Scenario web = running(5).update("bad").settle().resume();
         assertThat(web.service().getRevision()).isEqualTo(2);
         assertThat(web.update()).isEqualTo("updating: update in progress");
         assertThat(web.rollout().getSlotsTotal()).isEqualTo(5);
         assertThat(web.rollout().getSlotsList()).allMatch(slot -> slot.getFailedTaskId().isEmpty());
-        assertThat(web.wanted()).startsWith("1 v1 running/running+bad ready/assigned");
+        assertThat(web.desiredTasks()).startsWith("1 v1 running/running+bad ready/assigned");
     }
 
     @Test
     void aResumedUpdateThatFailsAgainPausesAgain() {
         Scenario web = running(3).update("crash").settle().resume().settleFor(6_000);
         assertThat(web.update()).startsWith("paused: ");
-        assertThat(web.running("v1")).isEqualTo(2);
+        assertThat(web.countRunning("v1")).isEqualTo(2);
     }
 
     @Test
-    void aResumedUpdateOfWhichAllSlotsAreCleanWatchesAgain() {
+    void aResumedUpdateWithAllSlotsUpToDateRestartsTheMonitorPeriod() {
         Scenario web = running(2).update("v2").settle().observe(2, FAILED).settleFor(6_000);
         assertThat(web.update()).startsWith("paused: ");
         web.resume();
         assertThat(web.update()).isEqualTo("updating: update in progress");
-        web.pass(4_999);
+        web.advance(4_999);
         assertThat(web.update()).isEqualTo("updating: update in progress");
-        web.pass(1);
+        web.advance(1);
         assertThat(web.update()).isEqualTo("completed: update completed");
     }
 }

@@ -22,28 +22,28 @@ class RolloutOrderTest {
         return Scenario.nodes(3)
                 .create("v1", replicas)
                 .settleFor(5_000)
-                .policy(update -> update.setOrder(Order.START_FIRST));
+                .updatePolicy(update -> update.setOrder(Order.START_FIRST));
     }
 
     @Test
-    void theOldTaskStopsWhenTheNewOneIsGood() {
+    void theOldTaskStopsWhenTheNewOneIsHealthy() {
         Scenario web = startFirst(3).update("v2");
         assertThat(web.slot(1)).isEqualTo("v1 running/running, v2 running/assigned");
         web.observe(1, READY);
         assertThat(web.slot(1)).isEqualTo("v1 running/running, v2 running/ready");
-        web.observe(1, RUNNING).pass(5_000);
+        web.observe(1, RUNNING).advance(5_000);
         assertThat(web.slot(1)).isEqualTo("v1 shutdown/running, v2 running/running");
         web.settleFor(20_000);
         assertThat(web.update()).isEqualTo("completed: update completed");
-        assertThat(web.running("v2")).isEqualTo(3);
+        assertThat(web.countRunning("v2")).isEqualTo(3);
     }
 
     @Test
-    void aNewTaskThatEndsInItsFirstMomentsNeverCostsTheOldOne() {
-        Scenario web = startFirst(1).policy(update -> update.setFailureAction(UpdateConfig.FailureAction.ROLLBACK))
+    void aNewTaskThatExitsEarlyNeverStopsTheOldOne() {
+        Scenario web = startFirst(1).updatePolicy(update -> update.setFailureAction(UpdateConfig.FailureAction.ROLLBACK))
                 .update("v2")
                 .settle();
-        web.pass(4_999);
+        web.advance(4_999);
         assertThat(web.slot(1)).isEqualTo("v1 running/running, v2 running/running");
         web.observe(1, FAILED).settleFor(10_000);
         assertThat(web.update()).isEqualTo("rollback_completed: rollback completed");
@@ -53,27 +53,27 @@ class RolloutOrderTest {
     }
 
     @Test
-    void withAMinHealthyTimeThatAloneCounts() {
-        Scenario web = startFirst(1).policy(update -> update.setMinHealthy(Durations.fromSeconds(1)))
+    void minHealthyAloneDeterminesWhenTheOldTaskStops() {
+        Scenario web = startFirst(1).updatePolicy(update -> update.setMinHealthy(Durations.fromSeconds(1)))
                 .update("v2")
                 .settle();
-        web.pass(1_000);
+        web.advance(1_000);
         assertThat(web.slot(1)).isEqualTo("v1 shutdown/running, v2 running/running");
     }
 
     @Test
-    void neverIsASlotOutOfService() {
+    void noSlotIsEverUnavailable() {
         Scenario web = startFirst(3).update("v2");
         do {
-            assertThat(web.running("v1") + web.running("v2")).isBetween(3L, 4L);
-        } while (web.agentsStep());
+            assertThat(web.countRunning("v1") + web.countRunning("v2")).isBetween(3L, 4L);
+        } while (web.stepAgents());
     }
 
     @Test
-    void aNewTaskThatFailsLeavesTheOldOneAlone() {
+    void aFailingNewTaskLeavesTheOldOneRunning() {
         Scenario web = startFirst(3).update("crash").settleFor(30_000);
         assertThat(web.update()).startsWith("paused: update paused due to failure");
-        assertThat(web.wanted()).isEqualTo("1 v1 running/running, 2 v1 running/running, 3 v1 running/running");
+        assertThat(web.desiredTasks()).isEqualTo("1 v1 running/running, 2 v1 running/running, 3 v1 running/running");
         assertThat(web.tasks(1)).as("and is not restarted beside it").hasSize(2);
     }
 
@@ -85,11 +85,11 @@ class RolloutOrderTest {
         web.observe(web.tasks(1).get(1), SHUTDOWN);
         assertThat(web.slot(1)).isEqualTo("v1 running/running, v2 shutdown/shutdown, v3 running/assigned");
         web.settleFor(6_000);
-        assertThat(web.running("v3")).isEqualTo(2);
+        assertThat(web.countRunning("v3")).isEqualTo(2);
     }
 
     @Test
-    void theWayBackStopsTheNewTaskAndKeepsTheOldOne() {
+    void aRollbackStopsTheNewTaskAndKeepsTheOldOne() {
         Scenario web = startFirst(2).update("v2").observe(1, READY).rollback();
         assertThat(web.slot(1)).isEqualTo("v1 running/running, v2 shutdown/ready");
         web.settleFor(6_000);
@@ -97,14 +97,14 @@ class RolloutOrderTest {
     }
 
     @Test
-    void aPauseFinishesTheSlotThatRunsTwice() {
+    void aPauseFinishesASlotWithOverlappingTasks() {
         Scenario web = startFirst(3).update("v2").observe(1, READY);
-        web.steer(RolloutControl.pause(web.state(), web.service(), web.now())).settleFor(10_000);
-        assertThat(web.wanted()).isEqualTo("1 v2 running/running, 2 v1 running/running, 3 v1 running/running");
+        web.control(RolloutControl.pause(web.state(), web.service(), web.now())).settleFor(10_000);
+        assertThat(web.desiredTasks()).isEqualTo("1 v2 running/running, 2 v1 running/running, 3 v1 running/running");
     }
 
     @Test
-    void aFailureOfTheOldOneMeanwhileHurtsNobody() {
+    void aFailureOfTheOldTaskDoesNotAffectTheUpdate() {
         Scenario web = startFirst(2).update("v2").observe(1, READY);
         web.observe(web.oldest(1), FAILED);
         assertThat(web.update()).isEqualTo("updating: update in progress");
@@ -114,11 +114,11 @@ class RolloutOrderTest {
     }
 
     @Test
-    void autoStartsFirstWhereThereIsRoom() {
+    void autoUsesStartFirstIfThereIsCapacity() {
         Scenario web = Scenario.nodes(3)
                 .create("v1", 3)
                 .settleFor(5_000)
-                .policy(update -> update.setOrder(Order.AUTO))
+                .updatePolicy(update -> update.setOrder(Order.AUTO))
                 .update("v2");
         assertThat(web.rollout().getSlots(0).getOrder()).isEqualTo(Order.START_FIRST);
         assertThat(web.slot(1)).isEqualTo("v1 running/running, v2 running/assigned");

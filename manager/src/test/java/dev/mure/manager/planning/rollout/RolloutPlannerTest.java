@@ -31,36 +31,36 @@ class RolloutPlannerTest {
     // ---- starting a rollout
 
     @Test
-    void aNewServiceHasNoUpdate() {
+    void aNewServiceHasNoRollout() {
         assertThat(running(3).update()).isEqualTo("none");
     }
 
     @Test
-    void scalingAndLabelsMakeNoUpdate() {
+    void scalingAndLabelsStartNoRollout() {
         Scenario web = running(3).scale(5).settle().label("tier").scale(2).settle();
         assertThat(web.update()).isEqualTo("none");
     }
 
     @Test
-    void anUpdateOfAServiceWithoutTasksMakesNone() {
+    void updatingAServiceWithoutTasksStartsNoRollout() {
         assertThat(running(0).update("v2").update()).isEqualTo("none");
     }
 
     @Test
-    void anotherNameOfTheSameImageMakesNone() {
+    void anEquivalentImageNameStartsNoRollout() {
         Scenario web = Scenario.nodes(1).create("web", 1).settleFor(5_000);
         web.update("docker.io/library/web:latest").settleFor(1_000);
         assertThat(web.state().rollout("web")).isEmpty();
-        assertThat(web.running("web")).isEqualTo(1);
+        assertThat(web.countRunning("web")).isEqualTo(1);
     }
 
     @Test
-    void aRevisionWithAnEqualSpecMakesNone() {
+    void aRevisionWithAnEqualSpecStartsNoRollout() {
         assertThat(running(3).update("v1").update()).isEqualTo("none");
     }
 
     @Test
-    void anUpdateIsInProgressAtOnce() {
+    void anUpdateStartsARolloutImmediately() {
         Scenario web = running(3).update("v2");
         assertThat(web.update()).isEqualTo("updating: update in progress");
         assertThat(web.rollout().getFromRevision()).isEqualTo(1);
@@ -75,7 +75,7 @@ class RolloutPlannerTest {
     @Test
     void theNewTaskIsPreparedWhileTheOldOneServes() {
         Scenario web = running(3).update("v2");
-        assertThat(web.wanted())
+        assertThat(web.desiredTasks())
                 .isEqualTo("1 v1 running/running+v2 ready/assigned, 2 v1 running/running+v2 ready/assigned, "
                         + "3 v1 running/running");
         assertThat(web.newest(1).getPredecessorId()).isEqualTo(web.oldest(1).getId());
@@ -84,24 +84,24 @@ class RolloutPlannerTest {
     }
 
     @Test
-    void onOneNodeTheSwapIsOneOrder() {
+    void aSwapOnOneNodeTakesOneTransaction() {
         Scenario web = running(3).update("v2");
         assertThat(web.newest(1).getNodeId()).isEqualTo(web.oldest(1).getNodeId());
-        int decided = web.decisions().size();
+        int decisionCount = web.decisions().size();
         web.observe(1, READY);
         assertThat(web.slot(1)).isEqualTo("v1 shutdown/running, v2 running/ready");
         assertThat(web.newest(1).getDesired().getStartAfterStopOf()).isEqualTo(web.oldest(1).getId());
-        assertThat(web.decisions()).hasSize(decided + 1);
+        assertThat(web.decisions()).hasSize(decisionCount + 1);
     }
 
     @Test
-    void betweenNodesTheNewTaskWaitsForTheEndOfTheOldOne() {
+    void acrossNodesTheNewTaskWaitsForTheOldOneToExit() {
         Scenario web = Scenario.nodes(2).create("v1", 1).settle();
         web.availability(web.newest(1).getNodeId(), dev.mure.v1.Node.Availability.PAUSE).update("v2");
         assertThat(web.newest(1).getNodeId()).isNotEqualTo(web.oldest(1).getNodeId());
         web.observe(1, READY);
         assertThat(web.slot(1)).isEqualTo("v1 shutdown/running, v2 ready/ready");
-        web.pass(120_000);
+        web.advance(120_000);
         assertThat(web.slot(1)).as("no time after which two run").isEqualTo("v1 shutdown/running, v2 ready/ready");
         web.observe(web.oldest(1), SHUTDOWN);
         assertThat(web.slot(1)).isEqualTo("v1 shutdown/shutdown, v2 running/ready");
@@ -111,53 +111,53 @@ class RolloutPlannerTest {
     @Test
     void whenTheOldNodeIsLostTheNewTaskStarts() {
         Scenario web = Scenario.nodes(2).create("v1", 1).settle();
-        String old = web.newest(1).getNodeId();
-        web.availability(old, dev.mure.v1.Node.Availability.PAUSE).update("v2").observe(1, READY).nodeDown(old);
+        String oldNode = web.newest(1).getNodeId();
+        web.availability(oldNode, dev.mure.v1.Node.Availability.PAUSE).update("v2").observe(1, READY).nodeDown(oldNode);
         assertThat(web.slot(1)).isEqualTo("v1 shutdown/running, v2 running/ready");
     }
 
     @Test
     void oneSlotAtATimeByDefault() {
         Scenario web = running(3).update("v2");
-        List<Long> out = new ArrayList<>();
+        List<Long> unavailable = new ArrayList<>();
         do {
-            out.add(3 - web.running("v1") - web.running("v2"));
-        } while (web.agentsStep());
-        assertThat(out).allMatch(slots -> slots <= 1);
-        assertThat(web.running("v2")).isEqualTo(3);
+            unavailable.add(3 - web.countRunning("v1") - web.countRunning("v2"));
+        } while (web.stepAgents());
+        assertThat(unavailable).allMatch(slots -> slots <= 1);
+        assertThat(web.countRunning("v2")).isEqualTo(3);
     }
 
     @Test
-    void parallelismSaysHowManySlotsAreInWork() {
-        Scenario web = running(5).policy(update -> update.setParallelism(Share.newBuilder().setCount(2))).update("v2");
+    void parallelismLimitsTheSlotsInProgress() {
+        Scenario web = running(5).updatePolicy(update -> update.setParallelism(Share.newBuilder().setCount(2))).update("v2");
         assertThat(web.rollout().getSlotsList()).extracting(SlotProgress::getSlot).containsExactly(1, 2);
     }
 
     @Test
-    void parallelismZeroMeansAll() {
-        Scenario web = running(5).policy(update -> update.setParallelism(Share.newBuilder().setCount(0))).update("v2");
+    void parallelismZeroUpdatesAllSlotsConcurrently() {
+        Scenario web = running(5).updatePolicy(update -> update.setParallelism(Share.newBuilder().setCount(0))).update("v2");
         assertThat(web.rollout().getSlotsList()).hasSize(5);
     }
 
     @Test
-    void aLaneIsFreeTheDelayAfterItsSlotSettled() {
-        Scenario web = running(3).policy(update -> update.setDelay(Durations.fromSeconds(10))).update("v2").settle();
-        assertThat(web.running("v2")).isEqualTo(1);
-        web.pass(9_999).settle();
-        assertThat(web.running("v2")).isEqualTo(1);
-        web.pass(1).settle();
-        assertThat(web.running("v2")).isEqualTo(2);
+    void aLaneIsReleasedOneDelayAfterItsSlotSettles() {
+        Scenario web = running(3).updatePolicy(update -> update.setDelay(Durations.fromSeconds(10))).update("v2").settle();
+        assertThat(web.countRunning("v2")).isEqualTo(1);
+        web.advance(9_999).settle();
+        assertThat(web.countRunning("v2")).isEqualTo(1);
+        web.advance(1).settle();
+        assertThat(web.countRunning("v2")).isEqualTo(2);
     }
 
     @Test
     void lanesAreIndependentPipelines() {
         Scenario web =
-                running(4).policy(update -> update.setParallelism(Share.newBuilder().setCount(2))
+                running(4).updatePolicy(update -> update.setParallelism(Share.newBuilder().setCount(2))
                         .setDelay(Durations.fromSeconds(10))).update("v2");
-        web.observe(1, READY).observe(web.oldest(1), SHUTDOWN).observe(1, RUNNING).pass(4_000);
-        web.observe(2, READY).observe(web.oldest(2), SHUTDOWN).observe(2, RUNNING).pass(6_000);
+        web.observe(1, READY).observe(web.oldest(1), SHUTDOWN).observe(1, RUNNING).advance(4_000);
+        web.observe(2, READY).observe(web.oldest(2), SHUTDOWN).observe(2, RUNNING).advance(6_000);
         assertThat(web.rollout().getSlotsList()).extracting(SlotProgress::getSlot).containsExactly(1, 2, 3);
-        web.pass(4_000);
+        web.advance(4_000);
         assertThat(web.rollout().getSlotsList()).hasSize(4);
     }
 
@@ -165,7 +165,7 @@ class RolloutPlannerTest {
     void brokenSlotsComeFirstThenBySlotNumber() {
         Scenario web = running(4).observe(3, FAILED).update("v2");
         assertThat(web.rollout().getSlotsList()).extracting(SlotProgress::getSlot).containsExactly(3);
-        assertThat(web.wanted()).contains("3 v2 running/assigned");
+        assertThat(web.desiredTasks()).contains("3 v2 running/assigned");
         web.settle();
         List<Integer> order = web.rollout()
                 .getSlotsList()
@@ -193,20 +193,20 @@ class RolloutPlannerTest {
     }
 
     @Test
-    void whatStandsForADeadSlotDoesNotDependOnHowItsTasksEnded() {
+    void aDeadSlotsRepresentativeDoesNotDependOnHowItsTasksTerminated() {
         Scenario web = Scenario.nodes(2).create("v1", 1, restart -> restart.setCondition(RestartPolicy.Condition.NONE))
                 .settle();
-        String first = web.newest(1).getNodeId();
-        web.availability(first, dev.mure.v1.Node.Availability.PAUSE).update("v2").observe(1, READY).nodeDown(first);
-        String second = web.newest(1).getNodeId();
-        web.nodeDown(second).settleFor(5_000);
+        String firstNode = web.newest(1).getNodeId();
+        web.availability(firstNode, dev.mure.v1.Node.Availability.PAUSE).update("v2").observe(1, READY).nodeDown(firstNode);
+        String secondNode = web.newest(1).getNodeId();
+        web.nodeDown(secondNode).settleFor(5_000);
         assertThat(web.update()).isEqualTo("completed: update completed");
-        web.nodeBack(first).nodeBack(second).observe(web.oldest(1), FAILED).settle().leaderChange();
+        web.nodeUp(firstNode).nodeUp(secondNode).observe(web.oldest(1), FAILED).settle().leaderChange();
         assertThat(web.slot(1)).isEqualTo("v1 shutdown/failed, v2 shutdown/shutdown");
     }
 
     @Test
-    void aTaskThatFailedWhileAnotherServedDoesNotStandForTheSlot() {
+    void aTaskThatFailedWhileAnotherServedDoesNotRepresentTheSlot() {
         Scenario web = Scenario.nodes(1).create("v1", 1, restart -> restart.setCondition(RestartPolicy.Condition.NONE))
                 .settle();
         web.update("bad").settle().update("v1").settle().observe(1, COMPLETE).leaderChange().settleFor(10_000);
@@ -216,24 +216,24 @@ class RolloutPlannerTest {
     // ---- completion
 
     @Test
-    void itCompletesWhenAllSlotsAreSettledAndTheMonitorIsOver() {
+    void completesWhenAllSlotsAreSettledAndTheMonitorPeriodHasElapsed() {
         Scenario web = running(3).update("v2").settle();
-        assertThat(web.running("v2")).isEqualTo(3);
-        web.pass(4_999);
+        assertThat(web.countRunning("v2")).isEqualTo(3);
+        web.advance(4_999);
         assertThat(web.update()).isEqualTo("updating: update in progress");
-        web.pass(1);
+        web.advance(1);
         assertThat(web.update()).isEqualTo("completed: update completed");
         assertThat(web.rollout().getCompletedAt().getSeconds()).isEqualTo(1_700_000_000L + web.now() / 1_000);
     }
 
     @Test
-    void aDelayAsLongAsTheMonitorIsWatchedOneSecondLonger() {
-        Scenario web = running(1).policy(update -> update.setDelay(Durations.fromSeconds(10)))
+    void aLongDelayExtendsTheMonitorPeriodToTheDelayPlusOneSecond() {
+        Scenario web = running(1).updatePolicy(update -> update.setDelay(Durations.fromSeconds(10)))
                 .update("v2")
                 .settle()
-                .pass(10_999);
+                .advance(10_999);
         assertThat(web.update()).isEqualTo("updating: update in progress");
-        web.pass(1);
+        web.advance(1);
         assertThat(web.update()).isEqualTo("completed: update completed");
     }
 
@@ -247,42 +247,42 @@ class RolloutPlannerTest {
         assertThat(web.rollout().getSlotsTotal()).isEqualTo(3);
         assertThat(web.rollout().getSlotsList()).extracting(SlotProgress::getSlot).containsExactly(1);
         web.settleFor(5_000);
-        assertThat(web.running("v3")).isEqualTo(3);
+        assertThat(web.countRunning("v3")).isEqualTo(3);
         assertThat(web.update()).isEqualTo("completed: update completed");
     }
 
     @Test
-    void whatWasPreparedForTheReplacedUpdateGoes() {
+    void tasksPreparedForASupersededUpdateAreRemoved() {
         Scenario web = running(1).update("v2").observe(1, PREPARING).update("v3");
         assertThat(web.slot(1)).isEqualTo("v1 running/running, v2 remove/preparing, v3 ready/assigned");
     }
 
     @Test
-    void theReplacedUpdatesSlotBetweenTwoTasksKeepsItsLane() {
+    void aSlotInMidSwapKeepsItsLaneWhenTheUpdateIsSuperseded() {
         Scenario web = running(3).update("v2").observe(1, READY).scale(4).update("v3");
         assertThat(web.rollout().getSlotsList()).extracting(SlotProgress::getSlot).containsExactly(1);
     }
 
     @Test
-    void anUpdateThatIsTakenBackBeforeItStoppedAnythingLeavesNothing() {
+    void revertingBeforeAnyTaskIsStoppedLeavesNoRollout() {
         Scenario web = running(3).update("v2").observe(1, PREPARING).update("v1");
         assertThat(web.update()).isEqualTo("none");
         web.settle();
-        assertThat(web.running("v1")).isEqualTo(3);
-        assertThat(web.wanted()).isEqualTo("1 v1 running/running, 2 v1 running/running, 3 v1 running/running");
+        assertThat(web.countRunning("v1")).isEqualTo(3);
+        assertThat(web.desiredTasks()).isEqualTo("1 v1 running/running, 2 v1 running/running, 3 v1 running/running");
     }
 
     @Test
     void aPausedUpdateIsReplacedByAFixedImage() {
         Scenario web = running(3).update("crash").settle().update("v3").settleFor(5_000);
         assertThat(web.update()).isEqualTo("completed: update completed");
-        assertThat(web.running("v3")).isEqualTo(3);
+        assertThat(web.countRunning("v3")).isEqualTo(3);
     }
 
     @Test
     void aSlotThatFailsBeforeItServesKeepsItsLane() {
         Scenario web =
-                running(2).policy(update -> update.setFailureAction(UpdateConfig.FailureAction.CONTINUE)).update("v2");
+                running(2).updatePolicy(update -> update.setFailureAction(UpdateConfig.FailureAction.CONTINUE)).update("v2");
         web.observe(1, READY).update("bad").observe(1, REJECTED);
         assertThat(web.slot(1)).isEqualTo("v1 shutdown/running, v2 running/ready, bad shutdown/rejected");
         assertThat(web.rollout().getSlotsList()).as("nothing runs in slot 1").extracting(SlotProgress::getSlot)
@@ -294,9 +294,9 @@ class RolloutPlannerTest {
     // ---- concurrent events
 
     @Test
-    void slotsThatAreAddedDuringAnUpdateRunTheNewRevisionAtOnce() {
+    void slotsAddedDuringAnUpdateRunTheNewRevisionImmediately() {
         Scenario web = running(2).update("v2").scale(4);
-        assertThat(web.wanted()).endsWith("3 v2 running/assigned, 4 v2 running/assigned");
+        assertThat(web.desiredTasks()).endsWith("3 v2 running/assigned, 4 v2 running/assigned");
         web.settleFor(5_000);
         assertThat(web.update()).isEqualTo("completed: update completed");
     }
@@ -305,12 +305,12 @@ class RolloutPlannerTest {
     void slotsThatAreRemovedDuringAnUpdateAreNotWaitedFor() {
         Scenario web = running(4).update("v2").observe(1, PREPARING).scale(1).settleFor(5_000);
         assertThat(web.update()).isEqualTo("completed: update completed");
-        assertThat(web.running("v2")).isEqualTo(1);
+        assertThat(web.countRunning("v2")).isEqualTo(1);
     }
 
     @Test
-    void aNumberThatIsUsedAgainDuringAnUpdateWasNeverBegun() {
-        Scenario web = running(3).policy(update -> update.setParallelism(Share.newBuilder().setCount(0))).update("v2")
+    void aSlotReusedDuringAnUpdateCountsAsNotStarted() {
+        Scenario web = running(3).updatePolicy(update -> update.setParallelism(Share.newBuilder().setCount(0))).update("v2")
                 .scale(1).scale(3);
         assertThat(web.rollout().getSlotsList()).extracting(SlotProgress::getSlot).containsExactly(1);
     }
@@ -331,20 +331,20 @@ class RolloutPlannerTest {
     }
 
     @Test
-    void aNewTaskLostWithItsNodeBeforeTheSwapIsMadeAnew() {
+    void aNewTaskLostWithItsNodeBeforeTheSwapIsRecreated() {
         Scenario web = running(3).update("v2");
         String node = web.newest(1).getNodeId();
         web.nodeDown(node).settleFor(10_000);
         assertThat(web.update()).isEqualTo("completed: update completed");
-        assertThat(web.running("v2")).isGreaterThanOrEqualTo(3);
+        assertThat(web.countRunning("v2")).isGreaterThanOrEqualTo(3);
     }
 
     @Test
-    void aLeaderChangeInTheMiddleChangesNothing() {
-        Scenario web = running(3).policy(update -> update.setDelay(Durations.fromSeconds(10))).update("v2").settle();
-        web.pass(6_000).leaderChange().pass(3_999).settle();
-        assertThat(web.running("v2")).isEqualTo(1);
-        web.pass(1).leaderChange().settle();
-        assertThat(web.running("v2")).isEqualTo(2);
+    void aLeaderChangeDuringAnUpdateDoesNotAffectItsTiming() {
+        Scenario web = running(3).updatePolicy(update -> update.setDelay(Durations.fromSeconds(10))).update("v2").settle();
+        web.advance(6_000).leaderChange().advance(3_999).settle();
+        assertThat(web.countRunning("v2")).isEqualTo(1);
+        web.advance(1).leaderChange().settle();
+        assertThat(web.countRunning("v2")).isEqualTo(2);
     }
 }

@@ -28,7 +28,7 @@ class RolloutRegressionTest {
     // ---- lanes and stages
 
     @Test
-    void whatIsPreparedAheadDoesNotStartWhenItsPredecessorFailsBeforeTheSlotsTurn() {
+    void aTaskPreparedAheadDoesNotStartIfItsPredecessorFailsBeforeTheSlotGetsALane() {
         Scenario web = running(3).update("v2").observe(2, READY);
         web.observe(web.oldest(2), FAILED);
         assertThat(web.slot(2)).isEqualTo("v1 shutdown/failed, v2 remove/ready, v1 ready/assigned");
@@ -38,25 +38,25 @@ class RolloutRegressionTest {
     }
 
     @Test
-    void aPausedRolloutStartsNothingThatWasPreparedWhenItsPredecessorFails() {
+    void aPausedRolloutStartsNoPreparedTaskWhenItsPredecessorFails() {
         Scenario web = running(3).update("v2");
-        web.steer(RolloutControl.pause(web.state(), web.service(), web.now()));
+        web.control(RolloutControl.pause(web.state(), web.service(), web.now()));
         web.observe(web.oldest(2), FAILED).settleFor(10_000);
-        assertThat(web.wanted()).isEqualTo("1 v1 running/running, 2 v1 running/running, 3 v1 running/running");
+        assertThat(web.desiredTasks()).isEqualTo("1 v1 running/running, 2 v1 running/running, 3 v1 running/running");
     }
 
     @Test
-    void aPauseStopsNoOldTaskThatIsJustStarting() {
+    void aPauseStopsNoOldTaskThatIsStillStarting() {
         Scenario web = Scenario.nodes(3)
                 .create("v1", 2)
-                .policy(update -> update.setOrder(Order.START_FIRST).setParallelism(Share.newBuilder().setCount(2)));
-        web.update("v2").steer(RolloutControl.pause(web.state(), web.service(), web.now())).settle();
-        assertThat(web.wanted()).isEqualTo("1 v1 running/running, 2 v1 running/running");
+                .updatePolicy(update -> update.setOrder(Order.START_FIRST).setParallelism(Share.newBuilder().setCount(2)));
+        web.update("v2").control(RolloutControl.pause(web.state(), web.service(), web.now())).settle();
+        assertThat(web.desiredTasks()).isEqualTo("1 v1 running/running, 2 v1 running/running");
     }
 
     @Test
-    void aCanaryThatGrowsWithTheServiceDoesNotHoldUpTheDeadline() {
-        Scenario web = running(1).policy(update -> update.setCanary(Share.newBuilder().setPercent(49))
+    void aCanaryThatGrowsWithTheServiceDoesNotSuspendTheProgressDeadline() {
+        Scenario web = running(1).updatePolicy(update -> update.setCanary(Share.newBuilder().setPercent(49))
                 .setCanaryWait(Durations.fromSeconds(5))
                 .setFailureAction(FailureAction.CONTINUE)
                 .setStartDeadline(Durations.fromSeconds(1))
@@ -68,8 +68,8 @@ class RolloutRegressionTest {
     // ---- start-first
 
     @Test
-    void anOldTaskThatDoesNotRunGetsNoOtherBesideIt() {
-        Scenario web = Scenario.nodes(1).create("v1", 1).policy(update -> update.setOrder(Order.START_FIRST));
+    void startFirstDoesNotOverlapAnOldTaskThatIsNotRunning() {
+        Scenario web = Scenario.nodes(1).create("v1", 1).updatePolicy(update -> update.setOrder(Order.START_FIRST));
         web.observe(1, READY).observe(1, STARTING).update("v2");
         assertThat(web.slot(1)).isEqualTo("v1 running/starting, v2 ready/assigned");
         web.observe(1, READY);
@@ -77,49 +77,49 @@ class RolloutRegressionTest {
     }
 
     @Test
-    void anOldTaskThatComesToRunMeanwhileKeepsServing() {
-        Scenario web = Scenario.nodes(1).create("v1", 1).policy(update -> update.setOrder(Order.START_FIRST));
+    void anOldTaskThatBecomesRunningDuringTheUpdateKeepsServing() {
+        Scenario web = Scenario.nodes(1).create("v1", 1).updatePolicy(update -> update.setOrder(Order.START_FIRST));
         web.observe(1, READY).observe(1, STARTING).update("v2");
         web.observe(web.oldest(1), RUNNING);
         assertThat(web.slot(1)).isEqualTo("v1 running/running, v2 running/assigned");
     }
 
     @Test
-    void ofTwoOldTasksTheOneThatRunsIsKeptUntilTheNewOneIsGood() {
-        Scenario web = running(1).policy(update -> update.setOrder(Order.START_FIRST)).update("v2");
+    void ofTwoOldTasksTheRunningOneIsKeptUntilTheNewOneIsHealthy() {
+        Scenario web = running(1).updatePolicy(update -> update.setOrder(Order.START_FIRST)).update("v2");
         web.observe(1, READY).update("v3");
         assertThat(web.slot(1)).isEqualTo("v1 running/running, v2 shutdown/ready, v3 ready/assigned");
-        web.observe(web.tasks(1).get(1), SHUTDOWN).observe(1, READY).observe(1, RUNNING).pass(5_000);
+        web.observe(web.tasks(1).get(1), SHUTDOWN).observe(1, READY).observe(1, RUNNING).advance(5_000);
         assertThat(web.slot(1)).isEqualTo("v1 shutdown/running, v2 shutdown/shutdown, v3 running/running");
     }
 
     @Test
-    void anEvictionBeginsNothingInASlotThatHoldsTwoTasksAlready() {
-        Scenario web = running(3).policy(update -> update.setOrder(Order.START_FIRST)
+    void anEvictionSkipsASlotThatAlreadyHasTwoTasks() {
+        Scenario web = running(3).updatePolicy(update -> update.setOrder(Order.START_FIRST)
                 .setMinHealthy(Durations.fromSeconds(60))).update("v2");
         web.observe(1, READY).observe(1, RUNNING);
-        web.steer(RolloutControl.pause(web.state(), web.service(), web.now()));
+        web.control(RolloutControl.pause(web.state(), web.service(), web.now()));
         web.availability(web.oldest(1).getNodeId(), Node.Availability.DRAIN);
         assertThat(web.slot(1)).isEqualTo("v1 running/running, v2 running/running");
     }
 
     @Test
-    void anUpdateFinishesFirstWhatRunsBesideItsPredecessorAlready() {
-        Scenario web = running(3).policy(update -> update.setOrder(Order.START_FIRST)
+    void aNewUpdateFirstFinishesSlotsWithOverlappingTasks() {
+        Scenario web = running(3).updatePolicy(update -> update.setOrder(Order.START_FIRST)
                 .setParallelism(Share.newBuilder().setCount(0))
                 .setMinHealthy(Durations.fromSeconds(10)));
         web.update("v2").settle();
-        assertThat(web.wanted()).contains("3 v1 running/running+v2 running/running");
-        web.policy(update -> update.setParallelism(Share.newBuilder().setCount(1))).update("v2");
-        web.steer(RolloutControl.pause(web.state(), web.service(), web.now()));
+        assertThat(web.desiredTasks()).contains("3 v1 running/running+v2 running/running");
+        web.updatePolicy(update -> update.setParallelism(Share.newBuilder().setCount(1))).update("v2");
+        web.control(RolloutControl.pause(web.state(), web.service(), web.now()));
         web.settleFor(11_000);
-        assertThat(web.wanted()).isEqualTo("1 v2 running/running, 2 v2 running/running, 3 v2 running/running");
+        assertThat(web.desiredTasks()).isEqualTo("1 v2 running/running, 2 v2 running/running, 3 v2 running/running");
     }
 
     // ---- pause and resume
 
     @Test
-    void aResumeLeavesRestartsAloneInSlotsThatItNeverBegan() {
+    void aResumeDoesNotAffectRestartsInSlotsThatTheRolloutNeverStarted() {
         Scenario web = running(2).update("crash").settle().scale(3).settle();
         assertThat(web.update()).startsWith("paused: ");
         assertThat(web.slot(3)).isEqualTo("crash shutdown/failed, crash ready/ready");
@@ -128,9 +128,9 @@ class RolloutRegressionTest {
     }
 
     @Test
-    void noDeadlineRunsWhileItIsPaused() {
+    void aPausedRolloutHasNoProgressDeadline() {
         Scenario web = running(3).update("v2").observe(1, READY);
-        web.steer(RolloutControl.pause(web.state(), web.service(), web.now()));
+        web.control(RolloutControl.pause(web.state(), web.service(), web.now()));
         web.settle();
         assertThat(web.rollout().getSlots(0).getGood()).isTrue();
         assertThat(web.rollout().getProgressDeadlineClockMillis()).isZero();
@@ -139,32 +139,32 @@ class RolloutRegressionTest {
     // ---- nodes
 
     @Test
-    void aGlobalSlotWhoseNodeIsAwayKeepsItsPlaceAndIsNotLateWhenItIsBack() {
+    void aGlobalSlotOnADownNodeKeepsItsProgressAndDoesNotMissItsDeadline() {
         Scenario web = Scenario.nodes(3).createGlobal("v1").settleFor(6_000);
-        web.policy(update -> update.setStartDeadline(Durations.fromSeconds(20))).update("v2");
+        web.updatePolicy(update -> update.setStartDeadline(Durations.fromSeconds(20))).update("v2");
         assertThat(web.rollout().getSlotsList()).extracting(SlotProgress::getSlot).containsExactly(1);
         web.nodeDown(web.oldest(1).getNodeId());
         assertThat(web.rollout().getSlotsList()).extracting(SlotProgress::getSlot).contains(1);
-        web.settleFor(1_000).pass(60_000).nodeBack(web.oldest(1).getNodeId());
+        web.settleFor(1_000).advance(60_000).nodeUp(web.oldest(1).getNodeId());
         assertThat(web.update()).doesNotStartWith("paused");
         web.settleFor(10_000);
-        assertThat(web.running("v2")).isEqualTo(3);
+        assertThat(web.countRunning("v2")).isEqualTo(3);
     }
 
     @Test
-    void aGlobalSlotWithoutATaskOnItsNodeIsUpdatedWhenTheNodeIsBack() {
+    void aGlobalSlotWithAnUnscheduledTaskIsUpdatedWhenItsNodeIsActiveAgain() {
         Scenario web = Scenario.nodes(1).createGlobal("bad").settle().availability("n1", Node.Availability.PAUSE);
         assertThat(web.newest(1).getNodeId()).isEmpty();
         web.update("v2").availability("n1", Node.Availability.ACTIVE).settleFor(1_000);
-        assertThat(web.running("v2")).isEqualTo(1);
+        assertThat(web.countRunning("v2")).isEqualTo(1);
     }
 
     @Test
-    void aDrainDoesNotWaitForASlotThatCrashesAgainAndAgain() {
+    void aDrainDoesNotWaitForASlotInACrashLoop() {
         Scenario web = Scenario.nodes(1).create("v1", 2).settleFor(5_000).availability("n2", Node.Availability.ACTIVE)
-                .nodeBack("n2");
+                .nodeUp("n2");
         for (long delay = 5_000; delay <= 20_000; delay *= 2) {
-            web.observe(2, FAILED).pass(delay);
+            web.observe(2, FAILED).advance(delay);
         }
         assertThat(web.newest(2).getRestart().getInARow()).isEqualTo(3);
         web.availability("n1", Node.Availability.DRAIN).observe(1, READY);
@@ -172,11 +172,11 @@ class RolloutRegressionTest {
     }
 
     @Test
-    void anOldTaskThatIsBackWithItsNodeStopsThoughTheRolloutIsPaused() {
+    void anOldTaskOnAReturningNodeStopsAlthoughTheRolloutIsPaused() {
         Scenario web = running(2).update("v2");
         String node = web.oldest(1).getNodeId();
-        web.nodeDown(node).settle().steer(RolloutControl.pause(web.state(), web.service(), web.now()));
-        web.settleFor(6_000).nodeBack(node).settle();
+        web.nodeDown(node).settle().control(RolloutControl.pause(web.state(), web.service(), web.now()));
+        web.settleFor(6_000).nodeUp(node).settle();
         assertThat(web.slot(1)).isEqualTo("v1 shutdown/shutdown, v2 shutdown/shutdown, v2 running/running");
     }
 
@@ -185,9 +185,9 @@ class RolloutRegressionTest {
      * that point.
      */
     @Test
-    void aDrainWaitsForWhatStopsInTheSlotWhateverRoomThereIs() {
-        Scenario web = Scenario.nodes(2).create("v1", 1).policy(update -> update.setOrder(Order.AUTO)).settleFor(5_000);
-        web.update("v2").observe(1, READY).observe(1, RUNNING).pass(6_000);
+    void aDrainWaitsForAStoppingTaskInTheSlotRegardlessOfCapacity() {
+        Scenario web = Scenario.nodes(2).create("v1", 1).updatePolicy(update -> update.setOrder(Order.AUTO)).settleFor(5_000);
+        web.update("v2").observe(1, READY).observe(1, RUNNING).advance(6_000);
         web.availability("n1", Node.Availability.DRAIN).nodeDown("n2");
         assertThat(web.slot(1)).isEqualTo("v1 shutdown/running, v2 running/running");
 

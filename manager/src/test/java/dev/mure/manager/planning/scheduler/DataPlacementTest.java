@@ -15,7 +15,7 @@ class DataPlacementTest {
 
     private static PlacementScenario db(String holders) {
         PlacementScenario scenario = nodes("n1", "n2", "n3").service("db", volume("data"));
-        return holders.isEmpty() ? scenario : scenario.data("data", holders);
+        return holders.isEmpty() ? scenario : scenario.volumeHolders("data", holders);
     }
 
     /**
@@ -34,71 +34,71 @@ class DataPlacementTest {
         "n3:, 1, n1", // Released data does not pin a slot.
         "-n1:, 1, n2" // The pending deletion on n1 would destroy the new data too.
     })
-    void aSlotGoesToItsData(String holders, int tasks, String placement) {
+    void schedulesASlotOnTheNodeWithItsData(String holders, int tasks, String placement) {
         assertThat(db(holders).tasks("db", tasks).placement("db")).isEqualTo(placement);
     }
 
     @Test
-    void theSecondServiceFollowsTheFirstToEachNode() {
+    void aSecondServiceFollowsTheSharedVolumeToEachNode() {
         PlacementScenario scenario = db("n1:db.1 n3:db.2").service("job", volume("data"));
         assertThat(scenario.tasks("job", 2).placement("job")).isEqualTo("n1 n3");
     }
 
     @Test
-    void whoAsksForDockersWayGoesAnywhere() {
+    void volumesElsewhereIgnoresDataLocality() {
         PlacementScenario scenario = nodes("n1", "n2").service("db", volume("data"), spec -> {
             spec.getPlacementBuilder().setVolumesElsewhere(true);
             return spec;
-        }).data("data", "n2:db.1");
+        }).volumeHolders("data", "n2:db.1");
         assertThat(scenario.tasks("db", 1).placement("db")).isEqualTo("n1");
     }
 
     @ParameterizedTest
     @CsvSource({"'', nfs, n1", "local, NFS4, n1", "local, none, n2", "rexray, '', n1"})
-    void dataThatIsReachedFromEverywhereBindsNobody(String driver, String type, String node) {
+    void remoteVolumesDoNotPinATask(String driver, String type, String node) {
         PlacementScenario scenario = nodes("n1", "n2").service("db", volume("data"), spec -> {
             spec.getContainerBuilder().getMountsBuilder(0).getVolumeOptionsBuilder().getDriverConfigBuilder()
                     .setName(driver)
                     .addOptionsBuilder().setKey("type").setValue(type);
             return spec;
-        }).data("data", "n2:db.1");
+        }).volumeHolders("data", "n2:db.1");
         assertThat(scenario.tasks("db", 1).placement("db")).isEqualTo(node);
     }
 
     @Test
-    void itWaitsForItsNodeAndSaysSo() {
-        PlacementScenario scenario = db("n2:db.1").down("n2").tasks("db", 1);
+    void staysPendingWhileItsDataNodeIsDown() {
+        PlacementScenario scenario = db("n2:db.1").nodeDown("n2").tasks("db", 1);
         assertThat(scenario.placement("db")).isEqualTo("-");
-        assertThat(scenario.why("db.1")).isEqualTo("its data (data) is on n2, down since 1970-01-01T00:00:00Z;"
+        assertThat(scenario.pendingReason("db.1")).isEqualTo("its data (data) is on n2, down since 1970-01-01T00:00:00Z;"
                 + " 'mure volume release data' lets it start empty elsewhere");
-        assertThat(scenario.data("data", "n2:").placement("db")).as("released").isEqualTo("n1");
+        assertThat(scenario.volumeHolders("data", "n2:").placement("db")).as("released").isEqualTo("n1");
     }
 
     @Test
-    void itNamesWhatTheNodeLacks() {
+    void reportsWhyTheDataNodeCannotRunTheTask() {
         PlacementScenario scenario = nodes("n1", "n2").service("big", cpus(3)).taskOn("big", 1, "n2")
-                .service("db", volume("data"), cpus(2)).data("data", "n2:db.1").tasks("db", 1);
-        assertThat(scenario.why("db.1")).isEqualTo(
+                .service("db", volume("data"), cpus(2)).volumeHolders("data", "n2:db.1").tasks("db", 1);
+        assertThat(scenario.pendingReason("db.1")).isEqualTo(
                 "its data (data) is on n2: no suitable node (insufficient resources on 1 node): needs 2 CPUs");
         scenario.availability("n2", Node.Availability.PAUSE);
-        assertThat(scenario.why("db.1")).startsWith("its data (data) is on n2, which is paused; 'mure");
+        assertThat(scenario.pendingReason("db.1")).startsWith("its data (data) is on n2, which is paused; 'mure");
         scenario.availability("n2", Node.Availability.DRAIN);
-        assertThat(scenario.why("db.1")).startsWith("its data (data) is on n2, which is drained; 'mure");
+        assertThat(scenario.pendingReason("db.1")).startsWith("its data (data) is on n2, which is drained; 'mure");
     }
 
     @Test
-    void dataOnTwoNodesIsToldApart() {
+    void reportsVolumesSplitAcrossNodes() {
         PlacementScenario scenario = nodes("n1", "n2").service("db", volume("data"), volume("log"))
-                .data("data", "n1:db.1").data("log", "n2:db.1").tasks("db", 1);
-        assertThat(scenario.why("db.1")).isEqualTo("its data is not in one place (data on n1, log on n2);"
+                .volumeHolders("data", "n1:db.1").volumeHolders("log", "n2:db.1").tasks("db", 1);
+        assertThat(scenario.pendingReason("db.1")).isEqualTo("its data is not in one place (data on n1, log on n2);"
                 + " 'mure volume release VOLUME' lets it start empty elsewhere");
-        assertThat(scenario.data("log", "n2:").placement("db")).isEqualTo("n1");
+        assertThat(scenario.volumeHolders("log", "n2:").placement("db")).isEqualTo("n1");
     }
 
     @Test
-    void whileAVolumeIsDeletedItsNodeTakesNone() {
-        PlacementScenario scenario = nodes("n1").service("db", volume("data")).data("data", "-n1:").tasks("db", 1);
-        assertThat(scenario.why("db.1")).isEqualTo("no suitable node (its volume is being removed from 1 node)");
-        assertThat(scenario.data("data", "n1:").placement("db")).isEqualTo("n1");
+    void skipsANodeThatIsDeletingTheVolume() {
+        PlacementScenario scenario = nodes("n1").service("db", volume("data")).volumeHolders("data", "-n1:").tasks("db", 1);
+        assertThat(scenario.pendingReason("db.1")).isEqualTo("no suitable node (its volume is being removed from 1 node)");
+        assertThat(scenario.volumeHolders("data", "n1:").placement("db")).isEqualTo("n1");
     }
 }

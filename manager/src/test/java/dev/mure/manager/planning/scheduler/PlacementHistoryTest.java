@@ -3,7 +3,7 @@ package dev.mure.manager.planning.scheduler;
 import static dev.mure.manager.planning.scheduler.PlacementScenario.CPU;
 import static dev.mure.manager.planning.scheduler.PlacementScenario.cpus;
 import static dev.mure.manager.planning.scheduler.PlacementScenario.nodes;
-import static dev.mure.manager.planning.scheduler.PlacementScenario.only;
+import static dev.mure.manager.planning.scheduler.PlacementScenario.constraint;
 import static dev.mure.manager.planning.scheduler.PlacementScenario.port;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -35,51 +35,51 @@ class PlacementHistoryTest {
     private static final List<String> SERVICES = List.of("small", "large", "ported", "picky", "beside");
 
     static Stream<Long> seeds() {
-        Long one = Long.getLong("mure.placement.seed");
-        return one == null
+        Long selected = Long.getLong("mure.placement.seed");
+        return selected == null
                 ? Stream.iterate(1L, seed -> seed + 1).limit(Long.getLong("mure.placement.seeds", 150))
-                : Stream.of(one);
+                : Stream.of(selected);
     }
 
     @ParameterizedTest(name = "-Dmure.placement.seed={0}")
     @MethodSource("seeds")
-    void nothingIsPromisedTwiceAndNothingWaitsInVain(long seed) {
+    void neverOvercommitsANodeOrLeavesASchedulableTaskPending(long seed) {
         Random random = new Random(seed);
-        PlacementScenario world = nodes(NODES.toArray(String[]::new)).service("small", cpus(0.5))
+        PlacementScenario scenario = nodes(NODES.toArray(String[]::new)).service("small", cpus(0.5))
                 .service("large", cpus(2))
                 .service("ported", cpus(0.5), port(80))
-                .service("picky", cpus(1), port(80), only("node.labels.zone==a"))
+                .service("picky", cpus(1), port(80), constraint("node.labels.zone==a"))
                 .service("beside", cpus(1), port(81))
                 .rollout("beside", Order.START_FIRST, Order.ORDER_UNSPECIFIED);
         for (int step = 0; step < 60; step++) {
-            act(world, random);
-            check(world.state());
+            applyRandomAction(scenario, random);
+            checkInvariants(scenario.state());
         }
     }
 
-    private static void act(PlacementScenario world, Random random) {
+    private static void applyRandomAction(PlacementScenario scenario, Random random) {
         String service = SERVICES.get(random.nextInt(SERVICES.size()));
         String node = NODES.get(random.nextInt(NODES.size()));
         int slot = 1 + random.nextInt(4);
         switch (random.nextInt(9)) {
-            case 0 -> world.availability(node, Availability.forNumber(1 + random.nextInt(3)));
-            case 1 -> world.label(node, "zone", random.nextBoolean() ? "a" : "b");
-            case 2, 3, 4 -> comeBy(world, service, slot);
+            case 0 -> scenario.availability(node, Availability.forNumber(1 + random.nextInt(3)));
+            case 1 -> scenario.label(node, "zone", random.nextBoolean() ? "a" : "b");
+            case 2, 3, 4 -> addTask(scenario, service, slot);
             default -> {
-                List<Task> tasks = List.copyOf(world.state().tasks());
+                List<Task> tasks = List.copyOf(scenario.state().tasks());
                 if (!tasks.isEmpty()) {
-                    goOn(world, tasks.get(random.nextInt(tasks.size())), random);
+                    advance(scenario, tasks.get(random.nextInt(tasks.size())), random);
                 }
             }
         }
     }
 
-    private static void comeBy(PlacementScenario world, String service, int slot) {
-        List<Task> there = world.state().tasksOfSlot(service, slot);
-        if (there.isEmpty()) {
-            world.task(service, slot);
-        } else if (there.stream().filter(task -> !TaskStates.isTerminal(task)).count() < 3) {
-            world.successor(service, slot);
+    private static void addTask(PlacementScenario scenario, String service, int slot) {
+        List<Task> slotTasks = scenario.state().tasksOfSlot(service, slot);
+        if (slotTasks.isEmpty()) {
+            scenario.task(service, slot);
+        } else if (slotTasks.stream().filter(task -> !TaskStates.isTerminal(task)).count() < 3) {
+            scenario.successor(service, slot);
         }
     }
 
@@ -87,85 +87,85 @@ class PlacementHistoryTest {
      * Advances a task as planners and agents would: in a stop-first slot, no task runs before the others have
      * terminated.
      */
-    private static void goOn(PlacementScenario world, Task task, Random random) {
-        boolean others = world.state()
+    private static void advance(PlacementScenario scenario, Task task, Random random) {
+        boolean hasOtherOccupants = scenario.state()
                 .tasksOfSlot(task.getServiceId(), task.getSlot())
                 .stream()
                 .anyMatch(other -> !other.getId().equals(task.getId()) && TaskStates.occupiesNode(other));
         switch (random.nextInt(4)) {
-            case 0 -> world.stop(task.getId());
+            case 0 -> scenario.stop(task.getId());
             case 1 -> {
                 if (TaskStates.occupiesNode(task)) {
-                    world.observe(task.getId(), TaskState.TASK_STATE_FAILED);
+                    scenario.observe(task.getId(), TaskState.TASK_STATE_FAILED);
                 }
             }
             case 2 -> {
-                if (TaskStates.isDesired(task) && (!others || besides(task))) {
-                    world.desire(task.getId(), TaskState.TASK_STATE_RUNNING);
+                if (TaskStates.isDesired(task) && (!hasOtherOccupants || isStartFirst(task))) {
+                    scenario.desire(task.getId(), TaskState.TASK_STATE_RUNNING);
                 }
             }
             default -> {
                 if (!TaskStates.isDesired(task)) {
-                    world.forget(task.getId());
+                    scenario.removeTask(task.getId());
                 }
             }
         }
     }
 
-    private static void check(ClusterState state) {
+    private static void checkInvariants(ClusterState state) {
         for (String node : NODES) {
             assertThat(usedCpus(state, node, List.of(), PlacementHistoryTest::neverRan)).as("CPUs on " + node)
                     .isLessThanOrEqualTo(4 * CPU);
-            assertThat(claims(state, node)).as("ports on " + node).doesNotHaveDuplicates();
+            assertThat(portClaims(state, node)).as("ports on " + node).doesNotHaveDuplicates();
         }
         for (Task task : state.unassignedTasks()) {
             assertThat(state.nodes()).as("nodes for " + task.getId() + ": " + task.getStatus().getError())
-                    .noneMatch(node -> couldTake(state, node, task));
+                    .noneMatch(node -> canRun(state, node, task));
         }
     }
 
-    private static boolean couldTake(ClusterState state, Node node, Task task) {
-        boolean picky = task.getServiceId().equals("picky");
+    private static boolean canRun(ClusterState state, Node node, Task task) {
+        boolean constrained = task.getServiceId().equals("picky");
         List<String> ports = ports(state, task).toList();
         boolean portsFree = occupants(state, node.getId())
                 .filter(other -> !takesOver(task, other))
                 .flatMap(other -> ports(state, other))
                 .noneMatch(ports::contains);
         return node.getAvailability() == Availability.ACTIVE
-                && (!picky || node.getLabelsList().stream().anyMatch(label -> label.getValue().equals("a")))
+                && (!constrained || node.getLabelsList().stream().anyMatch(label -> label.getValue().equals("a")))
                 && portsFree
-                && usedCpus(state, node.getId(), List.of(task), PlacementHistoryTest::heldBack) <= 4 * CPU;
+                && usedCpus(state, node.getId(), List.of(task), PlacementHistoryTest::isHeldBack) <= 4 * CPU;
     }
 
     private static boolean takesOver(Task task, Task other) {
-        return sameSlot(task, other) && !besides(task) && (heldBack(task) || heldBack(other));
+        return isSameSlot(task, other) && !isStartFirst(task) && (isHeldBack(task) || isHeldBack(other));
     }
 
     /**
      * Returns the peak CPU reservation of the node's tasks plus {@code extra}. Of the tasks of a slot that run
      * sequentially, only the largest counts.
      */
-    private static long usedCpus(ClusterState state, String node, List<Task> more, Predicate<Task> waits) {
-        return Stream.concat(occupants(state, node), more.stream())
+    private static long usedCpus(ClusterState state, String node, List<Task> extra, Predicate<Task> isWaiting) {
+        return Stream.concat(occupants(state, node), extra.stream())
                 .collect(Collectors.groupingBy(task -> task.getServiceId() + "." + task.getSlot()))
                 .values()
                 .stream()
                 .mapToLong(slot -> {
                     long running = slot.stream()
-                            .filter(task -> besides(task) || !waits.test(task))
-                            .mapToLong(task -> reserved(state, task))
+                            .filter(task -> isStartFirst(task) || !isWaiting.test(task))
+                            .mapToLong(task -> reservedCpus(state, task))
                             .sum();
                     return Math.max(running,
-                            slot.stream().mapToLong(task -> reserved(state, task)).max().orElse(0));
+                            slot.stream().mapToLong(task -> reservedCpus(state, task)).max().orElse(0));
                 })
                 .sum();
     }
 
     /** Returns each host port once per slot that holds it, or once per task if the slot is start-first. */
-    private static List<String> claims(ClusterState state, String node) {
+    private static List<String> portClaims(ClusterState state, String node) {
         return occupants(state, node)
                 .flatMap(task -> ports(state, task)
-                        .map(port -> port + (besides(task)
+                        .map(port -> port + (isStartFirst(task)
                                 ? " " + task.getId()
                                 : " " + task.getServiceId() + "." + task.getSlot())))
                 .distinct()
@@ -181,7 +181,7 @@ class PlacementHistoryTest {
         return spec(state, task).getPortsList().stream().map(PortConfig::getPublishedPort).map(String::valueOf);
     }
 
-    private static long reserved(ClusterState state, Task task) {
+    private static long reservedCpus(ClusterState state, Task task) {
         return spec(state, task).getResources().getReservations().getNanoCpus();
     }
 
@@ -189,16 +189,16 @@ class PlacementHistoryTest {
         return state.revision(task.getServiceId(), task.getRevision()).map(Revision::getTask).orElseThrow();
     }
 
-    private static boolean sameSlot(Task one, Task other) {
-        return one.getServiceId().equals(other.getServiceId()) && one.getSlot() == other.getSlot();
+    private static boolean isSameSlot(Task selected, Task other) {
+        return selected.getServiceId().equals(other.getServiceId()) && selected.getSlot() == other.getSlot();
     }
 
-    private static boolean besides(Task task) {
+    private static boolean isStartFirst(Task task) {
         return task.getServiceId().equals("beside");
     }
 
     /** True if the task does not start until the others of its slot have terminated. */
-    private static boolean heldBack(Task task) {
+    private static boolean isHeldBack(Task task) {
         return task.getDesired().getState() == TaskState.TASK_STATE_READY;
     }
 
@@ -207,7 +207,7 @@ class PlacementHistoryTest {
      * test, none did.
      */
     private static boolean neverRan(Task task) {
-        return heldBack(task) || (!TaskStates.isDesired(task)
+        return isHeldBack(task) || (!TaskStates.isDesired(task)
                 && TaskStates.isBefore(task.getStatus().getState(), TaskState.TASK_STATE_STARTING));
     }
 }

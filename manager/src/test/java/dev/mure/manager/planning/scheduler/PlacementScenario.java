@@ -61,7 +61,7 @@ final class PlacementScenario {
 
     private final PlanningRound round = new PlanningRound(List.of(new Scheduler(Integer.MAX_VALUE)));
     private ClusterState state = ClusterState.empty();
-    private int decisions;
+    private int mutationCount;
 
     static PlacementScenario nodes(String... ids) {
         PlacementScenario scenario = new PlacementScenario();
@@ -74,16 +74,16 @@ final class PlacementScenario {
     // ---- spec options
 
     static UnaryOperator<TaskSpec.Builder> cpus(double cpus) {
-        return spec -> spec.setResources(reserved(spec, (long) (cpus * CPU),
+        return spec -> spec.setResources(withReservations(spec, (long) (cpus * CPU),
                 spec.getResources().getReservations().getMemoryBytes()));
     }
 
     static UnaryOperator<TaskSpec.Builder> memory(double gibibytes) {
-        return spec -> spec.setResources(reserved(spec, spec.getResources().getReservations().getNanoCpus(),
+        return spec -> spec.setResources(withReservations(spec, spec.getResources().getReservations().getNanoCpus(),
                 (long) (gibibytes * GIB)));
     }
 
-    private static Resources.Builder reserved(TaskSpec.Builder spec, long nanoCpus, long memoryBytes) {
+    private static Resources.Builder withReservations(TaskSpec.Builder spec, long nanoCpus, long memoryBytes) {
         Resources.Builder resources = spec.getResources().toBuilder();
         resources.getReservationsBuilder().setNanoCpus(nanoCpus).setMemoryBytes(memoryBytes);
         return resources;
@@ -101,7 +101,7 @@ final class PlacementScenario {
                 .setMode(PortConfig.PublishMode.HOST));
     }
 
-    static UnaryOperator<TaskSpec.Builder> only(String constraint) {
+    static UnaryOperator<TaskSpec.Builder> constraint(String constraint) {
         return spec -> {
             spec.getPlacementBuilder().addConstraints(constraint);
             return spec;
@@ -122,7 +122,7 @@ final class PlacementScenario {
      * Records which slots used the volume on which nodes, for example {@code n1:web.1,web.2 n2:}. A leading minus marks
      * a node that is deleting the volume.
      */
-    PlacementScenario data(String volume, String holders) {
+    PlacementScenario volumeHolders(String volume, String holders) {
         VolumeData.Builder data = VolumeData.newBuilder();
         for (String holder : holders.split(" ")) {
             VolumeHolder.Builder node = data.addHoldersBuilder()
@@ -138,7 +138,7 @@ final class PlacementScenario {
                 .setPutObject(NamedObject.newBuilder().setId("volume/" + volume).setName(volume).setVolume(data)));
     }
 
-    PlacementScenario down(String node) {
+    PlacementScenario nodeDown(String node) {
         return commit(
                 Mutation.newBuilder().setLoseSession(LoseSession.newBuilder().setNodeId(node).setSessionId("session")),
                 Mutation.newBuilder()
@@ -187,10 +187,10 @@ final class PlacementScenario {
 
     /** Creates a service with the given spec options, or adds a revision if the service exists. */
     @SafeVarargs
-    final PlacementScenario service(String id, UnaryOperator<TaskSpec.Builder>... asks) {
+    final PlacementScenario service(String id, UnaryOperator<TaskSpec.Builder>... options) {
         TaskSpec.Builder spec = TaskSpec.newBuilder();
-        for (UnaryOperator<TaskSpec.Builder> ask : asks) {
-            spec = ask.apply(spec);
+        for (UnaryOperator<TaskSpec.Builder> option : options) {
+            spec = option.apply(spec);
         }
         long revision = state.service(id).map(Service::getRevision).orElse(0L) + 1;
         return commit(
@@ -207,16 +207,16 @@ final class PlacementScenario {
     PlacementScenario tasks(String service, int count) {
         return commit(Stream.iterate(1, slot -> slot + 1)
                 .limit(count)
-                .map(slot -> Mutation.newBuilder().setCreateTask(started(service, slot)))
+                .map(slot -> Mutation.newBuilder().setCreateTask(runningTask(service, slot)))
                 .toArray(Mutation.Builder[]::new));
     }
 
     PlacementScenario task(String service, int slot) {
-        return commit(Mutation.newBuilder().setCreateTask(started(service, slot)));
+        return commit(Mutation.newBuilder().setCreateTask(runningTask(service, slot)));
     }
 
     PlacementScenario taskOn(String service, int slot, String onlyNode) {
-        return commit(Mutation.newBuilder().setCreateTask(started(service, slot).setOnlyNodeId(onlyNode)));
+        return commit(Mutation.newBuilder().setCreateTask(runningTask(service, slot).setOnlyNodeId(onlyNode)));
     }
 
     /** Creates a held-back task of the current revision as the successor of the slot's newest task. */
@@ -233,13 +233,13 @@ final class PlacementScenario {
         }).toArray(Mutation.Builder[]::new));
     }
 
-    private Task.Builder started(String service, int slot) {
+    private Task.Builder runningTask(String service, int slot) {
         return NewTask.running(() -> nextId(service, slot), new SlotId(service, slot), revision(service));
     }
 
     private String nextId(String service, int slot) {
-        int before = state.tasksOfSlot(service, slot).size();
-        return service + "." + slot + (before == 0 ? "" : "." + (before + 1));
+        int existing = state.tasksOfSlot(service, slot).size();
+        return service + "." + slot + (existing == 0 ? "" : "." + (existing + 1));
     }
 
     private long revision(String service) {
@@ -247,11 +247,11 @@ final class PlacementScenario {
     }
 
     /** Sets the service's rollout: the order in its policy, and the order chosen for slot 1. */
-    PlacementScenario rollout(String service, Order policy, Order decided) {
+    PlacementScenario rollout(String service, Order policyOrder, Order slotOrder) {
         Rollout.Builder rollout = Rollout.newBuilder().setServiceId(service);
-        rollout.getPolicyBuilder().setOrder(policy);
-        if (decided != Order.ORDER_UNSPECIFIED) {
-            rollout.addSlots(SlotProgress.newBuilder().setSlot(1).setOrder(decided));
+        rollout.getPolicyBuilder().setOrder(policyOrder);
+        if (slotOrder != Order.ORDER_UNSPECIFIED) {
+            rollout.addSlots(SlotProgress.newBuilder().setSlot(1).setOrder(slotOrder));
         }
         return commit(Mutation.newBuilder().setPutRollout(rollout));
     }
@@ -273,27 +273,27 @@ final class PlacementScenario {
                         .setStartAfterStopOf(other)));
     }
 
-    PlacementScenario observe(String task, TaskState seen) {
-        return observe(task, seen, FailureKind.FAILURE_KIND_NONE);
+    PlacementScenario observe(String task, TaskState observed) {
+        return observe(task, observed, FailureKind.FAILURE_KIND_NONE);
     }
 
-    PlacementScenario observe(String task, TaskState seen, FailureKind failure) {
+    PlacementScenario observe(String task, TaskState observed, FailureKind failure) {
         return commit(Mutation.newBuilder()
                 .setObserveTask(ObserveTask.newBuilder()
                         .setTaskId(task)
                         .setNodeId(state.task(task).orElseThrow().getNodeId())
                         .setSessionId("session")
-                        .setStatus(TaskStatus.newBuilder().setState(seen).setFailure(failure))));
+                        .setStatus(TaskStatus.newBuilder().setState(observed).setFailure(failure))));
     }
 
-    PlacementScenario forget(String task) {
+    PlacementScenario removeTask(String task) {
         return commit(Mutation.newBuilder().setRemoveTask(task));
     }
 
     PlacementScenario commit(Mutation.Builder... mutations) {
         Changes changes = apply(List.of(mutations).stream().map(Mutation.Builder::build).toList());
         Plan plan = round.run(state, changes, 0);
-        decisions += plan.mutations().size();
+        mutationCount += plan.mutations().size();
         apply(plan.mutations());
         assertThat(round.run(state, Changes.everything(state), 0).mutations()).as("planning again").isEmpty();
         return this;
@@ -314,27 +314,27 @@ final class PlacementScenario {
     }
 
     /** Returns the task's node, or "-" if the task is unassigned. */
-    String placeOf(String task) {
+    String nodeOf(String task) {
         String node = state.task(task).orElseThrow().getNodeId();
         return node.isEmpty() ? "-" : node;
     }
 
     /** Returns the nodes of the service's tasks, in slot order. */
     String placement(String service) {
-        return state.tasksOfService(service).stream().map(task -> placeOf(task.getId()))
+        return state.tasksOfService(service).stream().map(task -> nodeOf(task.getId()))
                 .collect(Collectors.joining(" "));
     }
 
-    String why(String task) {
+    String pendingReason(String task) {
         return state.task(task).orElseThrow().getStatus().getError();
     }
 
     /** Returns the number of mutations that the scheduler has produced. */
-    int decisions() {
-        return decisions;
+    int mutationCount() {
+        return mutationCount;
     }
 
-    Optional<String> missingBeside(String task) {
+    Optional<String> startFirstBlocker(String task) {
         Task old = state.task(task).orElseThrow();
         Service service = state.service(old.getServiceId()).orElseThrow();
         return ClusterCapacity.startFirstBlocker(state, service, state.currentRevision(service).orElseThrow(), old);

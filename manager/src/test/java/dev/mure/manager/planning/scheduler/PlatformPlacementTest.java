@@ -21,41 +21,41 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Places tasks in a cluster whose node n1 is amd64 and whose node n2 is arm64. */
 class PlatformPlacementTest {
 
-    private final Scenario web = machine(machine(Scenario.nodes(2), "n1", "x86_64"), "n2", "aarch64");
+    private final Scenario web = setArchitecture(setArchitecture(Scenario.nodes(2), "n1", "x86_64"), "n2", "aarch64");
 
     @ParameterizedTest
     @CsvSource({"linux/amd64, n1", "linux/arm64, n2", "linux/amd64 linux/arm64, n1 n2", "linux/386, n1",
         "linux/arm, n2", "linux/x86_64, n1", "linux/, n1 n2", "/arm64, n2", "linux/arm64 unknown/unknown, n2",
         "linux/s390x, ''", "windows/amd64, ''"})
-    void tasksGoOnlyToNodesThatRunOneOfThePlatforms(String platforms, String nodes) {
-        imageFor(web.create("v1", 0), platforms).scale(4).settle();
+    void schedulesOnlyOnNodesThatSupportOneOfThePlatforms(String platforms, String nodes) {
+        setImagePlatforms(web.create("v1", 0), platforms).scale(4).settle();
         assertThat(String.join(" ", nodesInUse(web))).isEqualTo(nodes);
 
-        Scenario placed = machine(machine(Scenario.nodes(2), "n1", "x86_64"), "n2", "aarch64").create("v1", 0);
-        placeOn(placed, platforms).scale(4).settle();
-        assertThat(String.join(" ", nodesInUse(placed))).isEqualTo(nodes);
+        Scenario constrained = setArchitecture(setArchitecture(Scenario.nodes(2), "n1", "x86_64"), "n2", "aarch64").create("v1", 0);
+        setPlacementPlatforms(constrained, platforms).scale(4).settle();
+        assertThat(String.join(" ", nodesInUse(constrained))).isEqualTo(nodes);
     }
 
     @Test
-    void aWaitingTaskStartsOnceANodeEmulatesItsArchitecture() {
-        imageFor(web.create("v1", 0), "linux/s390x").scale(1).settle();
+    void aPendingTaskStartsOnceANodeEmulatesItsArchitecture() {
+        setImagePlatforms(web.create("v1", 0), "linux/s390x").scale(1).settle();
         assertThat(web.newest(1).getStatus().getError())
                 .startsWith("no suitable node (unsupported platform on 2 nodes)")
                 .contains("the image is for linux/s390x, the node is linux/amd64");
-        machine(web, "n1", "x86_64", "s390x").settle();
+        setArchitecture(web, "n1", "x86_64", "s390x").settle();
         assertThat(nodesInUse(web)).containsExactly("n1");
     }
 
     @Test
-    void aWaitingTaskStartsOnceTheImageHasItsPlatform() {
-        imageFor(web.create("v1", 0), "linux/s390x").scale(1).settle();
-        imageFor(web, "linux/s390x linux/arm64").settle();
+    void aPendingTaskStartsOnceTheImageSupportsANodesPlatform() {
+        setImagePlatforms(web.create("v1", 0), "linux/s390x").scale(1).settle();
+        setImagePlatforms(web, "linux/s390x linux/arm64").settle();
         assertThat(nodesInUse(web)).containsExactly("n2");
     }
 
     @Test
     void aGlobalServiceHasSlotsOnlyOnNodesThatCanRunIt() {
-        imageFor(web.createGlobal("v1"), "linux/arm64").settle().settle();
+        setImagePlatforms(web.createGlobal("v1"), "linux/arm64").settle().settle();
         assertThat(nodesInUse(web)).containsExactly("n2");
     }
 
@@ -63,7 +63,7 @@ class PlatformPlacementTest {
     void changingOnlyThePlatformsMovesOnlyTheTasksThatMustMove() {
         web.create("v1", 2).settleFor(6_000);
         Task onArm = web.newest(1).getNodeId().equals("n2") ? web.newest(1) : web.newest(2);
-        placeOn(web, "linux/arm64").settleFor(30_000);
+        setPlacementPlatforms(web, "linux/arm64").settleFor(30_000);
         assertThat(nodesInUse(web)).containsExactly("n2");
         assertThat(web.newest(onArm.getSlot()).getId()).isEqualTo(onArm.getId());
     }
@@ -76,11 +76,11 @@ class PlatformPlacementTest {
             spec.getPlacementBuilder().addAllPlatforms(platforms("linux/s390x"));
             return spec;
         }).settleFor(30_000);
-        assertThat(web.running("v1")).isOne();
+        assertThat(web.countRunning("v1")).isOne();
     }
 
     @Test
-    void aRevisionLearnsTheVolumesOfItsImageFromATask() {
+    void aRevisionRecordsTheImageVolumesReportedByATask() {
         web.create("v1", 1).failWith(1, ContainerStatus.newBuilder().addImageVolumes("/data").build());
         assertThat(web.state().currentRevision(web.service()).orElseThrow().getImageDetails())
                 .isEqualTo(ImageDetails.newBuilder().addVolumes("/data").build());
@@ -92,7 +92,7 @@ class PlatformPlacementTest {
                 .map(Task::getNodeId).distinct().sorted().toList();
     }
 
-    private static Scenario machine(Scenario scenario, String id, String architecture, String... emulated) {
+    private static Scenario setArchitecture(Scenario scenario, String id, String architecture, String... emulated) {
         Node node = scenario.state().node(id).orElseThrow();
         return scenario.commit(Mutation.newBuilder().setOpenSession(OpenSession.newBuilder()
                 .setNodeId(id)
@@ -102,13 +102,13 @@ class PlatformPlacementTest {
                         .setRuntime("docker").addAllEmulatedArchitectures(List.of(emulated)))));
     }
 
-    private static Scenario imageFor(Scenario scenario, String platforms) {
+    private static Scenario setImagePlatforms(Scenario scenario, String platforms) {
         Revision revision = scenario.state().currentRevision(scenario.service()).orElseThrow();
         return scenario.commit(Mutation.newBuilder().setPutRevision(revision.toBuilder()
                 .setImageDetails(ImageDetails.newBuilder().addAllPlatforms(platforms(platforms)))));
     }
 
-    private static Scenario placeOn(Scenario scenario, String platforms) {
+    private static Scenario setPlacementPlatforms(Scenario scenario, String platforms) {
         return scenario.update(spec -> {
             spec.getPlacementBuilder().addAllPlatforms(platforms(platforms));
             return spec;

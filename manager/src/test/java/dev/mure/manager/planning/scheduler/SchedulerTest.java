@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 /** Tests the scheduler's choice of a node for a task. */
 class SchedulerTest {
 
-    private static String whyPending(Scenario web, int slot) {
+    private static String pendingReason(Scenario web, int slot) {
         return web.newest(slot).getStatus().getError();
     }
 
@@ -31,13 +31,13 @@ class SchedulerTest {
     }
 
     @Test
-    void theNodeWithFewestTasksOfTheServiceIsBest() {
+    void prefersTheNodeWithTheFewestTasksOfTheService() {
         Scenario web = Scenario.nodes(3).create("v1", 4).settle().scale(5);
         assertThat(web.placement()).isEqualTo("1@n1 2@n2 3@n3 4@n1 5@n2");
     }
 
     @Test
-    void tasksThatEndedDoNotCount() {
+    void ignoresTerminatedTasks() {
         Scenario web = Scenario.nodes(2).create("v1", 2).settle().observe(1, TaskState.TASK_STATE_FAILED);
         assertThat(web.placement()).isEqualTo("1@n1 2@n2");
     }
@@ -49,22 +49,22 @@ class SchedulerTest {
     }
 
     @Test
-    void butSpreadingCountsMore() {
+    void spreadingOutweighsThePredecessorsNode() {
         Scenario web = Scenario.nodes(1).create("v1", 2).settle();
-        web.availability("n2", Availability.ACTIVE).nodeBack("n2").update("v2").settleFor(5_000);
+        web.availability("n2", Availability.ACTIVE).nodeUp("n2").update("v2").settleFor(5_000);
         assertThat(web.placement()).isEqualTo("1@n2 2@n1");
     }
 
     @Test
-    void aNodeThatComesBackAttractsNewTasksOnly() {
+    void aRecoveredNodeReceivesOnlyNewTasks() {
         Scenario web =
-                Scenario.nodes(2).create("v1", 2).settle().nodeDown("n2").settle().nodeBack("n2").settleFor(10_000);
+                Scenario.nodes(2).create("v1", 2).settle().nodeDown("n2").settle().nodeUp("n2").settleFor(10_000);
         assertThat(web.placement()).isEqualTo("1@n1 2@n1");
         assertThat(web.scale(3).placement()).isEqualTo("1@n1 2@n1 3@n2");
     }
 
     @Test
-    void pausedDrainedAndLostNodesGetNothing() {
+    void skipsPausedDrainedAndDownNodes() {
         Scenario web = Scenario.nodes(4)
                 .availability("n1", Availability.PAUSE)
                 .availability("n2", Availability.DRAIN)
@@ -74,45 +74,45 @@ class SchedulerTest {
     }
 
     @Test
-    void aTaskThatFindsNoNodeSaysWhy() {
+    void anUnschedulableTaskReportsTheReason() {
         Scenario web = Scenario.nodes(1).availability("n1", Availability.PAUSE).create("v1", 1);
         assertThat(web.slot(1)).isEqualTo("v1 running/pending");
-        assertThat(whyPending(web, 1)).isEqualTo("no suitable node (1 node not available for new tasks): n1 is paused");
+        assertThat(pendingReason(web, 1)).isEqualTo("no suitable node (1 node not available for new tasks): n1 is paused");
     }
 
     @Test
-    void theReasonIsKeptUpToDateAndGoesWithANode() {
+    void theReasonIsUpdatedAndClearedOnAssignment() {
         Scenario web = Scenario.nodes(2)
                 .availability("n1", Availability.PAUSE)
                 .availability("n2", Availability.PAUSE)
                 .create("v1", 1);
-        assertThat(whyPending(web, 1))
+        assertThat(pendingReason(web, 1))
                 .isEqualTo("no suitable node (2 nodes not available for new tasks): n1 is paused; n2 is paused");
         web.availability("n2", Availability.ACTIVE);
         assertThat(web.placement()).isEqualTo("1@n2");
-        assertThat(whyPending(web, 1)).isEmpty();
+        assertThat(pendingReason(web, 1)).isEmpty();
     }
 
     @Test
-    void aManagerWithoutAnAgentIsNoCandidate() {
+    void aManagerWithoutAnAgentIsNotACandidate() {
         Scenario web = Scenario.nodes(0)
                 .commit(Mutation.newBuilder()
                         .setPutNode(
                                 PutNode.newBuilder().setId("m1").setName("m1").setAvailability(Availability.ACTIVE)))
                 .create("v1", 1);
-        assertThat(whyPending(web, 1)).isEqualTo("no suitable node");
+        assertThat(pendingReason(web, 1)).isEqualTo("no suitable node");
     }
 
     @Test
     void theReasonIsWrittenOnlyWhenItChanges() {
         Scenario web = Scenario.nodes(1).availability("n1", Availability.PAUSE).create("v1", 1);
         List<?> before = web.decisions();
-        web.label("x").leaderChange().pass(60_000);
+        web.label("x").leaderChange().advance(60_000);
         assertThat(web.decisions()).hasSameSizeAs(before);
     }
 
     @Test
-    void aTaskThatStillFindsNoNodeMakesNobodyLookAtAllOthersThatWait() {
+    void retryingOnePendingTaskDoesNotReevaluateTheOthers() {
         Scenario web = Scenario.nodes(1).availability("n1", Availability.PAUSE).create("v1", 3);
         Transaction.Builder outdated = Transaction.newBuilder();
         for (int slot = 1; slot <= 3; slot++) {
@@ -129,7 +129,7 @@ class SchedulerTest {
     }
 
     @Test
-    void aServiceWithoutTasksOnNodesMakesNobodyLookAtOthersThatWait() {
+    void aServiceWithoutAssignedTasksDoesNotTriggerOtherPendingTasks() {
         Scenario web = Scenario.nodes(1).availability("n1", Availability.PAUSE).create("v1", 1);
         ClusterState state = Applier.applyAhead(web.state(),
                 Transaction.newBuilder()
@@ -149,7 +149,7 @@ class SchedulerTest {
     }
 
     /** Runs a scenario in which tasks keep running on n1 and every task on n2 fails. */
-    private static Scenario failingOnTheSecond(int replicas) {
+    private static Scenario failingOnSecondNode(int replicas) {
         Scenario web = Scenario.nodes(2).create("v1", replicas).settle();
         for (int second = 0; second < 300; second++) {
             web.state()
@@ -157,20 +157,20 @@ class SchedulerTest {
                     .stream()
                     .filter(task -> TaskStates.isRunning(task) && TaskStates.isDesired(task))
                     .forEach(task -> web.observe(task, TaskState.TASK_STATE_FAILED));
-            web.pass(1_000).settle();
+            web.advance(1_000).settle();
         }
         return web;
     }
 
     @Test
-    void aNodeWhereTheServiceFailsAgainAndAgainIsAvoided() {
-        Scenario web = failingOnTheSecond(4);
+    void avoidsANodeWhereTheServiceFailsRepeatedly() {
+        Scenario web = failingOnSecondNode(4);
         assertThat(web.placement()).isEqualTo("1@n1 2@n1 3@n1 4@n1");
-        assertThat(web.running("v1")).isEqualTo(4);
+        assertThat(web.countRunning("v1")).isEqualTo(4);
     }
 
     @Test
-    void alsoWhereOneSlotFailsMoreOftenThanItsHistoryIsLong() {
-        assertThat(failingOnTheSecond(2).placement()).isEqualTo("1@n1 2@n1");
+    void avoidsANodeWhereOneSlotFailsMoreOftenThanTheHistoryLimit() {
+        assertThat(failingOnSecondNode(2).placement()).isEqualTo("1@n1 2@n1");
     }
 }

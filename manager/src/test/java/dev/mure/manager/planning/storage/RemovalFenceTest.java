@@ -38,7 +38,7 @@ class RemovalFenceTest {
     private static final TaskState READY = TaskState.TASK_STATE_READY;
     private static final TaskState RUNNING = TaskState.TASK_STATE_RUNNING;
     private static final TaskState SHUTDOWN = TaskState.TASK_STATE_SHUTDOWN;
-    private static final String WAITS = "waits for its data: old.1 of a removed service is still stopping on volume pg";
+    private static final String WAIT_REASON = "waits for its data: old.1 of a removed service is still stopping on volume pg";
 
     /**
      * Parses {@code name}, {@code /path}, {@code /path:ro}, or {@code name=/device} for a volume that is backed by a
@@ -72,16 +72,16 @@ class RemovalFenceTest {
                 Mutation.newBuilder().setPutService(service));
     }
 
-    private static Scenario withOld(int nodes, String data) {
+    private static Scenario withOldService(int nodes, String data) {
         return create(Scenario.nodes(nodes), "old", data, "replicated").settle();
     }
 
-    private static Scenario removeOld(Scenario cluster) {
+    private static Scenario removeOldService(Scenario cluster) {
         return cluster.commit(Mutation.newBuilder()
                 .setPutService(cluster.state().service("old").orElseThrow().toBuilder().setRemoved(true)));
     }
 
-    private static Task old(Scenario cluster) {
+    private static Task oldTask(Scenario cluster) {
         return cluster.state().tasksOfService("old").getFirst();
     }
 
@@ -96,74 +96,74 @@ class RemovalFenceTest {
         "/srv, /srv/db, true", "/srv/db, /srv, true", "/srv/db/, /srv//x/../db/., true", "/, /srv, true",
         "/srv/db, /srv/db2, false", "/srv/db:ro, /srv/db, false", "/srv/db, /srv/db:ro, false", "pg, /pg, false",
         "pg=/srv/db, /srv/db, true", "pg=/srv/db, other=/srv/db, true"})
-    void onlySharedDataHoldsATaskBack(String before, String after, boolean waits) {
-        Scenario cluster = create(removeOld(withOld(1, before)), "web", after, "replicated");
-        assertThat(cluster.slot(1)).isEqualTo(waits ? "v1 ready/assigned" : "v1 running/assigned");
+    void onlySharedDataFencesATask(String oldMount, String newMount, boolean fenced) {
+        Scenario cluster = create(removeOldService(withOldService(1, oldMount)), "web", newMount, "replicated");
+        assertThat(cluster.slot(1)).isEqualTo(fenced ? "v1 ready/assigned" : "v1 running/assigned");
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"replicated", "global", "replicated-job", "global-job"})
-    void theNewTaskIsPreparedAndStartsWhenTheOldOneHasEnded(String mode) {
-        Scenario cluster = create(removeOld(withOld(1, "pg")), "web", "pg", mode).observe(1, READY).pass(600_000)
+    void theNewTaskIsPreparedAndStartsWhenTheOldOneTerminates(String mode) {
+        Scenario cluster = create(removeOldService(withOldService(1, "pg")), "web", "pg", mode).observe(1, READY).advance(600_000)
                 .leaderChange();
         assertThat(cluster.slot(1)).isEqualTo("v1 ready/ready");
         assertThat(explanation(cluster).getCause()).isEqualTo("data-in-use");
-        assertThat(explanation(cluster).getSummary()).isEqualTo(WAITS);
+        assertThat(explanation(cluster).getSummary()).isEqualTo(WAIT_REASON);
         assertThat(explanation(cluster).getDetailsList()).containsExactly("old.1 on n1: is stopping");
-        assertThat(new TaskProblem(cluster.state()).describe(cluster.newest(1))).isEqualTo(WAITS);
+        assertThat(new TaskProblem(cluster.state()).describe(cluster.newest(1))).isEqualTo(WAIT_REASON);
 
-        assertThat(cluster.observe(old(cluster), SHUTDOWN).slot(1)).isEqualTo("v1 running/ready");
+        assertThat(cluster.observe(oldTask(cluster), SHUTDOWN).slot(1)).isEqualTo("v1 running/ready");
     }
 
     @Test
-    void theSamePathOnAnotherNodeIsOtherData() {
-        Scenario cluster = removeOld(withOld(2, "/srv")).availability("n1", Node.Availability.PAUSE);
+    void theSamePathOnAnotherNodeIsNotFenced() {
+        Scenario cluster = removeOldService(withOldService(2, "/srv")).availability("n1", Node.Availability.PAUSE);
         assertThat(create(cluster, "web", "/srv", "replicated").slot(1)).isEqualTo("v1 running/assigned");
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"pg", "/srv"})
-    void aTaskOnANodeThatWasDownIsWaitedForWhenTheNodeReturns(String data) {
-        Scenario cluster = create(removeOld(withOld(1, data).nodeDown("n1")), "web", data, "replicated").pass(60_000);
-        assertThat(cluster.nodeBack("n1").slot(1)).isEqualTo("v1 ready/assigned");
-        assertThat(cluster.observe(old(cluster), SHUTDOWN).slot(1)).isEqualTo("v1 running/assigned");
+    void theFenceStillAppliesWhenADownNodeReturns(String data) {
+        Scenario cluster = create(removeOldService(withOldService(1, data).nodeDown("n1")), "web", data, "replicated").advance(60_000);
+        assertThat(cluster.nodeUp("n1").slot(1)).isEqualTo("v1 ready/assigned");
+        assertThat(cluster.observe(oldTask(cluster), SHUTDOWN).slot(1)).isEqualTo("v1 running/assigned");
     }
 
     @Test
-    void aTaskThatWasPendingBeforeTheRemovalIsNotPlacedOnTheData() {
-        Scenario cluster = withOld(1, "pg").availability("n1", Node.Availability.PAUSE);
-        removeOld(create(cluster, "web", "pg", "replicated")).availability("n1", Node.Availability.ACTIVE);
+    void aTaskPendingBeforeTheRemovalIsNotScheduledOnTheData() {
+        Scenario cluster = withOldService(1, "pg").availability("n1", Node.Availability.PAUSE);
+        removeOldService(create(cluster, "web", "pg", "replicated")).availability("n1", Node.Availability.ACTIVE);
         assertThat(cluster.slot(1)).isEqualTo("v1 running/pending");
         assertThat(explanation(cluster).getCause()).isEqualTo("data-in-use");
         assertThat(explanation(cluster).getSummary()).contains("a removed service still uses its data on 1 node");
-        assertThat(cluster.observe(old(cluster), SHUTDOWN).slot(1)).isEqualTo("v1 running/assigned");
+        assertThat(cluster.observe(oldTask(cluster), SHUTDOWN).slot(1)).isEqualTo("v1 running/assigned");
     }
 
     @Test
-    void aRestartWaitsToo() {
-        Scenario cluster = create(withOld(1, "pg"), "web", "pg", "replicated").settle();
-        removeOld(cluster).observe(1, TaskState.TASK_STATE_FAILED).pass(60_000);
+    void aRestartIsFencedToo() {
+        Scenario cluster = create(withOldService(1, "pg"), "web", "pg", "replicated").settle();
+        removeOldService(cluster).observe(1, TaskState.TASK_STATE_FAILED).advance(60_000);
         assertThat(cluster.slot(1)).endsWith("v1 ready/assigned");
-        assertThat(cluster.observe(old(cluster), SHUTDOWN).slot(1)).endsWith("v1 running/assigned");
+        assertThat(cluster.observe(oldTask(cluster), SHUTDOWN).slot(1)).endsWith("v1 running/assigned");
     }
 
-    private static Scenario updatedToTheVolume(UpdateConfig.Order order) {
-        Scenario cluster = withOld(1, "pg").create("v1", 1).settleFor(6_000)
-                .policy(policy -> policy.setOrder(order).setStartDeadline(Durations.fromSeconds(10))
+    private static Scenario updateToMountTheVolume(UpdateConfig.Order order) {
+        Scenario cluster = withOldService(1, "pg").create("v1", 1).settleFor(6_000)
+                .updatePolicy(policy -> policy.setOrder(order).setStartDeadline(Durations.fromSeconds(10))
                         .setProgressDeadline(Durations.fromMinutes(5)));
-        return removeOld(cluster)
+        return removeOldService(cluster)
                 .update(spec -> spec.setContainer(spec.getContainer().toBuilder().addMounts(mount("pg"))))
                 .observe(1, READY);
     }
 
     @ParameterizedTest
     @EnumSource(names = {"STOP_FIRST", "START_FIRST"})
-    void anUpdateKeepsItsOldTaskAndDoesNotCountTheWaitAgainstTheStartDeadline(UpdateConfig.Order order) {
-        Scenario cluster = updatedToTheVolume(order).pass(120_000);
+    void aFencedUpdateKeepsItsOldTaskAndSuspendsTheStartDeadline(UpdateConfig.Order order) {
+        Scenario cluster = updateToMountTheVolume(order).advance(120_000);
         assertThat(cluster.slot(1)).isEqualTo("v1 running/running, v1 ready/ready");
         assertThat(cluster.rollout().hasFailure()).isFalse();
         assertThat(new RolloutViews(cluster.state(), cluster.now()).of(cluster.service(), cluster.rollout())
-                .getWaitingForList()).contains("web.1 is prepared on n1, " + WAITS);
+                .getWaitingForList()).contains("web.1 is prepared on n1, " + WAIT_REASON);
 
         cluster.settleFor(10_000);
         assertThat(cluster.newest(1).getStatus().getState()).isEqualTo(RUNNING);
@@ -171,8 +171,8 @@ class RemovalFenceTest {
     }
 
     @Test
-    void theProgressDeadlineEndsAnUpdatesWaitAndNamesTheReason() {
-        assertThat(updatedToTheVolume(UpdateConfig.Order.STOP_FIRST).pass(400_000).update()).startsWith("paused")
+    void theProgressDeadlinePausesAFencedUpdateWithTheReason() {
+        assertThat(updateToMountTheVolume(UpdateConfig.Order.STOP_FIRST).advance(400_000).update()).startsWith("paused")
                 .contains("old.1 of a removed service is still stopping on volume pg");
     }
 }

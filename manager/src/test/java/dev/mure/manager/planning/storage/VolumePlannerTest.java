@@ -42,17 +42,17 @@ class VolumePlannerTest {
     }
 
     /** Returns the nodes and slots that hold the volume, for example {@code n1:1 n2:2,3}. */
-    private static String data(Scenario web) {
+    private static String holders(Scenario web) {
         return web.state()
                 .objectNamed(NamedObject.KindCase.VOLUME, "data")
                 .map(volume -> volume.getVolume().getHoldersList())
                 .orElse(List.of())
                 .stream()
-                .map(VolumePlannerTest::text)
+                .map(VolumePlannerTest::format)
                 .collect(Collectors.joining(" "));
     }
 
-    private static String text(VolumeHolder holder) {
+    private static String format(VolumeHolder holder) {
         return holder.getNodeId() + ":" + holder.getSlotsList()
                 .stream()
                 .map(slot -> Integer.toString(slot.getSlot()))
@@ -60,7 +60,7 @@ class VolumePlannerTest {
     }
 
     @Test
-    void aSlotCanHaveOneOfItsOwn() {
+    void supportsAVolumePerSlot() {
         Scenario web = Scenario.nodes(3).create("db:1", 0).update(spec -> {
             spec.getContainerBuilder()
                     .addMounts(Mount.newBuilder().setType(Mount.Type.VOLUME).setSource("data-{{.Task.Slot}}")
@@ -76,13 +76,13 @@ class VolumePlannerTest {
         assertThat(web.newest(1).getNodeId()).isEqualTo("n1");
     }
 
-    private static Scenario joinsAnew(Scenario web, String before, String heir) {
-        Neighbour left = Neighbour.newBuilder()
-                .setNodeId(before)
+    private static Scenario rejoinAsNewNode(Scenario web, String oldNode, String newNode) {
+        Neighbour predecessor = Neighbour.newBuilder()
+                .setNodeId(oldNode)
                 .addVolumes(NeighbourVolume.newBuilder().setName("data").setUser(
                         SlotKey.newBuilder().setServiceId(web.service().getId()).setSlot(1)))
                 .build();
-        return web.commit(PredecessorNodes.takeOver(web.state(), heir, List.of(left), List.of("data", "unknown"))
+        return web.commit(PredecessorNodes.takeOver(web.state(), newNode, List.of(predecessor), List.of("data", "unknown"))
                 .stream()
                 .map(Mutation::toBuilder)
                 .toArray(Mutation.Builder[]::new));
@@ -90,27 +90,27 @@ class VolumePlannerTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void itIsFoundAgainWhenItsMachineJoinsAnew(boolean removed) {
+    void findsTheDataWhenItsHostRejoinsAsANewNode(boolean removed) {
         Scenario web = database(3, 1).nodeDown("n1").settleFor(1_000);
         assertThat(web.newest(1).getNodeId()).isEmpty();
         if (removed) {
             web.availability("n2", Availability.PAUSE).availability("n3", Availability.PAUSE).removeNode("n1");
         }
-        joinsAnew(web, "n1", "n3");
+        rejoinAsNewNode(web, "n1", "n3");
         web.availability("n2", Availability.ACTIVE).availability("n3", Availability.ACTIVE).settleFor(60_000);
-        assertThat(data(web)).isEqualTo("n3:1");
+        assertThat(holders(web)).isEqualTo("n3:1");
         assertThat(web.newest(1).getNodeId()).isEqualTo("n3");
         assertThat(web.newest(1).getStatus().getState()).isEqualTo(TaskState.TASK_STATE_RUNNING);
     }
 
     @Test
-    void aSlotThatBeganAnewElsewhereDoesNotComeBackForWhatItLeft() {
+    void aSlotThatRestartedElsewhereDoesNotReturnToItsOldData() {
         Scenario web = database(3, 1).nodeDown("n1").settleFor(1_000);
         NamedObject volume = web.state().objectNamed(NamedObject.KindCase.VOLUME, "data").orElseThrow();
         web.put(SlotRelease.of(web.state(), volume)).settleFor(60_000);
-        assertThat(data(web)).endsWith("n2:1");
-        joinsAnew(web, "n1", "n3").settleFor(60_000);
-        assertThat(data(web)).isEqualTo("n2:1 n3:");
+        assertThat(holders(web)).endsWith("n2:1");
+        rejoinAsNewNode(web, "n1", "n3").settleFor(60_000);
+        assertThat(holders(web)).isEqualTo("n2:1 n3:");
     }
 
     private static TaskSpec mounting(String source, String... options) {
@@ -126,59 +126,59 @@ class VolumePlannerTest {
     /** Container engines ignore the options of a volume that already exists. */
     @ParameterizedTest
     @ValueSource(strings = {"none", "nfs"})
-    void aVolumeKeepsItsOptions(String type) {
-        TaskSpec present = mounting("files", "type=" + type, "device=/a");
+    void rejectsConflictingOptionsForAnExistingVolume(String type) {
+        TaskSpec existing = mounting("files", "type=" + type, "device=/a");
         Scenario web = Scenario.nodes(2).create("db:1", 0).update(spec -> spec.setContainer(
-                spec.getContainerBuilder().addAllMounts(present.getContainer().getMountsList()))).scale(1)
+                spec.getContainerBuilder().addAllMounts(existing.getContainer().getMountsList()))).scale(1)
                 .settleFor(6_000);
-        TaskSpec nothing = TaskSpec.getDefaultInstance();
+        TaskSpec emptySpec = TaskSpec.getDefaultInstance();
         TaskSpec other = mounting("files", "type=" + type, "device=/b");
-        assertThat(VolumeOptionConflicts.conflict(web.state(), present, other))
+        assertThat(VolumeOptionConflicts.conflict(web.state(), existing, other))
                 .contains("volume files is there with device=/a, not device=/b: give the new one another name");
-        assertThat(VolumeOptionConflicts.conflict(web.state(), nothing, other)).isPresent();
+        assertThat(VolumeOptionConflicts.conflict(web.state(), emptySpec, other)).isPresent();
         assertThat(VolumeOptionConflicts.conflict(web.state(), other, other)).as("it was so before").isEmpty();
-        assertThat(VolumeOptionConflicts.conflict(web.state(), nothing, mounting("files", "device=/a", "type=" + type)))
+        assertThat(VolumeOptionConflicts.conflict(web.state(), emptySpec, mounting("files", "device=/a", "type=" + type)))
                 .isEmpty();
-        assertThat(VolumeOptionConflicts.conflict(web.state(), nothing, mounting("files"))).as("takes what is there")
+        assertThat(VolumeOptionConflicts.conflict(web.state(), emptySpec, mounting("files"))).as("takes what is there")
                 .isEmpty();
-        assertThat(VolumeOptionConflicts.conflict(web.state(), nothing, mounting("files-2", "device=/b"))).isEmpty();
+        assertThat(VolumeOptionConflicts.conflict(web.state(), emptySpec, mounting("files-2", "device=/b"))).isEmpty();
     }
 
     @Test
-    void nodesThatShareAMachineKeepWhatIsTheirs() {
+    void activeNodesOnOneHostKeepTheirOwnData() {
         Scenario web = database(2, 1);
-        List<Neighbour> beside = List.of(Neighbour.newBuilder().setNodeId("n1").build());
-        assertThat(PredecessorNodes.takeOver(web.state(), "n2", beside, List.of("data"))).isEmpty();
-        assertThat(PredecessorNodes.defunctNodes(web.state(), beside)).isEmpty();
+        List<Neighbour> neighbours = List.of(Neighbour.newBuilder().setNodeId("n1").build());
+        assertThat(PredecessorNodes.takeOver(web.state(), "n2", neighbours, List.of("data"))).isEmpty();
+        assertThat(PredecessorNodes.defunctNodes(web.state(), neighbours)).isEmpty();
     }
 
     @Test
-    void itIsNotedWhereASlotStarted() {
+    void recordsTheNodeOnWhichASlotStarted() {
         Scenario web = database(3, 0).scale(2);
-        assertThat(data(web)).as("nothing started yet").isEmpty();
-        assertThat(data(web.settle())).isEqualTo("n1:1 n2:2");
+        assertThat(holders(web)).as("nothing started yet").isEmpty();
+        assertThat(holders(web.settle())).isEqualTo("n1:1 n2:2");
     }
 
     @Test
-    void oneThatCrashedBeforeItWasSeenRunningHasWrittenToo() {
+    void aTaskThatExitedBeforeItWasObservedRunningCountsAsAWriter() {
         Scenario web = database(2, 0).scale(1).observe(1, TaskState.TASK_STATE_READY);
-        assertThat(data(web.observe(1, TaskState.TASK_STATE_COMPLETE))).isEqualTo("n1:1");
-        Scenario refused = database(2, 0).scale(1).observe(1, TaskState.TASK_STATE_REJECTED);
-        assertThat(data(refused)).isEmpty();
+        assertThat(holders(web.observe(1, TaskState.TASK_STATE_COMPLETE))).isEqualTo("n1:1");
+        Scenario rejected = database(2, 0).scale(1).observe(1, TaskState.TASK_STATE_REJECTED);
+        assertThat(holders(rejected)).isEmpty();
     }
 
     @Test
-    void oneWhoseNodeIsLostWhileItStartsMayHaveWritten() {
+    void aTaskWhoseNodeWasLostDuringStartCountsAsAWriter() {
         Scenario web = database(3, 0).scale(1).observe(1, TaskState.TASK_STATE_STARTING);
         web.nodeDown("n1").settleFor(60_000);
         assertThat(web.newest(1).getStatus().getError()).startsWith("its data (data) is on n1, down since ");
         NamedObject volume = web.state().objectNamed(NamedObject.KindCase.VOLUME, "data").orElseThrow();
         web.put(SlotRelease.of(web.state(), volume)).settleFor(10_000);
-        assertThat(data(web)).isEqualTo("n1: n2:1");
+        assertThat(holders(web)).isEqualTo("n1: n2:1");
     }
 
     @Test
-    void oneThatWasStoppedWhileItStartedMayHaveWritten() {
+    void aTaskStoppedDuringStartCountsAsAWriter() {
         Scenario web = database(3, 0).scale(1).observe(1, TaskState.TASK_STATE_STARTING).scale(0).settleFor(6_000);
         web.availability("n1", Availability.DRAIN).scale(1).settleFor(6_000);
         assertThat(web.placement()).isEqualTo("1@");
@@ -189,7 +189,7 @@ class VolumePlannerTest {
     /** {@code started} is the agent's report on the container of a task that failed before it was observed running. */
     @ParameterizedTest
     @CsvSource({"true, 1@", "false, 1@n2"})
-    void onlyOneThatCouldNotStartStartsElsewhere(boolean started, String placement) {
+    void reschedulesElsewhereOnlyIfTheContainerNeverStarted(boolean started, String placement) {
         Scenario web = database(3, 0).scale(1).observe(1, TaskState.TASK_STATE_STARTING);
         web.failWith(1, ContainerStatus.newBuilder().setStarted(started).build());
         web.availability("n1", Availability.DRAIN).settleFor(60_000);
@@ -198,17 +198,17 @@ class VolumePlannerTest {
 
     @ParameterizedTest
     @EnumSource(value = Order.class, names = {"STOP_FIRST", "START_FIRST", "AUTO"})
-    void updatesLeaveItWhereItsDataIs(Order order) {
-        Scenario web = database(3, 1).policy(policy -> policy.setOrder(order)).update("db:2").settleFor(10_000);
+    void updatesKeepTheSlotOnItsDataNode(Order order) {
+        Scenario web = database(3, 1).updatePolicy(policy -> policy.setOrder(order)).update("db:2").settleFor(10_000);
         assertThat(web.placement()).isEqualTo("1@n1");
         assertThat(web.update()).isEqualTo("completed: update completed");
-        assertThat(data(web)).isEqualTo("n1:1");
+        assertThat(holders(web)).isEqualTo("n1:1");
     }
 
     @Test
-    void autoDoesNotRunTwoTasksOnOneVolume() {
-        Scenario web = database(3, 1).policy(policy -> policy.setOrder(Order.AUTO)).update("db:2");
-        while (web.agentsStep()) {
+    void autoOrderDoesNotRunTwoTasksOnOneVolume() {
+        Scenario web = database(3, 1).updatePolicy(policy -> policy.setOrder(Order.AUTO)).update("db:2");
+        while (web.stepAgents()) {
             assertThat(web.state().tasks().stream()
                     .filter(task -> task.getStatus().getState() == TaskState.TASK_STATE_RUNNING))
                     .hasSizeLessThan(2);
@@ -218,17 +218,17 @@ class VolumePlannerTest {
 
     @ParameterizedTest
     @CsvSource({"false, two tasks would write to its directory", "true, ''"})
-    void autoDoesNotRunTwoTasksOnOneDirectoryEither(boolean readOnly, String reason) {
+    void autoOrderDoesNotRunTwoTasksOnOneWritableBindMount(boolean readOnly, String reason) {
         Scenario web = Scenario.nodes(1).create("db:1", 0).update(spec -> {
             spec.getContainerBuilder()
                     .addMounts(Mount.newBuilder().setType(Mount.Type.BIND).setSource("/srv").setReadOnly(readOnly));
             return spec;
-        }).scale(1).settleFor(6_000).policy(policy -> policy.setOrder(Order.AUTO)).update("db:2").settle();
+        }).scale(1).settleFor(6_000).updatePolicy(policy -> policy.setOrder(Order.AUTO)).update("db:2").settle();
         assertThat(web.rollout().getSlots(0).getOrderReason()).isEqualTo(reason);
     }
 
     @Test
-    void whatWasOnlyPreparedOnALostNodeIsGivenUp() {
+    void shutsDownAPreparedTaskOnALostNode() {
         Scenario web = database(2, 1).observe(1, TaskState.TASK_STATE_FAILED).settle();
         assertThat(web.slot(1)).isEqualTo("db:1 shutdown/failed, db:1 ready/ready");
         assertThat(web.nodeDown("n1").slot(1))
@@ -236,33 +236,33 @@ class VolumePlannerTest {
     }
 
     @Test
-    void itWaitsForItsNodeAndGoesOnThere() {
+    void waitsForTheDataNodeAndKeepsTheTaskWhenItReturns() {
         Scenario web = database(3, 1);
         Task running = web.newest(1);
         web.nodeDown("n1").settleFor(60_000);
         assertThat(web.newest(1).getNodeId()).isEmpty();
         assertThat(web.newest(1).getStatus().getError()).startsWith("its data (data) is on n1, down since ")
                 .endsWith("; 'mure volume release data' lets it start empty elsewhere");
-        web.leaderChange().nodeBack("n1").settleFor(10_000);
+        web.leaderChange().nodeUp("n1").settleFor(10_000);
         assertThat(web.newest(1)).as("the container that ran all the time").isEqualTo(running);
         assertThat(web.placement()).isEqualTo("1@n1");
     }
 
     @Test
-    void onceReleasedItStartsElsewhereAndStaysThere() {
+    void aReleasedSlotStartsElsewhereAndStaysThere() {
         Scenario web = database(3, 1).nodeDown("n1").settleFor(10_000);
         NamedObject volume = web.state().objectNamed(NamedObject.KindCase.VOLUME, "data").orElseThrow();
         web.put(VolumeRecords.with(volume, List.of(VolumeHolder.newBuilder().setNodeId("n1").build())))
                 .settleFor(10_000);
-        assertThat(data(web)).isEqualTo("n1: n2:1");
-        web.nodeBack("n1").settleFor(10_000).update("db:2").settleFor(10_000);
+        assertThat(holders(web)).isEqualTo("n1: n2:1");
+        web.nodeUp("n1").settleFor(10_000).update("db:2").settleFor(10_000);
         assertThat(web.placement()).isEqualTo("1@n2");
     }
 
     @ParameterizedTest
     @EnumSource(value = Order.class, names = {"STOP_FIRST", "START_FIRST", "AUTO"})
-    void aDrainStopsItAndItReturns(Order order) {
-        Scenario web = database(3, 1).policy(policy -> policy.setOrder(order))
+    void aDrainStopsTheTaskUntilTheNodeIsActiveAgain(Order order) {
+        Scenario web = database(3, 1).updatePolicy(policy -> policy.setOrder(order))
                 .availability("n1", Availability.DRAIN)
                 .settleFor(60_000);
         assertThat(web.placement()).isEqualTo("1@");
@@ -277,7 +277,7 @@ class VolumePlannerTest {
     }
 
     @Test
-    void whatWentWithARemovedNodeIsWaitedForUntilAUserLetsItGo() {
+    void waitsForTheDataOfARemovedNodeUntilItIsReleased() {
         Scenario web = database(3, 1).nodeDown("n1").settleFor(10_000).removeNode("n1").leaderChange();
         web.settleFor(60_000);
         assertThat(web.placement()).isEqualTo("1@");
@@ -285,25 +285,25 @@ class VolumePlannerTest {
                 + " 'mure volume release data' lets it start empty elsewhere");
         release(web).settleFor(10_000);
         assertThat(web.placement()).isEqualTo("1@n2");
-        assertThat(data(web)).isEqualTo("n2:1");
+        assertThat(holders(web)).isEqualTo("n2:1");
     }
 
     @Test
     void aNodeCanBeRemovedWithItsData() {
         Scenario web = database(3, 1).nodeDown("n1").removeNode("n1", true).settleFor(10_000);
         assertThat(web.placement()).isEqualTo("1@n2");
-        assertThat(data(web)).isEqualTo("n2:1");
+        assertThat(holders(web)).isEqualTo("n2:1");
     }
 
     @Test
-    void whatNobodyWaitsForIsForgottenWithItsNode() {
+    void dropsAnUnusedVolumeRecordWithItsNode() {
         Scenario web = release(database(3, 1).nodeDown("n1").settleFor(10_000)).settleFor(10_000);
-        assertThat(data(web)).isEqualTo("n1: n2:1");
-        assertThat(data(web.removeNode("n1"))).isEqualTo("n2:1");
+        assertThat(holders(web)).isEqualTo("n1: n2:1");
+        assertThat(holders(web.removeNode("n1"))).isEqualTo("n2:1");
     }
 
     @Test
-    void aNodeThatLeftKeepsItsDataToo() {
+    void waitsForTheDataOfANodeThatLeft() {
         Scenario web = database(3, 1).commit(Mutation.newBuilder().setLeaveNode("n1")).settleFor(10_000);
         assertThat(web.placement()).isEqualTo("1@");
         assertThat(web.newest(1).getStatus().getError()).isEqualTo("its data (data) is on n1, which left the cluster;"
@@ -311,7 +311,7 @@ class VolumePlannerTest {
         assertThat(release(web).settleFor(10_000).placement()).isEqualTo("1@n2");
     }
 
-    private static Scenario only(Scenario web, String node) {
+    private static Scenario pinTo(Scenario web, String node) {
         return web.update(spec -> {
             spec.getPlacementBuilder().clearConstraints().addConstraints("node.id==" + node);
             return spec;
@@ -323,20 +323,20 @@ class VolumePlannerTest {
      * holds it.
      */
     @Test
-    void aServiceThatWasLetGoCanGoBackToItsData() {
-        Scenario web = release(database(3, 1).nodeDown("n1").settleFor(10_000)).settleFor(10_000).nodeBack("n1");
-        only(web, "n1");
+    void aReleasedServiceCanReturnToItsOldData() {
+        Scenario web = release(database(3, 1).nodeDown("n1").settleFor(10_000)).settleFor(10_000).nodeUp("n1");
+        pinTo(web, "n1");
         assertThat(web.placement()).as("the old one serves meanwhile").isEqualTo("1@n2 1@");
         assertThat(web.newest(1).getStatus().getError()).isEqualTo("its data (data) is on n2, but its constraints require another node; 'mure volume"
                 + " release data' lets it start there");
         release(web).leaderChange().settleFor(10_000);
         assertThat(web.placement()).isEqualTo("1@n1");
-        assertThat(data(web)).isEqualTo("n1:1 n2:");
+        assertThat(holders(web)).isEqualTo("n1:1 n2:");
     }
 
     @Test
-    void whoWasLetGoAndStaysIsBoundAgain() {
-        Scenario web = only(database(3, 1).availability("n3", Availability.PAUSE), "n3");
+    void aReleasedSlotThatDoesNotMoveIsPinnedAgain() {
+        Scenario web = pinTo(database(3, 1).availability("n3", Availability.PAUSE), "n3");
         release(web).settleFor(10_000);
         assertThat(web.newest(1).getStatus().getError()).startsWith("no suitable node");
         web.update(spec -> {
@@ -347,11 +347,11 @@ class VolumePlannerTest {
     }
 
     @Test
-    void anAddedReplicaBeginsEmptyAndARemovedOneComesBackToItsData() {
+    void anAddedReplicaStartsEmptyAndARecreatedOneReturnsToItsData() {
         Scenario web = database(3, 1).scale(3).settleFor(6_000);
-        assertThat(data(web)).isEqualTo("n1:1 n2:2 n3:3");
+        assertThat(holders(web)).isEqualTo("n1:1 n2:2 n3:3");
         web.scale(1).settleFor(6_000);
-        assertThat(data(web)).isEqualTo("n1:1 n2:2 n3:3");
+        assertThat(holders(web)).isEqualTo("n1:1 n2:2 n3:3");
         web.scale(3).settleFor(6_000);
         assertThat(web.placement()).isEqualTo("1@n1 2@n2 3@n3");
     }

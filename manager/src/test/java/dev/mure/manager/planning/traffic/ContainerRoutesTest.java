@@ -16,8 +16,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class ContainerRoutesTest {
 
-    private final Scenario cluster = Scenario.nodes(2).joinsNetworks("n1").joinsNetworks("n2")
-            .network("closed", "10.80.0.0/18")
+    private final Scenario cluster = Scenario.nodes(2).joinMesh("n1").joinMesh("n2")
+            .createNetwork("closed", "10.80.0.0/18")
             .put(NamedObject.newBuilder().setId("open").setName("open")
                     .setNetwork(Network.newBuilder().setSubnet("10.81.0.0/18").setAttachable(true)).build());
 
@@ -38,14 +38,14 @@ class ContainerRoutesTest {
         "open,         '',             false",
         "id-of-closed, 10.80.0.130,    false",
         "gone,         10.81.0.130,    false"})
-    void aNodeNamesOnlyItsOwnAddressesInAttachableNetworks(String network, String address, boolean named) {
+    void routesOnlyANodesOwnAddressesInAttachableNetworks(String network, String address, boolean routed) {
         report(network, address);
 
-        assertThat(ContainerRoutes.of(cluster.state(), "n1").isPresent()).isEqualTo(named);
+        assertThat(ContainerRoutes.of(cluster.state(), "n1").isPresent()).isEqualTo(routed);
     }
 
     @Test
-    void theContainersOfANodeThatIsDownHaveNoNames() {
+    void containersOnADownNodeHaveNoRoutes() {
         report("open", "10.81.0.130");
 
         assertThat(ContainerRoutes.of(cluster.nodeDown("n1").state(), "n1")).isEmpty();

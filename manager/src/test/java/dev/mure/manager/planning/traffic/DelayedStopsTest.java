@@ -39,37 +39,37 @@ class DelayedStopsTest {
 
     private static Scenario web(int replicas) {
         Scenario web = Scenario.nodes(3);
-        List.of("n1", "n2", "n3").forEach(node -> web.agentOfLevel(node, FeatureLevel.CURRENT));
+        List.of("n1", "n2", "n3").forEach(node -> web.agentFeatureLevel(node, FeatureLevel.CURRENT));
         return web.create("v1", replicas).publish(8080).label("traefik.http.routers.web.rule").settleFor(6_000);
     }
 
-    private static Scenario delay(Scenario web, long seconds) {
+    private static Scenario setDelay(Scenario web, long seconds) {
         Service.Builder service = web.service().toBuilder();
         service.getEndpointBuilder().setShutdownDelay(Durations.fromSeconds(seconds));
         return web.commit(Mutation.newBuilder().setPutService(service));
     }
 
-    private static Scenario order(Scenario web, Order order, int parallelism) {
-        return web.policy(update -> update.setOrder(order).setParallelism(Share.newBuilder().setCount(parallelism)));
+    private static Scenario setOrder(Scenario web, Order order, int parallelism) {
+        return web.updatePolicy(update -> update.setOrder(order).setParallelism(Share.newBuilder().setCount(parallelism)));
     }
 
-    private static List<Task> leaving(Scenario web) {
+    private static List<Task> leavingTasks(Scenario web) {
         return web.state().leavingTasks();
     }
 
     /** Returns the whole seconds from the first task leaving the routes until that task terminates. */
     private static long secondsServed(Scenario web) {
         for (int i = 0; i < 1_000; i++) {
-            if (!leaving(web).isEmpty()) {
-                Task task = leaving(web).getFirst();
+            if (!leavingTasks(web).isEmpty()) {
+                Task task = leavingTasks(web).getFirst();
                 while (web.state().task(task.getId()).filter(TaskStates::isRunning).isPresent()) {
                     assertThat(web.now() - task.getLeaving().getClockMillis()).isLessThan(100_000);
                     web.settleFor(100);
                 }
                 return (web.now() - task.getLeaving().getClockMillis()) / 1_000;
             }
-            if (!web.agentsStep()) {
-                web.pass(100);
+            if (!web.stepAgents()) {
+                web.advance(100);
             }
         }
         throw new AssertionError("no task left the routes");
@@ -83,14 +83,14 @@ class DelayedStopsTest {
         return Stream.of(
                 row("stop-first", 2, web -> web.update("v2"), 20),
                 row("stop-first of the only task", 1, web -> web.update("v2"), 0),
-                row("stop-first of all at once", 2, web -> order(web, Order.STOP_FIRST, 0).update("v2"), 0),
-                row("start-first of the only task", 1, web -> order(web, Order.START_FIRST, 1).update("v2"), 20),
+                row("stop-first of all at once", 2, web -> setOrder(web, Order.STOP_FIRST, 0).update("v2"), 0),
+                row("start-first of the only task", 1, web -> setOrder(web, Order.START_FIRST, 1).update("v2"), 20),
                 row("scale-down", 3, web -> web.scale(1), 20),
                 row("scale to zero", 3, web -> web.scale(0), 0),
                 row("removal", 3, Scenario::remove, 0),
                 row("node drain", 3, web -> web.availability("n1", Node.Availability.DRAIN), 20),
-                row("explicit delay", 2, web -> delay(web, 45).scale(1), 45),
-                row("turned off", 2, web -> delay(web, 0).scale(1), 0));
+                row("explicit delay", 2, web -> setDelay(web, 45).scale(1), 45),
+                row("turned off", 2, web -> setDelay(web, 0).scale(1), 0));
     }
 
     @ParameterizedTest
@@ -100,13 +100,13 @@ class DelayedStopsTest {
         change.accept(web);
         assertThat(secondsServed(web)).isEqualTo(seconds);
         web.settleFor(120_000);
-        assertThat(leaving(web)).isEmpty();
+        assertThat(leavingTasks(web)).isEmpty();
         assertThat(HeldStops.needsRelease(web.state())).isFalse();
     }
 
     @Test
-    void anExplicitDelayNeedsNeitherPortsNorNetworks() {
-        assertThat(secondsServed(delay(Scenario.nodes(2).create("v1", 2).settle(), 7).scale(1))).isEqualTo(7);
+    void anExplicitDelayAppliesWithoutPortsOrNetworks() {
+        assertThat(secondsServed(setDelay(Scenario.nodes(2).create("v1", 2).settle(), 7).scale(1))).isEqualTo(7);
     }
 
     /**
@@ -114,38 +114,38 @@ class DelayedStopsTest {
      */
     @ParameterizedTest
     @CsvSource({"START_FIRST,1,1", "START_FIRST,3,1", "START_FIRST,3,0", "STOP_FIRST,2,1", "STOP_FIRST,3,2"})
-    void aPollingProxyNeverHasAStoppedTask(Order order, int replicas, int parallelism) {
-        Scenario web = order(web(replicas), order, parallelism);
-        List<Set<String>> proxies = new ArrayList<>(Stream.generate(() -> routed(web)).limit(15).toList());
+    void aPollingProxyNeverTargetsAStoppedTask(Order order, int replicas, int parallelism) {
+        Scenario web = setOrder(web(replicas), order, parallelism);
+        List<Set<String>> proxies = new ArrayList<>(Stream.generate(() -> routedTaskIds(web)).limit(15).toList());
         web.update("v2");
         for (int second = 0; second < 60; second++) {
             web.settleFor(1_000);
-            for (Set<String> known : proxies) {
-                assertThat(known).isNotEmpty()
+            for (Set<String> targets : proxies) {
+                assertThat(targets).isNotEmpty()
                         .allMatch(id -> web.state().task(id).filter(TaskStates::isRunning).isPresent());
             }
-            proxies.set(second % 15, routed(web));
+            proxies.set(second % 15, routedTaskIds(web));
         }
         assertThat(web.update()).startsWith("completed");
-        assertThat(web.running("v1")).isZero();
+        assertThat(web.countRunning("v1")).isZero();
     }
 
-    private static Set<String> routed(Scenario web) {
+    private static Set<String> routedTaskIds(Scenario web) {
         return new HashSet<>(ServiceRoutes.of(web.state(), web.service().getId()).orElseThrow().getTargetsList()
                 .stream().map(RouteTarget::getTaskId).toList());
     }
 
     @Test
-    void eachTaskHasItsOwnTime() {
+    void eachTaskHasItsOwnDelay() {
         Scenario web = web(3).scale(2).settleFor(12_000).scale(1).settleFor(9_000);
-        assertThat(web.running("v1")).isEqualTo(2);
-        assertThat(web.settleFor(10_000).running("v1")).isEqualTo(2);
-        assertThat(web.settleFor(2_000).running("v1")).isEqualTo(1);
+        assertThat(web.countRunning("v1")).isEqualTo(2);
+        assertThat(web.settleFor(10_000).countRunning("v1")).isEqualTo(2);
+        assertThat(web.settleFor(2_000).countRunning("v1")).isEqualTo(1);
     }
 
     @Test
     void aNewLeaderContinuesTheDelay() {
-        Scenario web = web(2).scale(1).settleFor(5_000).passWithoutLeader(8_000).leaderChange();
+        Scenario web = web(2).scale(1).settleFor(5_000).advanceWithoutLeader(8_000).leaderChange();
         assertThat(new RouteConvergence().check(web.state(), _ -> 0, web.now())).isEmpty();
         assertThat(new RouteConvergence().check(web.state(), _ -> 0, web.now() + 7_000).orElseThrow().getDelayedList())
                 .isEmpty();
@@ -153,24 +153,24 @@ class DelayedStopsTest {
     }
 
     @Test
-    void itEndsWhenTheLastReadyTaskFails() {
+    void theDelayEndsWhenTheLastReadyTaskFails() {
         Scenario web = web(2).scale(1).settleFor(5_000);
         assertThat(secondsServed(web.observe(1, TaskState.TASK_STATE_FAILED))).isEqualTo(5);
     }
 
     @Test
-    void turningItOffEndsARunningDelay() {
-        assertThat(secondsServed(delay(web(2).scale(1).settleFor(5_000), 0))).isEqualTo(5);
+    void disablingTheDelayEndsARunningOne() {
+        assertThat(secondsServed(setDelay(web(2).scale(1).settleFor(5_000), 0))).isEqualTo(5);
     }
 
     @Test
-    void aReleasedStopIsNotTakenBack() {
+    void aReleasedStopIsNotHeldAgain() {
         Scenario web = web(2).scale(1).settleFor(1_000);
-        Task task = leaving(web).getFirst();
+        Task task = leavingTasks(web).getFirst();
         SettledRoutes stale = HeldStops.settledRoutes(web.state());
-        web.pass(19_000).commit(RouteConvergence.mutation(web.state(), stale, web.now()).toBuilder());
+        web.advance(19_000).commit(RouteConvergence.mutation(web.state(), stale, web.now()).toBuilder());
         assertThat(HeldStops.isHeld(web.state(), task)).isFalse();
-        delay(web, 600).commit(RouteConvergence.mutation(web.state(), stale, web.now()).toBuilder());
+        setDelay(web, 600).commit(RouteConvergence.mutation(web.state(), stale, web.now()).toBuilder());
         assertThat(HeldStops.isHeld(web.state(), task)).isFalse();
     }
 
@@ -184,27 +184,27 @@ class DelayedStopsTest {
     }
 
     private static Scenario withShortDeadlines(int replicas) {
-        return delay(web(replicas), 90).policy(update -> update.setStartDeadline(Durations.fromSeconds(10))
+        return setDelay(web(replicas), 90).updatePolicy(update -> update.setStartDeadline(Durations.fromSeconds(10))
                 .setProgressDeadline(Durations.fromSeconds(20)));
     }
 
     @Test
-    void deadlinesOfARolloutHaveRoomForIt() {
+    void rolloutDeadlinesAllowForTheDelay() {
         assertThat(withShortDeadlines(2).update("v2").settleFor(200_000).update()).startsWith("completed");
     }
 
     @Test
-    void soHaveThoseOfARolloutThatBeginsDuringADelay() {
+    void deadlinesOfARolloutStartedDuringADelayAllowForIt() {
         Scenario web = withShortDeadlines(2).update("v2").settleFor(5_000).update("v3").settleFor(200_000);
         assertThat(web.update()).startsWith("completed");
-        assertThat(web.running("v3")).isEqualTo(2);
+        assertThat(web.countRunning("v3")).isEqualTo(2);
     }
 
     @Test
     void aDelayedTaskCountsAgainstTheDisruptionBudget() {
         Scenario web = withShortDeadlines(6).availability("n1", Node.Availability.DRAIN);
         for (int second = 0; second < 200; second++) {
-            assertThat(routed(web.settleFor(1_000))).hasSizeGreaterThanOrEqualTo(5);
+            assertThat(routedTaskIds(web.settleFor(1_000))).hasSizeGreaterThanOrEqualTo(5);
         }
         assertThat(web.placement()).doesNotContain("n1");
     }
@@ -212,11 +212,11 @@ class DelayedStopsTest {
     @ParameterizedTest
     @CsvSource({"STOP_FIRST", "START_FIRST"})
     void rolloutStatusShowsTheWait(Order order) {
-        Scenario web = order(web(2), order, 1).update("v2");
-        while (leaving(web).isEmpty()) {
+        Scenario web = setOrder(web(2), order, 1).update("v2");
+        while (leavingTasks(web).isEmpty()) {
             web.settleFor(100);
         }
-        Task old = leaving(web).getFirst();
+        Task old = leavingTasks(web).getFirst();
         web.settleFor(old.getLeaving().getClockMillis() + 2_000 - web.now());
         RolloutView view = new RolloutViews(web.state(), web.now()).of(web.service(), web.rollout());
         assertThat(view.getWaitingForList()).anySatisfy(line -> assertThat(line).startsWith("web." + old.getSlot()
@@ -227,11 +227,11 @@ class DelayedStopsTest {
 
     @ParameterizedTest
     @CsvSource({"STOP_FIRST,1,0,0,0", "STOP_FIRST,3,20000,60000,0", "START_FIRST,3,20000,20000,3"})
-    void thePlanIncludesIt(Order order, int replicas, long delay, long leastMillis, int extraTasks) {
-        Scenario web = order(web(replicas), order, 1).update("v2");
+    void theForecastIncludesTheDelay(Order order, int replicas, long delay, long minMillis, int extraTasks) {
+        Scenario web = setOrder(web(replicas), order, 1).update("v2");
         Forecast plan = Forecast.of(web.state(), web.service().getId(), List.of(), web.now(), () -> true);
         assertThat(plan.shutdownDelayMillis()).isEqualTo(delay);
-        assertThat(plan.durationMillis().orElseThrow()).isBetween(leastMillis, leastMillis + 19_999);
+        assertThat(plan.durationMillis().orElseThrow()).isBetween(minMillis, minMillis + 19_999);
         assertThat(plan.peakExtraTasks()).isEqualTo(extraTasks);
     }
 }

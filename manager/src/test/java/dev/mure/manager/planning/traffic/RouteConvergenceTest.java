@@ -33,11 +33,11 @@ import org.junit.jupiter.api.Test;
 class RouteConvergenceTest {
 
     private final FakeState state = new FakeState();
-    private final Map<String, Long> taken = new HashMap<>();
-    private RouteConvergence settlement = new RouteConvergence();
+    private final Map<String, Long> ackedIndexes = new HashMap<>();
+    private RouteConvergence convergence = new RouteConvergence();
 
     @BeforeEach
-    void make() {
+    void setUp() {
         state.apply(Mutation.newBuilder().setPutCluster(Cluster.newBuilder().setId("c")).build());
         for (String node : List.of("n1", "n2", "n3")) {
             state.apply(Mutation.newBuilder().setPutNode(PutNode.newBuilder().setId(node).setName(node)).build(),
@@ -63,114 +63,114 @@ class RouteConvergenceTest {
         return desire(task, TaskState.TASK_STATE_SHUTDOWN);
     }
 
-    private long desire(String task, TaskState wanted) {
+    private long desire(String task, TaskState desired) {
         return state.apply(Mutation.newBuilder()
-                .setSetDesiredState(SetDesiredState.newBuilder().setTaskId(task).setState(wanted)).build()).index();
+                .setSetDesiredState(SetDesiredState.newBuilder().setTaskId(task).setState(desired)).build()).index();
     }
 
     /** Runs one convergence check, commits its result, and returns the desired state that the task's agent receives. */
-    private TaskState told(String task) {
-        Optional<SettledRoutes> settled = settlement.check(state.current(),
-                node -> taken.getOrDefault(node.getId(), 0L), state.nowMillis());
+    private TaskState effectiveDesiredState(String task) {
+        Optional<SettledRoutes> settled = convergence.check(state.current(),
+                node -> ackedIndexes.getOrDefault(node.getId(), 0L), state.nowMillis());
         settled.ifPresent(next -> state.apply(Mutation.newBuilder().setSettleRoutes(next).build()));
-        ClusterState now = state.current();
-        return HeldStops.effectiveDesiredState(now, now.task(task).orElseThrow()).getState();
+        ClusterState current = state.current();
+        return HeldStops.effectiveDesiredState(current, current.task(task).orElseThrow()).getState();
     }
 
-    private void pass(long millis) {
+    private void advance(long millis) {
         state.advance(Duration.ofMillis(millis));
     }
 
-    private List<String> awaited() {
+    private List<String> awaitedNodes() {
         return HeldStops.settledRoutes(state.current()).getAwaitedNodeIdsList();
     }
 
     @Test
-    void itIsStoppedAPauseAfterTheLastNodeHasConfirmed() {
-        long stopped = stop("t1");
-        taken.put("n1", stopped);
-        taken.put("n2", stopped - 1);
-        pass(500);
-        assertThat(told("t1")).isEqualTo(TaskState.TASK_STATE_RUNNING);
-        taken.put("n2", stopped + 3);
-        assertThat(told("t1")).isEqualTo(TaskState.TASK_STATE_RUNNING);
-        pass(RouteConvergence.GRACE_MILLIS);
-        assertThat(told("t1")).isEqualTo(TaskState.TASK_STATE_SHUTDOWN);
-        assertThat(awaited()).isEmpty();
+    void stopsAGracePeriodAfterTheLastAcknowledgement() {
+        long stopIndex = stop("t1");
+        ackedIndexes.put("n1", stopIndex);
+        ackedIndexes.put("n2", stopIndex - 1);
+        advance(500);
+        assertThat(effectiveDesiredState("t1")).isEqualTo(TaskState.TASK_STATE_RUNNING);
+        ackedIndexes.put("n2", stopIndex + 3);
+        assertThat(effectiveDesiredState("t1")).isEqualTo(TaskState.TASK_STATE_RUNNING);
+        advance(RouteConvergence.GRACE_MILLIS);
+        assertThat(effectiveDesiredState("t1")).isEqualTo(TaskState.TASK_STATE_SHUTDOWN);
+        assertThat(awaitedNodes()).isEmpty();
 
         long index = state.current().index();
-        assertThat(told("t1")).isEqualTo(TaskState.TASK_STATE_SHUTDOWN);
+        assertThat(effectiveDesiredState("t1")).isEqualTo(TaskState.TASK_STATE_SHUTDOWN);
         assertThat(state.current().index()).as("nothing waits, nothing is written").isEqualTo(index);
         desire("t1", TaskState.TASK_STATE_REMOVE);
-        assertThat(told("t1")).as("what was told is not taken back").isEqualTo(TaskState.TASK_STATE_REMOVE);
+        assertThat(effectiveDesiredState("t1")).as("what was told is not taken back").isEqualTo(TaskState.TASK_STATE_REMOVE);
     }
 
     @Test
-    void whoDoesNotConfirmIsNamedAndThenWaitedForNoLonger() {
-        long stopped = stop("t1");
-        taken.put("n1", stopped);
-        pass(RouteConvergence.SLOW_ACK_MILLIS);
-        assertThat(told("t1")).isEqualTo(TaskState.TASK_STATE_RUNNING);
-        assertThat(awaited()).containsExactly("n2");
-        assertThat(trouble("t1")).isEqualTo("stops when n2 sends it no more connections");
+    void reportsNodesThatDoNotAcknowledgeAndThenTimesOut() {
+        long stopIndex = stop("t1");
+        ackedIndexes.put("n1", stopIndex);
+        advance(RouteConvergence.SLOW_ACK_MILLIS);
+        assertThat(effectiveDesiredState("t1")).isEqualTo(TaskState.TASK_STATE_RUNNING);
+        assertThat(awaitedNodes()).containsExactly("n2");
+        assertThat(problem("t1")).isEqualTo("stops when n2 sends it no more connections");
         long index = state.current().index();
-        pass(1_000);
-        settlement = new RouteConvergence();
-        assertThat(told("t1")).as("to a new leader as well").isEqualTo(TaskState.TASK_STATE_RUNNING);
+        advance(1_000);
+        convergence = new RouteConvergence();
+        assertThat(effectiveDesiredState("t1")).as("to a new leader as well").isEqualTo(TaskState.TASK_STATE_RUNNING);
         assertThat(state.current().index()).isEqualTo(index);
-        long second = stop("t2");
-        pass(HeldStops.MAX_HOLD_MILLIS - 2_000);
-        assertThat(told("t1")).isEqualTo(TaskState.TASK_STATE_SHUTDOWN);
-        assertThat(told("t2")).isEqualTo(TaskState.TASK_STATE_RUNNING);
-        assertThat(awaited()).containsExactly("n1", "n2");
-        taken.put("n1", second);
-        taken.put("n2", second);
-        assertThat(told("t2")).isEqualTo(TaskState.TASK_STATE_RUNNING);
-        pass(RouteConvergence.GRACE_MILLIS);
-        assertThat(told("t2")).isEqualTo(TaskState.TASK_STATE_SHUTDOWN);
+        long secondStopIndex = stop("t2");
+        advance(HeldStops.MAX_HOLD_MILLIS - 2_000);
+        assertThat(effectiveDesiredState("t1")).isEqualTo(TaskState.TASK_STATE_SHUTDOWN);
+        assertThat(effectiveDesiredState("t2")).isEqualTo(TaskState.TASK_STATE_RUNNING);
+        assertThat(awaitedNodes()).containsExactly("n1", "n2");
+        ackedIndexes.put("n1", secondStopIndex);
+        ackedIndexes.put("n2", secondStopIndex);
+        assertThat(effectiveDesiredState("t2")).isEqualTo(TaskState.TASK_STATE_RUNNING);
+        advance(RouteConvergence.GRACE_MILLIS);
+        assertThat(effectiveDesiredState("t2")).isEqualTo(TaskState.TASK_STATE_SHUTDOWN);
     }
 
     @Test
-    void aTaskWithADrainPeriodIsSaidToEndItsConnections() {
+    void reportsThatATaskWithADrainPeriodIsDraining() {
         Service web = state.current().service("web").orElseThrow();
-        long usual = HeldStops.maxStopDelayMillis(web);
+        long defaultMillis = HeldStops.maxStopDelayMillis(web);
         web = web.toBuilder().setEndpoint(web.getEndpoint().toBuilder().setDrainPeriod(Durations.fromSeconds(90)))
                 .build();
-        assertThat(HeldStops.maxStopDelayMillis(web)).isEqualTo(usual + 90_000);
+        assertThat(HeldStops.maxStopDelayMillis(web)).isEqualTo(defaultMillis + 90_000);
         state.apply(Mutation.newBuilder().setPutService(web).build());
-        assertThat(trouble("t1")).isEmpty();
-        long stopped = stop("t1");
-        taken.put("n1", stopped);
-        taken.put("n2", stopped);
-        assertThat(told("t1")).isEqualTo(TaskState.TASK_STATE_RUNNING);
-        pass(RouteConvergence.GRACE_MILLIS);
-        assertThat(told("t1")).isEqualTo(TaskState.TASK_STATE_SHUTDOWN);
-        assertThat(trouble("t1")).isEqualTo("stops when its connections have ended, or its drain period is over");
-        pass(90_000 + HeldStops.MAX_HOLD_MILLIS);
+        assertThat(problem("t1")).isEmpty();
+        long stopIndex = stop("t1");
+        ackedIndexes.put("n1", stopIndex);
+        ackedIndexes.put("n2", stopIndex);
+        assertThat(effectiveDesiredState("t1")).isEqualTo(TaskState.TASK_STATE_RUNNING);
+        advance(RouteConvergence.GRACE_MILLIS);
+        assertThat(effectiveDesiredState("t1")).isEqualTo(TaskState.TASK_STATE_SHUTDOWN);
+        assertThat(problem("t1")).isEqualTo("stops when its connections have ended, or its drain period is over");
+        advance(90_000 + HeldStops.MAX_HOLD_MILLIS);
         long _ = stop("t2");
-        assertThat(trouble("t1")).as("it got its stop signal").isEmpty();
+        assertThat(problem("t1")).as("it got its stop signal").isEmpty();
     }
 
-    private String trouble(String task) {
+    private String problem(String task) {
         return new TaskProblem(state.current()).describe(state.current().task(task).orElseThrow());
     }
 
     @Test
-    void aNodeThatIsDownIsNotWaitedFor() {
-        taken.put("n1", stop("t1"));
+    void doesNotWaitForADownNode() {
+        ackedIndexes.put("n1", stop("t1"));
         state.apply(Mutation.newBuilder().setSetNodeState(
                 SetNodeState.newBuilder().setNodeId("n2").setState(NodeState.NODE_STATE_DOWN)).build());
-        assertThat(told("t1")).isEqualTo(TaskState.TASK_STATE_RUNNING);
-        pass(RouteConvergence.GRACE_MILLIS);
-        assertThat(told("t1")).isEqualTo(TaskState.TASK_STATE_SHUTDOWN);
+        assertThat(effectiveDesiredState("t1")).isEqualTo(TaskState.TASK_STATE_RUNNING);
+        advance(RouteConvergence.GRACE_MILLIS);
+        assertThat(effectiveDesiredState("t1")).isEqualTo(TaskState.TASK_STATE_SHUTDOWN);
     }
 
     @Test
-    void whatNobodyPassesConnectionsOnToIsStoppedAtOnce() {
+    void stopsAnUnroutedTaskImmediately() {
         stop("t4");
-        assertThat(told("t4")).isEqualTo(TaskState.TASK_STATE_SHUTDOWN);
+        assertThat(effectiveDesiredState("t4")).isEqualTo(TaskState.TASK_STATE_SHUTDOWN);
         stop("t3");
-        assertThat(told("t3")).isEqualTo(TaskState.TASK_STATE_SHUTDOWN);
+        assertThat(effectiveDesiredState("t3")).isEqualTo(TaskState.TASK_STATE_SHUTDOWN);
         assertThat(HeldStops.settledRoutes(state.current())).isEqualTo(SettledRoutes.getDefaultInstance());
     }
 }

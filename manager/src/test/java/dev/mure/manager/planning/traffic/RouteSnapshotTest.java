@@ -24,15 +24,15 @@ class RouteSnapshotTest {
                 IntStream.rangeClosed(fromSlot, toSlot).mapToObj(slot -> target(slot, "n1:7375")).toList());
     }
 
-    private static RouteSnapshot all(Route.Builder... routes) {
+    private static RouteSnapshot snapshot(Route.Builder... routes) {
         return new RouteSnapshot(Stream.of(routes).collect(Collectors.toMap(Route.Builder::getServiceId,
                 Route.Builder::build)), List.of(), Mesh.getDefaultInstance());
     }
 
     @Test
-    void aChangeIsAsSmallInALargeServiceAsInASmallOne() {
-        RouteSnapshot before = all(route("web", 1, 10_000), route("db", 1, 1));
-        RouteSnapshot after = all(route("web", 2, 10_001), route("db", 1, 1));
+    void theDeltaSizeIsIndependentOfTheServiceSize() {
+        RouteSnapshot before = snapshot(route("web", 1, 10_000), route("db", 1, 1));
+        RouteSnapshot after = snapshot(route("web", 2, 10_001), route("db", 1, 1));
 
         assertThat(after.diffFrom(before, 7, true)).containsExactly(Routes.newBuilder().setIndex(7)
                 .addChanged(Route.newBuilder().setServiceId("web").setTargetChanges(
@@ -41,23 +41,23 @@ class RouteSnapshotTest {
     }
 
     @Test
-    void aTargetWithAnotherAddressIsRemovedAndAdded() {
-        RouteSnapshot after = all(route("web", 1, 1).addTargets(target(2, "moved:7375")));
+    void aTargetWithAChangedAddressIsRemovedAndAdded() {
+        RouteSnapshot after = snapshot(route("web", 1, 1).addTargets(target(2, "moved:7375")));
 
-        assertThat(after.diffFrom(all(route("web", 1, 2)), 7, true).getFirst().getChanged(0).getTargetChanges())
+        assertThat(after.diffFrom(snapshot(route("web", 1, 2)), 7, true).getFirst().getChanged(0).getTargetChanges())
                 .isEqualTo(
                         TargetChanges.newBuilder().addRemovedTaskIds("t2").addAdded(target(2, "moved:7375")).build());
     }
 
     @Test
-    void aNewServiceComesWhole() {
-        assertThat(all(route("web", 1, 2)).diffFrom(all(route("db", 1, 1)), 7, true)).containsExactly(
+    void aNewServiceIsSentInFull() {
+        assertThat(snapshot(route("web", 1, 2)).diffFrom(snapshot(route("db", 1, 1)), 7, true)).containsExactly(
                 Routes.newBuilder().setIndex(7).addChanged(route("web", 1, 2)).addRemovedServiceIds("db").build());
     }
 
     @Test
-    void whatIsTooMuchForOneMessageGoesOnInTheNext() {
-        List<Routes> parts = all(route("a", 1, 40_000), route("b", 1, 40_000), route("c", 1, 40_000)).fullSync(7);
+    void splitsALargeSnapshotIntoSeveralMessages() {
+        List<Routes> parts = snapshot(route("a", 1, 40_000), route("b", 1, 40_000), route("c", 1, 40_000)).fullSync(7);
 
         assertThat(parts).map(Routes::getComplete).containsExactly(true, false);
         assertThat(parts).map(Routes::getMore).containsExactly(true, false);
@@ -65,9 +65,9 @@ class RouteSnapshotTest {
     }
 
     @Test
-    void startingTasksAreSentAsChangesToo() {
-        RouteSnapshot before = all(route("web", 1, 1).addStarting(target(2, "")).addStarting(target(3, "")));
-        RouteSnapshot after = all(route("web", 1, 1).addStarting(target(3, "")).addStarting(target(4, "")));
+    void startingTasksAreSentAsDeltasToo() {
+        RouteSnapshot before = snapshot(route("web", 1, 1).addStarting(target(2, "")).addStarting(target(3, "")));
+        RouteSnapshot after = snapshot(route("web", 1, 1).addStarting(target(3, "")).addStarting(target(4, "")));
 
         Route sent = after.diffFrom(before, 7, true).getFirst().getChanged(0);
 

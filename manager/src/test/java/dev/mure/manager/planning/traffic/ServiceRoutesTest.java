@@ -30,7 +30,7 @@ class ServiceRoutesTest {
     private final FakeState state = new FakeState();
 
     @BeforeEach
-    void make() {
+    void setUp() {
         Service.Builder web = Service.newBuilder().setId("web").setName("web")
                 .setReplicated(ReplicatedMode.newBuilder().setReplicas(2));
         web.getEndpointBuilder().addPorts(IngressPort.newBuilder().setTargetPort(80).setPublishedPort(8080));
@@ -49,7 +49,7 @@ class ServiceRoutesTest {
         }
     }
 
-    private Route lose(String node) {
+    private Route markDown(String node) {
         state.apply(Mutation.newBuilder().setSetNodeState(
                 SetNodeState.newBuilder().setNodeId(node).setState(NodeState.NODE_STATE_DOWN)).build());
         return ServiceRoutes.of(state.current(), "web").orElseThrow();
@@ -57,14 +57,14 @@ class ServiceRoutesTest {
 
     /** Models tasks that are pinned to their node; the planners would shut down any others. */
     @Test
-    void tasksOfANodeWhoseAgentIsAwayAreTheLastResort() {
-        Route one = lose("n1");
-        assertThat(one.getTargetsList()).extracting(RouteTarget::getTaskId).containsExactly("on-n2");
-        assertThat(one.getAwayList()).extracting(RouteTarget::getTaskId).containsExactly("on-n1");
-        assertThat(one.getTasksExpected()).isTrue();
-        Route none = lose("n2");
-        assertThat(none.getTargetsList()).isEmpty();
-        assertThat(none.getAwayList()).extracting(RouteTarget::getTrafficAddress).containsExactly("", "");
-        assertThat(none.getTasksExpected()).as("nothing takes their place").isFalse();
+    void tasksOnADownNodeAreFallbackTargets() {
+        Route oneDown = markDown("n1");
+        assertThat(oneDown.getTargetsList()).extracting(RouteTarget::getTaskId).containsExactly("on-n2");
+        assertThat(oneDown.getAwayList()).extracting(RouteTarget::getTaskId).containsExactly("on-n1");
+        assertThat(oneDown.getTasksExpected()).isTrue();
+        Route bothDown = markDown("n2");
+        assertThat(bothDown.getTargetsList()).isEmpty();
+        assertThat(bothDown.getAwayList()).extracting(RouteTarget::getTrafficAddress).containsExactly("", "");
+        assertThat(bothDown.getTasksExpected()).as("nothing takes their place").isFalse();
     }
 }

@@ -18,36 +18,36 @@ import org.junit.jupiter.api.Test;
 
 class BackupContentTest {
 
-    private static final ClusterState STATE = Scenario.nodes(3).create("v1", 3).settle().update("v2").pass(100).state();
+    private static final ClusterState STATE = Scenario.nodes(3).create("v1", 3).settle().update("v2").advance(100).state();
     private static final BackupHeader HEADER = BackupContent.header(STATE, Instant.ofEpochSecond(1_700_000_000), "9");
 
     @Test
-    void aStateComesBackAsItWas() throws IOException {
-        ClusterState back = read(HEADER, written());
-        assertThat(contents(back)).isEqualTo(contents(STATE));
+    void roundTripsTheState() throws IOException {
+        ClusterState restored = read(HEADER, serialize());
+        assertThat(contents(restored)).isEqualTo(contents(STATE));
         assertThat(HEADER.getIndex()).isEqualTo(STATE.index());
         assertThat(HEADER.getNodes()).isEqualTo(3);
         assertThat(HEADER.getServices()).isEqualTo(1);
     }
 
     @Test
-    void whatIsNotAWholeStateIsRefused() throws IOException {
-        byte[] whole = written();
-        assertThatThrownBy(() -> read(HEADER, Arrays.copyOf(whole, whole.length - 1)))
+    void rejectsIncompleteOrMismatchedContent() throws IOException {
+        byte[] intact = serialize();
+        assertThatThrownBy(() -> read(HEADER, Arrays.copyOf(intact, intact.length - 1)))
                 .isInstanceOf(IOException.class).hasMessageStartingWith("is damaged: ");
-        assertThatThrownBy(() -> read(HEADER, Arrays.copyOf(whole, whole.length + 1)))
+        assertThatThrownBy(() -> read(HEADER, Arrays.copyOf(intact, intact.length + 1)))
                 .isInstanceOf(IOException.class).hasMessageStartingWith("is damaged: ");
         assertThatThrownBy(() -> read(HEADER, new byte[0])).isInstanceOf(IOException.class);
-        assertThatThrownBy(() -> read(HEADER.toBuilder().setClusterId("other").build(), whole))
+        assertThatThrownBy(() -> read(HEADER.toBuilder().setClusterId("other").build(), intact))
                 .hasMessage("is damaged: its content does not match its header");
     }
 
     @Test
-    void whatANewerBuildWroteIsRefused() throws IOException {
-        byte[] whole = written();
+    void rejectsABackupFromANewerVersion() throws IOException {
+        byte[] intact = serialize();
         for (BackupHeader newer : List.of(HEADER.toBuilder().setContentFormat(2).build(),
                 HEADER.toBuilder().setFeatureLevel(FeatureLevel.CURRENT + 1).build())) {
-            assertThatThrownBy(() -> read(newer, whole)).isInstanceOf(UnsupportedEntryException.class)
+            assertThatThrownBy(() -> read(newer, intact)).isInstanceOf(UnsupportedEntryException.class)
                     .hasMessageEndingWith("use the version that wrote it, Mure 9");
         }
     }
@@ -56,7 +56,7 @@ class BackupContentTest {
         return BackupContent.read(header, new ByteArrayInputStream(content));
     }
 
-    private static byte[] written() throws IOException {
+    private static byte[] serialize() throws IOException {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         BackupContent.write(STATE, out);
         return out.toByteArray();

@@ -11,30 +11,30 @@ class SecretFileCipherTest {
     private static final String PEM = "-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----\n";
 
     private final SecureRandom random = new SecureRandom();
-    private final SecretFileCipher text = new SecretFileCipher(keys(KeyRing.generate("c", 1, random)));
+    private final SecretFileCipher cipher = new SecretFileCipher(keys(KeyRing.generate("c", 1, random)));
 
     @Test
-    void comesBackAndShowsNothing() throws Exception {
-        String kept = text.encrypt(PEM);
-        assertThat(kept).doesNotContain("AAAA", "PRIVATE");
-        assertThat(text.decrypt(kept)).isEqualTo(PEM);
+    void roundTripsWithoutExposingThePlaintext() throws Exception {
+        String stored = cipher.encrypt(PEM);
+        assertThat(stored).doesNotContain("AAAA", "PRIVATE");
+        assertThat(cipher.decrypt(stored)).isEqualTo(PEM);
     }
 
     @Test
-    void whatWasKeptInClearIsTakenAsItIs() throws Exception {
-        assertThat(text.decrypt(PEM)).isEqualTo(PEM);
+    void acceptsAValueStoredInPlaintext() throws Exception {
+        assertThat(cipher.decrypt(PEM)).isEqualTo(PEM);
     }
 
     @Test
-    void whatIsNoneIsToldApartFromWhatAnotherKeyHid() {
-        assertThatThrownBy(() -> text.decrypt("?")).isInstanceOf(IntegrityException.class);
+    void distinguishesInvalidCiphertextFromAMissingKey() {
+        assertThatThrownBy(() -> cipher.decrypt("?")).isInstanceOf(IntegrityException.class);
         String other = new SecretFileCipher(keys(KeyRing.generate("c", 1, random))).encrypt(PEM);
-        assertThatThrownBy(() -> text.decrypt(other)).isInstanceOf(IntegrityException.class);
+        assertThatThrownBy(() -> cipher.decrypt(other)).isInstanceOf(IntegrityException.class);
         String newer = new SecretFileCipher(keys(KeyRing.generate("c", 2, random))).encrypt(PEM);
-        assertThatThrownBy(() -> text.decrypt(newer)).isInstanceOf(KeyMissingException.class);
+        assertThatThrownBy(() -> cipher.decrypt(newer)).isInstanceOf(KeyMissingException.class);
     }
 
     private DataKeys keys(KeyRing ring) {
-        return new DataKeys(ring, KeyLock.NONE, (kept, lock) -> {}, random);
+        return new DataKeys(ring, KeyLock.NONE, (stored, lock) -> {}, random);
     }
 }

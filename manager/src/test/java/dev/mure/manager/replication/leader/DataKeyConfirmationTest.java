@@ -15,12 +15,12 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class DataKeyConfirmationTest {
 
-    private static final long SINCE = 10_000;
+    private static final long KEY_START_MILLIS = 10_000;
 
     private ClusterState state = ClusterState.empty();
     private long now;
     private long logIndex;
-    private long had;
+    private long replicatedIndex;
 
     private final Decisions decisions = new Decisions() {
         @Override
@@ -30,9 +30,9 @@ class DataKeyConfirmationTest {
 
         @Override
         public <R> R commit(Decision<R> decision, Duration timeout) throws RejectedException {
-            DecisionResult<R> decided = decision.decide(state, now);
-            decided.mutations().forEach(DataKeyConfirmationTest.this::apply);
-            return decided.response();
+            DecisionResult<R> result = decision.decide(state, now);
+            result.mutations().forEach(DataKeyConfirmationTest.this::apply);
+            return result.response();
         }
     };
 
@@ -45,52 +45,52 @@ class DataKeyConfirmationTest {
         "3, 1, 2, 120000, 1",
         "1, 0, 1, 120000, 1",
     })
-    void aKeyIsSettledWhenItIsTheNewestAndNoLongerFresh(int newest, int settled, int asked, long age, int expected)
+    void confirmsOnlyTheNewestKeyAfterTheGracePeriod(int newest, int settled, int requested, long age, int expected)
             throws RejectedException {
-        encrypted(newest, settled);
-        DataKeyConfirmation.confirm(asked).decide(state, SINCE + age).mutations().forEach(this::apply);
-        assertThat(settled()).isEqualTo(expected);
+        setKeyIds(newest, settled);
+        DataKeyConfirmation.confirm(requested).decide(state, KEY_START_MILLIS + age).mutations().forEach(this::apply);
+        assertThat(settledKeyId()).isEqualTo(expected);
     }
 
     @Test
-    void withoutAClusterThereIsNothingToSettle() throws RejectedException {
-        assertThat(DataKeyConfirmation.confirm(1).decide(state, SINCE).response()).isFalse();
+    void confirmsNothingWithoutACluster() throws RejectedException {
+        assertThat(DataKeyConfirmation.confirm(1).decide(state, KEY_START_MILLIS).response()).isFalse();
     }
 
     @Test
-    void itWaitsUntilEveryManagerHasTheLogAsFarAsItWasWhenTheKeyWasSeen() throws Exception {
-        DataKeyConfirmation settlement = new DataKeyConfirmation(1, decisions, () -> state, () -> logIndex,
-                index -> had >= index, Duration.ofSeconds(1));
-        encrypted(2, 1);
-        now = SINCE + 1_000_000;
+    void waitsUntilAllManagersReachTheLogIndexAtWhichTheKeyWasSeen() throws Exception {
+        DataKeyConfirmation confirmation = new DataKeyConfirmation(1, decisions, () -> state, () -> logIndex,
+                index -> replicatedIndex >= index, Duration.ofSeconds(1));
+        setKeyIds(2, 1);
+        now = KEY_START_MILLIS + 1_000_000;
         logIndex = 70;
-        had = 69;
-        settlement.poll();
-        assertThat(settled()).isEqualTo(1);
+        replicatedIndex = 69;
+        confirmation.poll();
+        assertThat(settledKeyId()).isEqualTo(1);
         logIndex = 90;
-        had = 70;
-        settlement.poll();
-        assertThat(settled()).isEqualTo(2);
+        replicatedIndex = 70;
+        confirmation.poll();
+        assertThat(settledKeyId()).isEqualTo(2);
 
-        encrypted(3, 2);
-        settlement.poll();
-        assertThat(settled()).as("of the next key it begins anew").isEqualTo(2);
-        had = 90;
-        settlement.poll();
-        assertThat(settled()).isEqualTo(3);
+        setKeyIds(3, 2);
+        confirmation.poll();
+        assertThat(settledKeyId()).as("of the next key it begins anew").isEqualTo(2);
+        replicatedIndex = 90;
+        confirmation.poll();
+        assertThat(settledKeyId()).isEqualTo(3);
     }
 
-    private int settled() {
+    private int settledKeyId() {
         return state.cluster().orElseThrow().getEncryption().getSettledDataKeyId();
     }
 
-    private void encrypted(int newest, int settled) {
+    private void setKeyIds(int newest, int settled) {
         apply(Mutation.newBuilder()
                 .setPutCluster(Cluster.newBuilder()
                         .setId("c")
                         .setEncryption(ClusterEncryption.newBuilder()
                                 .setDataKeyId(newest)
-                                .setDataKeySinceClockMillis(SINCE)
+                                .setDataKeySinceClockMillis(KEY_START_MILLIS)
                                 .setSettledDataKeyId(settled)))
                 .build());
     }

@@ -23,10 +23,10 @@ import org.junit.jupiter.api.Test;
 
 class FeatureLevelGateTest {
 
-    private static final Duration SOON = Duration.ofSeconds(1);
+    private static final Duration TIMEOUT = Duration.ofSeconds(1);
 
     /** Applies each decision synchronously. */
-    private static final class AtOnce implements Decisions {
+    private static final class SynchronousDecisions implements Decisions {
         private ClusterState state = Applier.applyAhead(ClusterState.empty(), Transaction.newBuilder()
                 .addMutations(Mutation.newBuilder().setPutCluster(Cluster.newBuilder().setId("c").setFeatureLevel(1)))
                 .build()).state();
@@ -38,76 +38,76 @@ class FeatureLevelGateTest {
 
         @Override
         public <R> R commit(Decision<R> decision, Duration timeout) throws RejectedException {
-            DecisionResult<R> decided = decision.decide(state, 0);
-            if (!decided.mutations().isEmpty()) {
+            DecisionResult<R> result = decision.decide(state, 0);
+            if (!result.mutations().isEmpty()) {
                 ApplyResult applied = Applier.applyAhead(state,
-                        Transaction.newBuilder().addAllMutations(decided.mutations()).build());
+                        Transaction.newBuilder().addAllMutations(result.mutations()).build());
                 state = applied.state();
             }
-            return decided.response();
+            return result.response();
         }
     }
 
-    private final AtOnce log = new AtOnce();
+    private final SynchronousDecisions decisions = new SynchronousDecisions();
 
-    private String use(ContainerSpec.Builder container, ManagerLevel... managers) throws Exception {
+    private String commitRevision(ContainerSpec.Builder container, ManagerLevel... managers) throws Exception {
         Revision revision = Revision.newBuilder()
                 .setServiceId("web")
                 .setNumber(1)
                 .setTask(TaskSpec.newBuilder().setContainer(container))
                 .build();
-        return new FeatureLevelGate(log, () -> List.of(managers)).commit(
+        return new FeatureLevelGate(decisions, () -> List.of(managers)).commit(
                 (pending, now) -> new DecisionResult<>(List.of(Mutation.newBuilder().setPutRevision(revision).build()),
                         Optional.empty(), "index " + (pending.index() + 1)),
-                SOON);
+                TIMEOUT);
     }
 
     @Test
     void theFirstUseRaisesTheClustersLevelInTheSameTransaction() throws Exception {
-        long before = log.state.index();
-        assertThat(use(ContainerSpec.newBuilder().setReadOnly(true), ManagerLevel.of("m2", 2)))
+        long before = decisions.state.index();
+        assertThat(commitRevision(ContainerSpec.newBuilder().setReadOnly(true), ManagerLevel.of("m2", 2)))
                 .isEqualTo("index " + (before + 1));
-        assertThat(log.state.featureLevel()).isEqualTo(2);
-        assertThat(log.state.index()).isEqualTo(before + 1);
-        assertThat(log.state.revision("web", 1)).isPresent();
+        assertThat(decisions.state.featureLevel()).isEqualTo(2);
+        assertThat(decisions.state.index()).isEqualTo(before + 1);
+        assertThat(decisions.state.revision("web", 1)).isPresent();
     }
 
     @Test
-    void whatEverybodyKnowsAsksNobodyAndLeavesTheWayBackOpen() throws Exception {
-        use(ContainerSpec.newBuilder().setImage("web"), ManagerLevel.unreachable("m2"));
-        assertThat(log.state.featureLevel()).isEqualTo(FeatureLevel.FIRST);
+    void aBaselineFeatureQueriesNoManagerAndStillAllowsADowngrade() throws Exception {
+        commitRevision(ContainerSpec.newBuilder().setImage("web"), ManagerLevel.unreachable("m2"));
+        assertThat(decisions.state.featureLevel()).isEqualTo(FeatureLevel.FIRST);
     }
 
     @Test
-    void onceRaisedNobodyIsAskedAgain() throws Exception {
-        use(ContainerSpec.newBuilder().setReadOnly(true), ManagerLevel.of("m2", 2));
-        use(ContainerSpec.newBuilder().setInit(true), ManagerLevel.unreachable("m2"));
-        assertThat(log.state.featureLevel()).isEqualTo(2);
+    void doesNotQueryManagersOnceTheLevelIsRaised() throws Exception {
+        commitRevision(ContainerSpec.newBuilder().setReadOnly(true), ManagerLevel.of("m2", 2));
+        commitRevision(ContainerSpec.newBuilder().setInit(true), ManagerLevel.unreachable("m2"));
+        assertThat(decisions.state.featureLevel()).isEqualTo(2);
     }
 
     @Test
-    void namesWhoIsOlderAndWhoDoesNotAnswer() {
-        assertThatThrownBy(() -> use(ContainerSpec.newBuilder().setReadOnly(true).setInit(true),
+    void theRejectionNamesOlderAndUnresponsiveManagers() {
+        assertThatThrownBy(() -> commitRevision(ContainerSpec.newBuilder().setReadOnly(true).setInit(true),
                 ManagerLevel.of("m2", 0), ManagerLevel.of("m3", 2), ManagerLevel.unreachable("m4")))
                 .isInstanceOf(RejectedException.class)
                 .hasMessage("init, read_only: needs a newer version on m2; m4 does not answer");
-        assertThat(log.state.revision("web", 1)).isEmpty();
-        assertThat(log.state.featureLevel()).isEqualTo(FeatureLevel.FIRST);
+        assertThat(decisions.state.revision("web", 1)).isEmpty();
+        assertThat(decisions.state.featureLevel()).isEqualTo(FeatureLevel.FIRST);
     }
 
     private Network createNetwork(String name, ManagerLevel manager) throws Exception {
-        var _ = new FeatureLevelGate(log, () -> List.of(manager))
-                .commit(new CreateNetwork(name, CreateNetworkRequest.newBuilder().setName(name).build()), SOON);
-        return log.state.object(name).orElseThrow().getNetwork();
+        var _ = new FeatureLevelGate(decisions, () -> List.of(manager))
+                .commit(new CreateNetwork(name, CreateNetworkRequest.newBuilder().setName(name).build()), TIMEOUT);
+        return decisions.state.object(name).orElseThrow().getNetwork();
     }
 
     @Test
-    void anOptionalFeatureIsLeftOutWhileAManagerIsOlderOrSilent() throws Exception {
+    void omitsAnOptionalFeatureWhileAManagerIsOlderOrUnresponsive() throws Exception {
         assertThat(createNetwork("a", ManagerLevel.of("m2", 9)).hasLayout()).isFalse();
         assertThat(createNetwork("b", ManagerLevel.unreachable("m2")).hasLayout()).isFalse();
-        assertThat(log.state.featureLevel()).isEqualTo(4);
+        assertThat(decisions.state.featureLevel()).isEqualTo(4);
 
         assertThat(createNetwork("c", ManagerLevel.of("m2", 10)).hasLayout()).isTrue();
-        assertThat(log.state.featureLevel()).isEqualTo(10);
+        assertThat(decisions.state.featureLevel()).isEqualTo(10);
     }
 }

@@ -48,31 +48,31 @@ import org.junit.jupiter.api.Timeout;
 class LeaderLoopTest {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
-    private static final Duration SHORT = Duration.ofMillis(50);
+    private static final Duration SHORT_TIMEOUT = Duration.ofMillis(50);
 
     /** A proposed batch and its outcome, which the test completes. */
-    private record Proposed(Batch batch, CompletableFuture<CommitOutcome> outcome) {}
+    private record ProposedBatch(Batch batch, CompletableFuture<CommitOutcome> outcome) {}
 
     /** A decision that blocks the leader thread until it is released. */
-    private record Held(Decision<String> decision, CountDownLatch begun, CountDownLatch goOn)
+    private record BlockingDecision(Decision<String> decision, CountDownLatch started, CountDownLatch release)
             implements
                 Decision<String> {
 
-        Held(Decision<String> decision) {
+        BlockingDecision(Decision<String> decision) {
             this(decision, new CountDownLatch(1), new CountDownLatch(1));
         }
 
         @Override
         public DecisionResult<String> decide(ClusterState pending, long nowMillis) throws RejectedException {
-            begun.countDown();
-            Uninterruptibles.awaitUninterruptibly(goOn);
+            started.countDown();
+            Uninterruptibles.awaitUninterruptibly(release);
             return decision.decide(pending, nowMillis);
         }
     }
 
-    private final BlockingQueue<Proposed> proposed = new LinkedBlockingQueue<>();
+    private final BlockingQueue<ProposedBatch> proposals = new LinkedBlockingQueue<>();
     private final AtomicLong clock = new AtomicLong(1_000);
-    private final CountDownLatch givenUp = new CountDownLatch(1);
+    private final CountDownLatch steppedDown = new CountDownLatch(1);
     private final ExecutorService clients = Executors.newVirtualThreadPerTaskExecutor();
     private final TermDecisions leadership = new TermDecisions();
     private ClusterState applied = ClusterState.empty();
@@ -84,51 +84,51 @@ class LeaderLoopTest {
     }
 
     @Test
-    void aClientIsAnsweredAfterTheCommitAndNotBefore() throws Exception {
-        lead();
-        Future<String> answer = client(put("n1"));
-        Proposed entry = proposed.take();
-        assertThat(answer.isDone()).isFalse();
+    void respondsOnlyAfterTheCommit() throws Exception {
+        startLeading();
+        Future<String> response = commitAsync(put("n1"));
+        ProposedBatch entry = proposals.take();
+        assertThat(response.isDone()).isFalse();
 
         commit(entry);
 
-        assertThat(answer.get()).isEqualTo("n1 at 1");
+        assertThat(response.get()).isEqualTo("n1 at 1");
     }
 
     @Test
-    void aNewLeaderSaysSinceWhenItLeadsAndServesClientsBeforeItLooksAtEverything() throws Exception {
+    void aNewLeaderRecordsItsStartAndServesClientsBeforeTheFullReconcile() throws Exception {
         applied = Applier.apply(applied, Batch.newBuilder()
                 .addTransactions(Transaction.newBuilder()
                         .addMutations(Mutation.newBuilder().setPutCluster(Cluster.newBuilder().setId("c")))
                         .addMutations(putNode("n0", "n0")))
                 .build(), 0).state();
-        BlockingQueue<Set<String>> looked = new LinkedBlockingQueue<>();
-        lead((state, changed, now) -> {
+        BlockingQueue<Set<String>> plannedNodes = new LinkedBlockingQueue<>();
+        startLeading((state, changed, now) -> {
             assertThat(state.cluster().orElseThrow().getLeaderSinceClockMillis()).isEqualTo(1_000);
-            looked.add(changed.nodes());
+            plannedNodes.add(changed.nodes());
             return Plan.EMPTY;
         });
-        Proposed began = proposed.take();
-        assertThat(began.batch().getTransactions(0).getMutations(0).hasLeaderBegan()).isTrue();
+        ProposedBatch leaderBeganEntry = proposals.take();
+        assertThat(leaderBeganEntry.batch().getTransactions(0).getMutations(0).hasLeaderBegan()).isTrue();
 
-        Future<String> _ = client(put("n1"));
-        assertThat(looked.take()).containsExactly("n1");
-        commit(began);
-        assertThat(looked.take()).containsExactly("n0", "n1");
-        assertThat(givenUp.getCount()).isEqualTo(1);
+        Future<String> _ = commitAsync(put("n1"));
+        assertThat(plannedNodes.take()).containsExactly("n1");
+        commit(leaderBeganEntry);
+        assertThat(plannedNodes.take()).containsExactly("n0", "n1");
+        assertThat(steppedDown.getCount()).isEqualTo(1);
     }
 
     @Test
-    void decisionsAreMadeAheadOfTheLog() throws Exception {
-        lead();
-        Future<String> first = client(put("n1"));
-        Proposed one = proposed.take();
-        Future<String> second = client(put("n2"));
-        Proposed two = proposed.take();
+    void decidesAheadOfTheLog() throws Exception {
+        startLeading();
+        Future<String> first = commitAsync(put("n1"));
+        ProposedBatch firstEntry = proposals.take();
+        Future<String> second = commitAsync(put("n2"));
+        ProposedBatch secondEntry = proposals.take();
 
         assertThat(first.isDone()).isFalse();
-        commit(one);
-        commit(two);
+        commit(firstEntry);
+        commit(secondEntry);
 
         assertThat(first.get()).isEqualTo("n1 at 1");
         assertThat(second.get()).isEqualTo("n2 at 2");
@@ -136,85 +136,85 @@ class LeaderLoopTest {
 
     /** The cost of a log entry is almost independent of its content. */
     @Test
-    void whatComesWhileTwoEntriesAreOnTheirWaySharesTheNext() throws Exception {
-        lead();
-        List<Proposed> first = new ArrayList<>();
+    void batchesRequestsWhileTwoEntriesAreInFlight() throws Exception {
+        startLeading();
+        List<ProposedBatch> first = new ArrayList<>();
         for (String node : List.of("n1", "n2")) {
-            var _ = client(put(node));
-            first.add(proposed.take());
+            var _ = commitAsync(put(node));
+            first.add(proposals.take());
         }
-        List<Future<String>> later = Stream.of("n3", "n4", "n5").map(node -> client(put(node))).toList();
+        List<Future<String>> later = Stream.of("n3", "n4", "n5").map(node -> commitAsync(put(node))).toList();
         // One of the three has already been dequeued and waits for an in-flight entry to complete.
         Awaitility.await().until(() -> leadership.queueSize() == 2);
-        assertThat(proposed).isEmpty();
+        assertThat(proposals).isEmpty();
 
         commit(first.getFirst());
-        Proposed shared = proposed.take();
+        ProposedBatch shared = proposals.take();
         assertThat(shared.batch().getTransactionsCount()).isEqualTo(3);
         first.stream().skip(1).forEach(this::commit);
         commit(shared);
-        for (Future<String> answer : later) {
-            assertThat(answer.get()).matches("n[345] at [345]");
+        for (Future<String> response : later) {
+            assertThat(response.get()).matches("n[345] at [345]");
         }
     }
 
     @Test
-    void anAnswerWithoutAChangeWaitsForWhatItRelied() throws Exception {
-        lead();
-        Future<String> _ = client(put("n1"));
-        Proposed entry = proposed.take();
-        Future<Boolean> seen = client((pending, now) -> DecisionResult.unchanged(pending.node("n1").isPresent()));
-        Future<Boolean> refused = client((pending, now) -> {
+    void aResponseWithoutMutationsWaitsForThePendingEntriesItRead() throws Exception {
+        startLeading();
+        Future<String> _ = commitAsync(put("n1"));
+        ProposedBatch entry = proposals.take();
+        Future<Boolean> read = commitAsync((pending, now) -> DecisionResult.unchanged(pending.node("n1").isPresent()));
+        Future<Boolean> rejected = commitAsync((pending, now) -> {
             throw new RejectedException(RejectedException.Kind.ALREADY_EXISTS, "there is n1 already");
         });
-        Future<String> later = client(put("n2"));
-        Proposed next = proposed.take();
-        assertThat(seen.isDone()).isFalse();
-        assertThat(refused.isDone()).isFalse();
+        Future<String> later = commitAsync(put("n2"));
+        ProposedBatch next = proposals.take();
+        assertThat(read.isDone()).isFalse();
+        assertThat(rejected.isDone()).isFalse();
 
         commit(entry);
         commit(next);
 
         assertThat(later.get()).isEqualTo("n2 at 2");
-        assertThat(seen.get()).isTrue();
-        assertThatThrownBy(refused::get).cause().isInstanceOf(RejectedException.class)
+        assertThat(read.get()).isTrue();
+        assertThatThrownBy(rejected::get).cause().isInstanceOf(RejectedException.class)
                 .hasMessage("there is n1 already");
     }
 
     @Test
-    void aDecisionThatFailsIsRefusedAndTheTermGoesOn() throws Exception {
-        lead();
-        Future<String> failing = client((pending, now) -> {
+    void aDecisionThatThrowsIsRejectedWithoutEndingTheTerm() throws Exception {
+        startLeading();
+        Future<String> failing = commitAsync((pending, now) -> {
             throw new IllegalStateException("a mistake");
         });
         assertThatThrownBy(failing::get).cause().isInstanceOfSatisfying(RejectedException.class,
-                refusal -> assertThat(refusal.kind()).isEqualTo(RejectedException.Kind.INTERNAL));
-        Future<String> next = client(put("n1"));
-        commit(proposed.take());
+                rejection -> assertThat(rejection.kind()).isEqualTo(RejectedException.Kind.INTERNAL));
+        Future<String> next = commitAsync(put("n1"));
+        commit(proposals.take());
         assertThat(next.get()).isEqualTo("n1 at 1");
-        assertThat(givenUp.getCount()).isEqualTo(1);
+        assertThat(steppedDown.getCount()).isEqualTo(1);
     }
 
     @Test
-    void whatThePlannersAddIsCommittedTogetherWithItsCause() throws Exception {
-        lead(markNewNodesDown());
-        Future<String> answer = client(put("n1"));
-        Proposed entry = proposed.take();
+    void commitsPlannerMutationsInTheSameEntryAsTheirCause() throws Exception {
+        startLeading(markNewNodesDown());
+        Future<String> response = commitAsync(put("n1"));
+        ProposedBatch entry = proposals.take();
         commit(entry);
 
-        assertThat(answer.get()).isEqualTo("n1 at 1");
+        assertThat(response.get()).isEqualTo("n1 at 1");
         assertThat(entry.batch().getTransactionsCount()).isEqualTo(2);
         assertThat(applied.node("n1").orElseThrow().getState()).isEqualTo(NodeState.NODE_STATE_DOWN);
     }
 
     @Test
-    void aPlannerIsAskedAgainWhenItsTimeHasCome() throws Exception {
-        List<Long> asked = new ArrayList<>();
-        CountDownLatch twice = new CountDownLatch(2);
-        lead((state, changed, now) -> {
+    void runsAPlannerAgainWhenItsTimerExpires() throws Exception {
+        List<Long> callTimes = new ArrayList<>();
+        CountDownLatch calledTwice = new CountDownLatch(2);
+        startLeading((state, changed, now) -> {
             if (!changed.nodes().isEmpty()) {
-                asked.add(now);
-                twice.countDown();
+                callTimes.add(now);
+                calledTwice.countDown();
                 clock.set(5_000);
             }
             Plan.Builder plan = new Plan.Builder();
@@ -223,59 +223,59 @@ class LeaderLoopTest {
             }
             return plan.build();
         });
-        Future<String> _ = client(put("n1"));
+        Future<String> _ = commitAsync(put("n1"));
 
-        assertThat(twice.await(10, TimeUnit.SECONDS)).isTrue();
-        assertThat(asked).containsExactly(1_000L, 5_000L);
+        assertThat(calledTwice.await(10, TimeUnit.SECONDS)).isTrue();
+        assertThat(callTimes).containsExactly(1_000L, 5_000L);
     }
 
     @Test
-    void anUnknownOutcomeEndsTheTermAndIsSaidToBeUnknown() throws Exception {
-        lead();
-        Future<String> first = client(put("n1"));
-        Proposed entry = proposed.take();
-        Future<String> second = client(put("n2"));
-        Proposed _ = proposed.take();
+    void anUnknownOutcomeEndsTheTermAndIsReportedToClients() throws Exception {
+        startLeading();
+        Future<String> first = commitAsync(put("n1"));
+        ProposedBatch entry = proposals.take();
+        Future<String> second = commitAsync(put("n2"));
+        ProposedBatch _ = proposals.take();
 
         entry.outcome().complete(new CommitOutcome.Unknown(new IllegalStateException("connection lost")));
 
         assertThatThrownBy(first::get).cause().isInstanceOf(OutcomeUnknownException.class);
         assertThatThrownBy(second::get).cause().isInstanceOf(OutcomeUnknownException.class);
-        assertThat(givenUp.await(10, TimeUnit.SECONDS)).isTrue();
+        assertThat(steppedDown.await(10, TimeUnit.SECONDS)).isTrue();
     }
 
     @Test
     void aLogThatDisagreesWithThePendingStateEndsTheTerm() throws Exception {
-        lead();
-        Future<String> answer = client(put("n1"));
-        Proposed entry = proposed.take();
+        startLeading();
+        Future<String> response = commitAsync(put("n1"));
+        ProposedBatch entry = proposals.take();
 
         ApplyResult otherTerm = Applier.apply(applied, entry.batch(), entry.batch().getTerm() + 1);
         entry.outcome().complete(new CommitOutcome.Applied(otherTerm.results(), 0));
 
-        assertThatThrownBy(answer::get).cause().isInstanceOf(OutcomeUnknownException.class);
-        assertThat(givenUp.await(10, TimeUnit.SECONDS)).isTrue();
+        assertThatThrownBy(response::get).cause().isInstanceOf(OutcomeUnknownException.class);
+        assertThat(steppedDown.await(10, TimeUnit.SECONDS)).isTrue();
     }
 
     @Test
     void aFailingPlannerEndsTheTerm() throws Exception {
-        lead((state, changed, now) -> {
+        startLeading((state, changed, now) -> {
             if (changed.nodes().isEmpty()) {
                 return Plan.EMPTY;
             }
             throw new IllegalStateException("a bug");
         });
-        Future<String> answer = client(put("n1"));
+        Future<String> response = commitAsync(put("n1"));
 
-        assertThatThrownBy(answer::get).cause().isInstanceOf(OutcomeUnknownException.class);
-        assertThat(givenUp.await(10, TimeUnit.SECONDS)).isTrue();
+        assertThatThrownBy(response::get).cause().isInstanceOf(OutcomeUnknownException.class);
+        assertThat(steppedDown.await(10, TimeUnit.SECONDS)).isTrue();
     }
 
     @Test
-    void whoeverHandsOverWaitsForWhatWasDecidedAndTakesNothingMore() throws Exception {
-        lead();
-        Future<String> first = client(put("n1"));
-        Proposed entry = proposed.take();
+    void drainWaitsForInFlightEntriesAndRejectsNewRequests() throws Exception {
+        startLeading();
+        Future<String> first = commitAsync(put("n1"));
+        ProposedBatch entry = proposals.take();
         Future<?> drained = clients.submit(() -> {
             leadership.drain(TIMEOUT);
             return true;
@@ -288,96 +288,96 @@ class LeaderLoopTest {
 
         assertThat(first.get()).isEqualTo("n1 at 1");
         assertThat(drained.get()).isEqualTo(true);
-        assertThat(proposed).isEmpty();
+        assertThat(proposals).isEmpty();
     }
 
     @Test
-    void whoeverHandsOverDoesNotWaitForEver() throws Exception {
-        lead();
-        Future<String> first = client(put("n1"));
-        Proposed _ = proposed.take();
+    void drainTimesOut() throws Exception {
+        startLeading();
+        Future<String> first = commitAsync(put("n1"));
+        ProposedBatch _ = proposals.take();
 
-        leadership.drain(SHORT);
+        leadership.drain(SHORT_TIMEOUT);
 
         assertThatThrownBy(first::get).cause().isInstanceOf(OutcomeUnknownException.class);
     }
 
     @Test
-    void whatIsNotBegunInTimeIsWithdrawn() throws Exception {
-        lead();
-        Held held = new Held(put("n1"));
-        Future<String> slow = client(held);
-        held.begun.await();
-        assertThatThrownBy(() -> leadership.commit(put("n2"), SHORT)).isInstanceOf(NotLeadingException.class)
+    void cancelsARequestThatDoesNotStartInTime() throws Exception {
+        startLeading();
+        BlockingDecision blocking = new BlockingDecision(put("n1"));
+        Future<String> slow = commitAsync(blocking);
+        blocking.started.await();
+        assertThatThrownBy(() -> leadership.commit(put("n2"), SHORT_TIMEOUT)).isInstanceOf(NotLeadingException.class)
                 .hasMessage("the leader is too busy: not started within 50 ms");
-        held.goOn.countDown();
-        commit(proposed.take());
+        blocking.release.countDown();
+        commit(proposals.take());
         assertThat(slow.get()).isEqualTo("n1 at 1");
-        Future<String> last = client(put("n3"));
-        commit(proposed.take());
+        Future<String> last = commitAsync(put("n3"));
+        commit(proposals.take());
         assertThat(last.get()).isEqualTo("n3 at 2");
     }
 
     /** A waiting caller must be failed even while a decision blocks the leader thread. */
     @Test
-    void whoWaitsIsToldAtOnceThatTheTermIsOver() throws Exception {
-        lead();
-        Held held = new Held(put("n1"));
-        Future<?> slow = client(held);
-        held.begun.await();
+    void failsWaitingCallersImmediatelyWhenTheTermEnds() throws Exception {
+        startLeading();
+        BlockingDecision blocking = new BlockingDecision(put("n1"));
+        Future<?> slow = commitAsync(blocking);
+        blocking.started.await();
         leadership.endTerm();
         assertThatThrownBy(() -> slow.get(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)).cause()
                 .isInstanceOf(OutcomeUnknownException.class);
-        held.goOn.countDown();
+        blocking.release.countDown();
     }
 
     @Test
-    void withoutATermNothingIsDecided() {
+    void rejectsDecisionsWithoutATerm() {
         assertThat(leadership.isLeader()).isFalse();
         assertThatThrownBy(() -> leadership.commit(put("n1"), TIMEOUT)).isInstanceOf(NotLeadingException.class);
     }
 
     @Test
-    void aTooLargeRequestIsRefusedAndChangesNothing() throws Exception {
-        lead();
-        Future<String> answer = client((pending, now) -> new DecisionResult<>(
+    void rejectsAnOversizedRequestWithoutChanges() throws Exception {
+        startLeading();
+        Future<String> response = commitAsync((pending, now) -> new DecisionResult<>(
                 List.of(putNode("n1", "x".repeat(2 << 20))), Optional.empty(), "never"));
 
-        assertThatThrownBy(answer::get).isInstanceOf(ExecutionException.class).cause()
+        assertThatThrownBy(response::get).isInstanceOf(ExecutionException.class).cause()
                 .isInstanceOf(RejectedException.class)
                 .hasMessageContaining("make it smaller");
-        assertThat(proposed).isEmpty();
+        assertThat(proposals).isEmpty();
     }
 
     @Test
-    void aRequestIdGoesIntoTheStateWithItsAnswer() throws Exception {
-        lead();
-        Future<String> answer = client((pending, now) -> new DecisionResult<>(List.of(putNode("n1", "one")),
+    void storesTheRequestRecordInTheState() throws Exception {
+        startLeading();
+        Future<String> response = commitAsync((pending, now) -> new DecisionResult<>(List.of(putNode("n1", "one")),
                 Optional.of(RequestRecord.newBuilder().setId("r1").build()), "done"));
-        commit(proposed.take());
+        commit(proposals.take());
 
-        assertThat(answer.get()).isEqualTo("done");
+        assertThat(response.get()).isEqualTo("done");
         assertThat(applied.request("r1")).isPresent();
     }
 
-    private void lead(Planner... planners) {
+    private void startLeading(Planner... planners) {
         leadership.startTerm(() -> new LeaderLoop(7, this::submit, applied, clock::get,
-                Timestamp::getDefaultInstance, new PlanningRound(List.of(planners)), givenUp::countDown));
+                Timestamp::getDefaultInstance, new PlanningRound(List.of(planners)), steppedDown::countDown));
     }
 
     private CompletableFuture<CommitOutcome> submit(Batch batch) {
-        Proposed entry = new Proposed(batch, new CompletableFuture<>());
-        proposed.add(entry);
+        ProposedBatch entry = new ProposedBatch(batch, new CompletableFuture<>());
+        proposals.add(entry);
         return entry.outcome();
     }
 
-    private void commit(Proposed entry) {
+    private void commit(ProposedBatch entry) {
         ApplyResult result = Applier.apply(applied, entry.batch(), entry.batch().getTerm());
         applied = result.state();
         entry.outcome().complete(new CommitOutcome.Applied(result.results(), applied.index()));
     }
 
-    private <R> Future<R> client(Decision<R> decision) {
+    private <R> Future<R> commitAsync(Decision<R> decision) {
         return clients.submit(() -> leadership.commit(decision, TIMEOUT));
     }
 

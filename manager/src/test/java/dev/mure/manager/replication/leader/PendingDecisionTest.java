@@ -12,34 +12,34 @@ class PendingDecisionTest {
 
     private static final Duration TIMEOUT = Duration.ofMillis(50);
     /** Monotonic time has an arbitrary origin, so it may overflow. */
-    private static final long BEGUN = Long.MAX_VALUE - 1;
-    private static final long OVER = BEGUN + TIMEOUT.toNanos();
+    private static final long START_NANOS = Long.MAX_VALUE - 1;
+    private static final long DEADLINE_NANOS = START_NANOS + TIMEOUT.toNanos();
 
-    private final PendingDecision<String> ticket =
-            new PendingDecision<>((pending, now) -> DecisionResult.unchanged("done"), TIMEOUT, BEGUN);
+    private final PendingDecision<String> decision =
+            new PendingDecision<>((pending, now) -> DecisionResult.unchanged("done"), TIMEOUT, START_NANOS);
 
     @Test
-    void whoWaitedInVainKnowsThatNothingWasBegun() {
-        ticket.expire(OVER);
-        assertThatThrownBy(ticket::await).isInstanceOf(NotLeadingException.class)
+    void aTimeoutWhileQueuedReportsThatNothingStarted() {
+        decision.expire(DEADLINE_NANOS);
+        assertThatThrownBy(decision::await).isInstanceOf(NotLeadingException.class)
                 .hasMessage("the leader is too busy: not started within 50 ms");
-        assertThat(ticket.claim()).isFalse();
+        assertThat(decision.claim()).isFalse();
     }
 
     @Test
-    void whoWaitedForACommitInVainDoesNotKnowItsOutcome() {
-        assertThat(ticket.claim()).isTrue();
-        ticket.expire(OVER);
-        assertThatThrownBy(ticket::await).isInstanceOf(OutcomeUnknownException.class)
+    void aTimeoutAfterTheClaimReportsAnUnknownOutcome() {
+        assertThat(decision.claim()).isTrue();
+        decision.expire(DEADLINE_NANOS);
+        assertThatThrownBy(decision::await).isInstanceOf(OutcomeUnknownException.class)
                 .hasMessage("not known to be committed after 50 ms");
     }
 
     @Test
-    void nobodyIsSentAwayBeforeTheirTime() throws Exception {
-        ticket.expire(OVER - 1);
-        assertThat(ticket.claim()).isTrue();
-        ticket.complete("done");
-        ticket.expire(OVER);
-        assertThat(ticket.await()).isEqualTo("done");
+    void doesNotExpireBeforeTheDeadline() throws Exception {
+        decision.expire(DEADLINE_NANOS - 1);
+        assertThat(decision.claim()).isTrue();
+        decision.complete("done");
+        decision.expire(DEADLINE_NANOS);
+        assertThat(decision.await()).isEqualTo("done");
     }
 }

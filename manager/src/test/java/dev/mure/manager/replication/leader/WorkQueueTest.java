@@ -17,16 +17,16 @@ import org.junit.jupiter.api.Test;
 /** Tests how much work the planners receive in one round. */
 class WorkQueueTest {
 
-    private final WorkQueue agenda = new WorkQueue();
+    private final WorkQueue queue = new WorkQueue();
 
     @Test
-    void servicesAreTakenUntilTheyHaveEnoughTasks() {
+    void batchesServicesUpToTheTaskLimit() {
         ClusterState state = withTasks(30, 30, 60, 500, 0, 1);
-        agenda.add(Changes.everything(state));
+        queue.add(Changes.everything(state));
 
         List<List<String>> rounds = new ArrayList<>();
-        while (agenda.hasWork()) {
-            Changes changes = agenda.take(0, state, 100);
+        while (queue.hasWork()) {
+            Changes changes = queue.take(0, state, 100);
             if (!changes.services().isEmpty()) {
                 rounds.add(List.copyOf(changes.services()));
             }
@@ -37,14 +37,14 @@ class WorkQueueTest {
     }
 
     @Test
-    void anObjectThatIsGoneIsTakenToo() {
+    void includesRemovedObjects() {
         ClusterState state = withTasks(3);
-        agenda.add(Changes.everything(state));
+        queue.add(Changes.everything(state));
 
-        Changes taken = agenda.take(0, ClusterState.empty(), 100);
+        Changes batch = queue.take(0, ClusterState.empty(), 100);
 
-        assertThat(taken).isEqualTo(Changes.everything(state));
-        assertThat(agenda.hasWork()).isFalse();
+        assertThat(batch).isEqualTo(Changes.everything(state));
+        assertThat(queue.hasWork()).isFalse();
     }
 
     /** Returns a state with one service per count, each with that number of tasks. */

@@ -22,27 +22,27 @@ class AddressChangeTest {
     Path dir;
 
     @Test
-    void aMemberThatComesBackWithAnotherAddressDoesNotStart() throws Exception {
+    void aMemberDoesNotRestartAtADifferentAddress() throws Exception {
         try (TestCluster cluster = TestCluster.of(dir, 3)) {
             RaftMember moved = cluster.followers().getFirst();
             RaftSettings before = cluster.settingsOf(moved);
             cluster.stop(moved);
             RaftSettings after = TestCluster.settings(before.dataDir(), TestCluster.freePort());
 
-            assertThatThrownBy(() -> RaftBootstrap.restart(after, TestCluster.inClear()))
+            assertThatThrownBy(() -> RaftBootstrap.restart(after, TestCluster.plaintextEnvironment()))
                     .isInstanceOf(RaftStartException.class)
                     .hasMessageContaining(moved.peerId() + ", is a member at " + before.advertisedAddress()
                             + " and can't move to " + after.advertisedAddress())
                     .hasMessageContaining("swarm leave");
 
-            RaftMember back = cluster.restart(moved);
-            TestCluster.awaitTrue("it is back under its address", () -> back.leaderPeerId().isPresent());
-            cluster.awaitEqual();
+            RaftMember restarted = cluster.restart(moved);
+            TestCluster.awaitTrue("it is back under its address", () -> restarted.leaderPeerId().isPresent());
+            cluster.awaitConvergence();
         }
     }
 
     @Test
-    void anAddressIsNotChangedByJoiningAgain() throws Exception {
+    void rejoiningDoesNotChangeAnAddress() throws Exception {
         try (TestCluster cluster = TestCluster.of(dir, 2)) {
             RaftMember leader = cluster.leader();
             RaftMember other = cluster.followers().getFirst();

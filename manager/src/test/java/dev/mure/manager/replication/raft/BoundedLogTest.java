@@ -23,47 +23,47 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(120)
 class BoundedLogTest {
 
-    private static final SnapshotPolicy SMALL = new SnapshotPolicy(25, 1 << 20, Duration.ofHours(1), 10, 2);
+    private static final SnapshotPolicy FREQUENT_SNAPSHOTS = new SnapshotPolicy(25, 1 << 20, Duration.ofHours(1), 10, 2);
 
     @TempDir
     Path dir;
 
     @Test
-    void aDeadMemberKeepsNothingAliveAndCatchesUpFromASnapshot() throws Exception {
+    void aDeadMemberDoesNotBlockPurgingAndCatchesUpFromASnapshot() throws Exception {
         try (TestCluster cluster = cluster(dir).grow(3)) {
             RaftMember lagging = cluster.followers().getFirst();
             cluster.stop(lagging);
             for (int i = 0; i < 150; i++) {
-                cluster.commitSurely("n" + i % 20, "value " + i);
+                cluster.commitWithRetry("n" + i % 20, "value " + i);
             }
             for (RaftMember member : List.of(cluster.leader(), cluster.followersOf(cluster.leader()).stream()
                     .filter(other -> other != lagging)
                     .findFirst()
                     .orElseThrow())) {
-                Path group = member.identity().groupDir(cluster.settingsOf(member));
-                TestCluster.awaitTrue("the log is purged", () -> firstIndex(group) > 50);
-                TestCluster.awaitTrue("old snapshots are gone", () -> snapshots(group) <= 2);
+                Path groupDir = member.identity().groupDir(cluster.settingsOf(member));
+                TestCluster.awaitTrue("the log is purged", () -> firstIndex(groupDir) > 50);
+                TestCluster.awaitTrue("old snapshots are gone", () -> snapshotCount(groupDir) <= 2);
             }
 
-            RaftMember again = cluster.restart(lagging);
-            try (Subscription subscription = again.feed().subscribe("test", _ -> true)) {
+            RaftMember restarted = cluster.restart(lagging);
+            try (Subscription subscription = restarted.feed().subscribe("test", _ -> true)) {
                 // The member's previous state index was 0, so catching up required the leader's snapshot.
-                cluster.awaitEqual();
-                TestCluster.awaitTrue("it was told that everything changed", () -> restored(subscription));
+                cluster.awaitConvergence();
+                TestCluster.awaitTrue("it was told that everything changed", () -> wasRestored(subscription));
             }
             // The state machine keeps working afterwards: more entries, its own snapshot, leadership.
-            cluster.commitSurely("after", "the snapshot");
-            cluster.awaitEqual();
+            cluster.commitWithRetry("after", "the snapshot");
+            cluster.awaitConvergence();
             cluster.stop(cluster.leader());
             cluster.restartStopped();
-            cluster.commitSurely("after", "another leader");
-            cluster.awaitEqual();
+            cluster.commitWithRetry("after", "another leader");
+            cluster.awaitConvergence();
         }
     }
 
     /** Creates a cluster with small log segments, so that there is something to purge. */
     static TestCluster cluster(Path dir) {
-        return new TestCluster(dir, settings -> settings.withSnapshots(SMALL),
+        return new TestCluster(dir, settings -> settings.withSnapshots(FREQUENT_SNAPSHOTS),
                 BoundedLogTest::smallSegments);
     }
 
@@ -73,7 +73,7 @@ class BoundedLogTest {
         RaftServerConfigKeys.Log.setPurgeGap(properties, 1);
     }
 
-    private static boolean restored(Subscription subscription) {
+    private static boolean wasRestored(Subscription subscription) {
         try {
             return TestCluster.restored(subscription.take(Duration.ZERO));
         } catch (InterruptedException e) {
@@ -81,17 +81,17 @@ class BoundedLogTest {
         }
     }
 
-    static long firstIndex(Path group) {
+    static long firstIndex(Path groupDir) {
         try {
-            return LogFiles.segments(group.resolve("current")).getFirst().first();
+            return LogFiles.segments(groupDir.resolve("current")).getFirst().first();
         } catch (IOException e) {
             throw new IllegalStateException(e);
         }
     }
 
-    private static long snapshots(Path group) {
+    private static long snapshotCount(Path groupDir) {
         try {
-            return Directories.list(group.resolve("sm")).stream().filter(file -> !file.toString().endsWith(".md5"))
+            return Directories.list(groupDir.resolve("sm")).stream().filter(file -> !file.toString().endsWith(".md5"))
                     .count();
         } catch (IOException e) {
             throw new IllegalStateException(e);

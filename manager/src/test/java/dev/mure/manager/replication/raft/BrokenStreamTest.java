@@ -28,14 +28,14 @@ class BrokenStreamTest {
     Path dir;
 
     @Test
-    void aFollowerCatchesUpHoweverOftenItsStreamOfEntriesBreaks() throws Exception {
+    void aFollowerCatchesUpAfterRepeatedAppendStreamFailures() throws Exception {
         try (TestCluster cluster = TestCluster.of(dir, 3)) {
             RaftMember follower = cluster.followers().getFirst();
             for (int round = 0; round < ROUNDS; round++) {
                 cluster.network().breakEvery(2 + round % 5, follower.peerId());
                 writeMany(cluster.leader().openTerm().orElseThrow());
-                cluster.network().breakNoMore();
-                cluster.awaitEqual();
+                cluster.network().stopBreaking();
+                cluster.awaitConvergence();
             }
         }
     }
@@ -46,7 +46,7 @@ class BrokenStreamTest {
             outcomes.add(term.submit(TestCluster.put(term, "node" + write, "value")));
         }
         for (CompletableFuture<CommitOutcome> outcome : outcomes) {
-            assertThat(TestCluster.outcome(outcome)).isInstanceOf(CommitOutcome.Applied.class);
+            assertThat(TestCluster.awaitOutcome(outcome)).isInstanceOf(CommitOutcome.Applied.class);
         }
     }
 }

@@ -39,10 +39,10 @@ class DataFilesFuzzTest {
     @Test
     void logEntries() {
         EntryCodec codec = TestKeys.codec();
-        byte[] good = codec.encode(Batch.newBuilder()
+        byte[] valid = codec.encode(Batch.newBuilder()
                 .addTransactions(Transaction.newBuilder().setClockMillis(1))
                 .build()).toByteArray();
-        Fuzz.allowing(IOException.class, UnsupportedEntryException.class).fuzzBytes(List.of(good),
+        Fuzz.allowing(IOException.class, UnsupportedEntryException.class).fuzzBytes(List.of(valid),
                 bytes -> codec.decode(ByteString.copyFrom(bytes)));
     }
 
@@ -53,9 +53,9 @@ class DataFilesFuzzTest {
         TermIndex position = TermIndex.valueOf(3, 17);
         DataKeys keys = TestKeys.fresh();
         SnapshotFile.write(file, ClusterState.empty(), position, keys);
-        byte[] whole = Files.readAllBytes(file);
+        byte[] intact = Files.readAllBytes(file);
         Fuzz.allowing(IOException.class, UnsupportedEntryException.class)
-                .fuzzBytes(List.of(Arrays.copyOf(whole, whole.length - TRAILER)), Fuzz.runs() / 4, bytes -> {
+                .fuzzBytes(List.of(Arrays.copyOf(intact, intact.length - TRAILER)), Fuzz.runs() / 4, bytes -> {
                     CRC32C crc = new CRC32C();
                     crc.update(bytes);
                     Files.write(file, ByteBuffer.allocate(bytes.length + TRAILER).put(bytes)
@@ -67,8 +67,8 @@ class DataFilesFuzzTest {
     @Test
     void identities() throws IOException {
         RaftSettings settings = RaftSettings.of(directory, "127.0.0.1", 1, "127.0.0.1:1");
-        String good = "cluster=c1\ngroup=00000000-0000-0000-0000-000000000001\npeer=n1-1\n";
-        Fuzz.allowing(RaftStartException.class).fuzzStrings(List.of(good), Fuzz.runs() / 4, text -> {
+        String valid = "cluster=c1\ngroup=00000000-0000-0000-0000-000000000001\npeer=n1-1\n";
+        Fuzz.allowing(RaftStartException.class).fuzzStrings(List.of(valid), Fuzz.runs() / 4, text -> {
             Files.write(directory.resolve("raft-identity"), text.getBytes(StandardCharsets.UTF_8));
             RaftIdentity.load(settings);
         });

@@ -45,66 +45,66 @@ class DataKeyRotationTest {
     Path dir;
 
     @Test
-    void membersThatAreThereGoOnWithTheNewKeyAndWriteASnapshot() throws Exception {
+    void onlineMembersSwitchToTheNewKeyAndTakeASnapshot() throws Exception {
         try (TestCluster cluster = TestCluster.of(dir, 3)) {
-            begin(cluster, 1);
+            initCluster(cluster, 1);
             cluster.commit("a", SECRET);
             rotate(cluster, 2);
             cluster.commit("b", SECRET);
-            cluster.awaitEqual();
+            cluster.awaitConvergence();
             for (RaftMember member : cluster.members()) {
                 assertThat(cluster.keysOf(cluster.settingsOf(member)).ring().newestId()).isEqualTo(2);
-                TestCluster.awaitTrue("a snapshot of " + member.peerId(), () -> snapshots(cluster, member) > 0);
+                TestCluster.awaitTrue("a snapshot of " + member.peerId(), () -> snapshotCount(cluster, member) > 0);
             }
         }
-        assertNothingShows();
+        assertNoPlaintextOnDisk();
     }
 
     @Test
-    void aMemberThatWasAwayFindsTheKeyInTheLog() throws Exception {
+    void anOfflineMemberGetsTheKeyFromTheLog() throws Exception {
         try (TestCluster cluster = TestCluster.of(dir, 3)) {
-            begin(cluster, 1);
-            RaftMember away = cluster.followers().getFirst();
-            cluster.stop(away);
+            initCluster(cluster, 1);
+            RaftMember offline = cluster.followers().getFirst();
+            cluster.stop(offline);
             rotate(cluster, 2);
             rotate(cluster, 3);
-            cluster.commitSurely("a", SECRET);
-            RaftMember back = cluster.restart(away);
-            cluster.awaitEqual();
-            assertThat(cluster.keysOf(cluster.settingsOf(back)).ring().newestId()).isEqualTo(3);
-            assertThat(back.feed().current().node("a")).isPresent();
+            cluster.commitWithRetry("a", SECRET);
+            RaftMember restarted = cluster.restart(offline);
+            cluster.awaitConvergence();
+            assertThat(cluster.keysOf(cluster.settingsOf(restarted)).ring().newestId()).isEqualTo(3);
+            assertThat(restarted.feed().current().node("a")).isPresent();
         }
     }
 
     @Test
-    void aMemberThatWasAwayFindsTheKeyInTheLeadersSnapshot() throws Exception {
+    void anOfflineMemberGetsTheKeyFromTheLeadersSnapshot() throws Exception {
         try (TestCluster cluster = BoundedLogTest.cluster(dir).grow(3)) {
-            begin(cluster, 1);
-            RaftMember away = cluster.followers().getFirst();
-            cluster.stop(away);
+            initCluster(cluster, 1);
+            RaftMember offline = cluster.followers().getFirst();
+            cluster.stop(offline);
             rotate(cluster, 2);
             rotate(cluster, 3);
-            purge(cluster, away);
-            RaftMember back = cluster.restart(away);
-            cluster.awaitEqual();
-            assertThat(cluster.keysOf(cluster.settingsOf(back)).ring().newestId()).isEqualTo(3);
-            cluster.stop(back);
-            assertThat(cluster.restart(back).feed().current().cluster()).isPresent();
+            purgeLog(cluster, offline);
+            RaftMember restarted = cluster.restart(offline);
+            cluster.awaitConvergence();
+            assertThat(cluster.keysOf(cluster.settingsOf(restarted)).ring().newestId()).isEqualTo(3);
+            cluster.stop(restarted);
+            assertThat(cluster.restart(restarted).feed().current().cluster()).isPresent();
         }
-        assertNothingShows();
+        assertNoPlaintextOnDisk();
     }
 
     @Test
-    void aSettledKeyIsHandedOnToNobodyAndWhoLacksItIsToldSo() throws Exception {
+    void aSettledKeyIsNotDistributedAndAMemberWithoutItStops() throws Exception {
         try (TestCluster cluster = BoundedLogTest.cluster(dir).grow(3)) {
-            begin(cluster, 1);
-            RaftMember away = cluster.followers().getFirst();
-            cluster.stop(away);
+            initCluster(cluster, 1);
+            RaftMember offline = cluster.followers().getFirst();
+            cluster.stop(offline);
             rotate(cluster, 2);
-            commit(cluster, Mutation.newBuilder().setPutCluster(encrypted(2, 2)).build());
-            purge(cluster, away);
-            RaftMember back = cluster.restart(away);
-            FatalReason reason = back.fatalError().join();
+            commit(cluster, Mutation.newBuilder().setPutCluster(clusterWithKey(2, 2)).build());
+            purgeLog(cluster, offline);
+            RaftMember restarted = cluster.restart(offline);
+            FatalReason reason = restarted.fatalError().join();
             assertThat(reason.kind()).isEqualTo(FatalReason.Kind.UNREADABLE);
             assertThat(reason.message()).contains(
                     "the snapshot is encrypted with data key 2, and this manager has only 1", "join as a new manager");
@@ -112,31 +112,31 @@ class DataKeyRotationTest {
     }
 
     @Test
-    void aClusterThatEncryptedNothingBeginsToAndReadsWhatItHas() throws Exception {
+    void anUnencryptedClusterEnablesEncryptionAndReadsItsOldEntries() throws Exception {
         try (TestCluster cluster = new TestCluster(dir).withoutKeys().grow(3)) {
-            begin(cluster, 0);
+            initCluster(cluster, 0);
             cluster.commit("a", "alpha");
             rotate(cluster, 1);
             cluster.commit("b", SECRET);
-            cluster.awaitEqual();
+            cluster.awaitConvergence();
             RaftMember restarted = cluster.followers().getFirst();
             cluster.stop(restarted);
             cluster.restart(restarted);
-            cluster.awaitEqual();
+            cluster.awaitConvergence();
         }
-        assertNothingShows();
+        assertNoPlaintextOnDisk();
     }
 
     @Test
     void aMemberWithoutItsKeysDoesNotStart() throws Exception {
         RaftSettings settings;
         try (TestCluster cluster = TestCluster.of(dir, 1)) {
-            begin(cluster, 1);
+            initCluster(cluster, 1);
             rotate(cluster, 2);
             cluster.commit("a", "alpha");
             settings = cluster.settingsOf(cluster.leader());
             RaftMember leader = cluster.leader();
-            TestCluster.awaitTrue("a snapshot", () -> snapshots(cluster, leader) > 0);
+            TestCluster.awaitTrue("a snapshot", () -> snapshotCount(cluster, leader) > 0);
         }
         RaftEnvironment keyless = new RaftEnvironment(System::nanoTime, new PeerOnlyFilter(certificate -> false),
                 properties -> {}, TestKeys.of(KeyRing.empty(TestCluster.CLUSTER_ID)), Optional.empty());
@@ -145,11 +145,11 @@ class DataKeyRotationTest {
     }
 
     /** Adds a cluster object to the state, as a real manager's state has one. */
-    private static void begin(TestCluster cluster, int key) throws Exception {
-        commit(cluster, Mutation.newBuilder().setPutCluster(encrypted(key, key)).build());
+    private static void initCluster(TestCluster cluster, int key) throws Exception {
+        commit(cluster, Mutation.newBuilder().setPutCluster(clusterWithKey(key, key)).build());
     }
 
-    private static Cluster encrypted(int key, int settled) {
+    private static Cluster clusterWithKey(int key, int settled) {
         return Cluster.newBuilder()
                 .setId(TestCluster.CLUSTER_ID)
                 .setEncryption(ClusterEncryption.newBuilder().setDataKeyId(key).setSettledDataKeyId(settled))
@@ -166,7 +166,7 @@ class DataKeyRotationTest {
 
     private static void commit(TestCluster cluster, Mutation mutation) throws Exception {
         LeaderTerm term = cluster.leader().openTerm().orElseThrow();
-        assertThat(TestCluster.outcome(term.submit(Batch.newBuilder()
+        assertThat(TestCluster.awaitOutcome(term.submit(Batch.newBuilder()
                 .setTerm(term.number())
                 .setFeatureLevel(FeatureLevel.FIRST)
                 .addTransactions(Transaction.newBuilder().addMutations(mutation))
@@ -174,18 +174,18 @@ class DataKeyRotationTest {
     }
 
     /** Writes until the log is purged, so that a returning member receives a snapshot. */
-    private static void purge(TestCluster cluster, RaftMember away) {
+    private static void purgeLog(TestCluster cluster, RaftMember offline) {
         for (int i = 0; i < 150; i++) {
-            cluster.commitSurely("n" + i % 20, "value " + i);
+            cluster.commitWithRetry("n" + i % 20, "value " + i);
         }
-        cluster.members().stream().filter(member -> member != away).forEach(member -> {
-            Path group = member.identity().groupDir(cluster.settingsOf(member));
+        cluster.members().stream().filter(member -> member != offline).forEach(member -> {
+            Path groupDir = member.identity().groupDir(cluster.settingsOf(member));
             TestCluster.awaitTrue("the log of " + member.peerId() + " is purged",
-                    () -> BoundedLogTest.firstIndex(group) > 50);
+                    () -> BoundedLogTest.firstIndex(groupDir) > 50);
         });
     }
 
-    private static long snapshots(TestCluster cluster, RaftMember member) {
+    private static long snapshotCount(TestCluster cluster, RaftMember member) {
         try {
             return Directories.list(member.identity().groupDir(cluster.settingsOf(member)).resolve("sm")).stream()
                     .filter(path -> SnapshotDirectory.position(path).isPresent())
@@ -197,7 +197,7 @@ class DataKeyRotationTest {
         }
     }
 
-    private void assertNothingShows() throws IOException {
+    private void assertNoPlaintextOnDisk() throws IOException {
         try (Stream<Path> files = Files.walk(dir)) {
             for (Path file : files.filter(Files::isRegularFile).toList()) {
                 assertThat(new String(Files.readAllBytes(file), StandardCharsets.ISO_8859_1)).as(file.toString())

@@ -23,13 +23,13 @@ class EarlyCandidateTest {
     Path dir;
 
     @Test
-    void aNewMemberTakesNoPartBeforeItKnowsThatItIsOne() throws Exception {
+    void aNewMemberStaysInitializingUntilItsConfigurationEntryArrives() throws Exception {
         AtomicBoolean admitted = new AtomicBoolean();
         CompletableFuture<AppendEntriesRequestProto> heartbeat = new CompletableFuture<>();
         try (TestCluster cluster = TestCluster.of(dir, 1)) {
-            RaftMember joiner = cluster.joiner("n1");
+            RaftMember joiner = cluster.startJoiner("n1");
             cluster.network().beforeAppend(append -> {
-                if (names(append, joiner)) {
+                if (listsMember(append, joiner)) {
                     admitted.set(true);
                     heartbeat.orTimeout(TestCluster.TIMEOUT.toMillis(), TimeUnit.MILLISECONDS).join();
                 } else if (admitted.get()) {
@@ -44,7 +44,7 @@ class EarlyCandidateTest {
     }
 
     /** True if the request carries a configuration entry that lists the member. */
-    private static boolean names(AppendEntriesRequestProto append, RaftMember member) {
+    private static boolean listsMember(AppendEntriesRequestProto append, RaftMember member) {
         return append.getEntriesList()
                 .stream()
                 .flatMap(entry -> entry.getConfigurationEntry().getPeersList().stream())

@@ -22,7 +22,7 @@ class FailedLogWriteTest {
     Path dir;
 
     @Test
-    void theProcessEndsWhenTheLogCanNotBeWritten() throws Exception {
+    void theProcessExitsWhenTheLogCannotBeWritten() throws Exception {
         // A file size limit fails the write like a full disk, and needs no root privileges.
         try (MemberProcess member = MemberProcess.start("ulimit -f 6144;", dir, Duration.ZERO)) {
             for (int written = 0; member.commit(200_000); written++) {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.mure.manager.replication.raft.disk.RaftIdentity;
 import dev.mure.manager.replication.raft.disk.RaftSettings;
 import dev.mure.manager.replication.raft.disk.RaftStartException;
+import dev.mure.manager.replication.raft.disk.RecoveryMarker;
 import dev.mure.manager.replication.raft.voters.Voter;
 import java.nio.file.Path;
 import java.util.List;
@@ -24,38 +25,38 @@ class ForcedRecoveryTest {
     Path dir;
 
     @Test
-    void aClusterOfOneGoesOnWithTheWholeState() throws Exception {
+    void aSurvivorFormsASingleMemberClusterWithTheFullState() throws Exception {
         try (TestCluster cluster = TestCluster.of(dir, 3)) {
             cluster.commit("a", "alpha");
             cluster.commit("b", "beta");
-            cluster.awaitEqual();
+            cluster.awaitConvergence();
             RaftMember survivor = cluster.followers().getFirst();
             RaftSettings settings = cluster.settingsOf(survivor);
             List.copyOf(cluster.members()).forEach(cluster::stop);
             cluster.network().heal();
 
-            ForcedRecovery.Survivor seen = ForcedRecovery.inspect(settings, cluster.environment());
-            assertThat(seen.voters()).hasSize(3);
-            assertThat(seen.lastIndex()).isPositive();
-            assertThat(seen.lastTerm()).isPositive();
-            assertThat(ForcedRecovery.hasMarker(settings)).isFalse();
-            assertThat(ForcedRecovery.forceNewCluster(settings, settings, cluster.environment())).isEqualTo(seen);
+            ForcedRecovery.Survivor inspection = ForcedRecovery.inspect(settings, cluster.environment());
+            assertThat(inspection.voters()).hasSize(3);
+            assertThat(inspection.lastIndex()).isPositive();
+            assertThat(inspection.lastTerm()).isPositive();
+            assertThat(RecoveryMarker.exists(settings)).isFalse();
+            assertThat(ForcedRecovery.forceNewCluster(settings, settings, cluster.environment())).isEqualTo(inspection);
 
-            RaftMember alone = cluster.restart(survivor);
-            TestCluster.awaitTrue("it leads", () -> alone.openTerm().isPresent());
-            assertThat(alone.peerId()).isEqualTo(survivor.peerId());
-            assertThat(alone.voters()).extracting(Voter::peerId).containsExactly(alone.peerId());
-            assertThat(alone.feed().current().node("a")).isPresent();
-            assertThat(alone.feed().current().node("b")).isPresent();
-            assertThat(alone.isRecoveryPending()).isTrue();
-            alone.clearRecoveryMarker();
-            assertThat(alone.isRecoveryPending()).isFalse();
+            RaftMember recovered = cluster.restart(survivor);
+            TestCluster.awaitTrue("it leads", () -> recovered.openTerm().isPresent());
+            assertThat(recovered.peerId()).isEqualTo(survivor.peerId());
+            assertThat(recovered.voters()).extracting(Voter::peerId).containsExactly(recovered.peerId());
+            assertThat(recovered.feed().current().node("a")).isPresent();
+            assertThat(recovered.feed().current().node("b")).isPresent();
+            assertThat(recovered.isRecoveryPending()).isTrue();
+            recovered.clearRecoveryMarker();
+            assertThat(recovered.isRecoveryPending()).isFalse();
 
-            assertThat(cluster.commitSurely("c", "gamma").stateIndex()).isEqualTo(3);
-            List.copyOf(cluster.members()).stream().filter(member -> member != alone).forEach(cluster::forget);
-            RaftMember joined = cluster.joiner("n9");
+            assertThat(cluster.commitWithRetry("c", "gamma").stateIndex()).isEqualTo(3);
+            List.copyOf(cluster.members()).stream().filter(member -> member != recovered).forEach(cluster::remove);
+            RaftMember joined = cluster.startJoiner("n9");
             cluster.admit(joined);
-            cluster.awaitEqual();
+            cluster.awaitConvergence();
         }
     }
 
@@ -84,7 +85,7 @@ class ForcedRecoveryTest {
     }
 
     @Test
-    void aClusterWithALeaderIsLeftAlone() throws Exception {
+    void rejectsRecoveryWhileTheClusterHasALeader() throws Exception {
         try (TestCluster cluster = TestCluster.of(dir, 3)) {
             RaftMember stopped = cluster.followers().getFirst();
             RaftSettings settings = cluster.settingsOf(stopped);

@@ -18,25 +18,25 @@ class IsolatedLeaderTest {
     Path dir;
 
     @Test
-    void itsTermClosesAlthoughWritesGoOn() throws Exception {
+    void closesTheTermDespiteContinuousWrites() throws Exception {
         try (TestCluster cluster = new TestCluster(dir, settings -> settings.withCommitTimeout(TestCluster.TIMEOUT),
                 properties -> {}).grow(3)) {
             RaftMember leader = cluster.leader();
             LeaderTerm term = leader.openTerm().orElseThrow();
             assertThat(cluster.commit("before", "the cut")).isInstanceOf(CommitOutcome.Applied.class);
             cluster.network().isolate(leader.peerId());
-            List<CompletableFuture<CommitOutcome>> doomed = writeWhileOpen(term);
+            List<CompletableFuture<CommitOutcome>> uncommitted = writeWhileOpen(term);
 
-            assertThat(doomed)
+            assertThat(uncommitted)
                     .as("it was closed while there was room for more writes, so not for want of something to do")
                     .hasSizeLessThan(LeaderTerm.MAX_IN_FLIGHT);
             assertThat(leader.openTerm()).isEmpty();
             assertThat(cluster.leader()).isNotSameAs(leader);
-            assertThat(cluster.commitSurely("after", "the cut").results()).hasSize(1);
-            assertThat(outcomes(doomed)).noneMatch(CommitOutcome.Applied.class::isInstance);
+            assertThat(cluster.commitWithRetry("after", "the cut").results()).hasSize(1);
+            assertThat(outcomes(uncommitted)).noneMatch(CommitOutcome.Applied.class::isInstance);
 
             cluster.network().heal();
-            cluster.awaitEqual();
+            cluster.awaitConvergence();
             assertThat(leader.feed().current().node("after")).isPresent();
         }
     }
@@ -56,7 +56,7 @@ class IsolatedLeaderTest {
     private static List<CommitOutcome> outcomes(List<CompletableFuture<CommitOutcome>> futures) throws Exception {
         List<CommitOutcome> outcomes = new ArrayList<>();
         for (CompletableFuture<CommitOutcome> future : futures) {
-            outcomes.add(TestCluster.outcome(future));
+            outcomes.add(TestCluster.awaitOutcome(future));
         }
         return outcomes;
     }

@@ -20,24 +20,24 @@ class LargeEntryTest {
     Path dir;
 
     @Test
-    void whatIsTooLargeIsRefusedAndTheTermGoesOn() throws Exception {
+    void rejectsAnOversizedBatchWithoutClosingTheTerm() throws Exception {
         try (TestCluster cluster = TestCluster.of(dir, 3)) {
             LeaderTerm term = cluster.leader().openTerm().orElseThrow();
             Transaction large = transaction(LeaderTerm.MAX_TRANSACTION_BYTES - 100);
 
             Batch tooLargeTransaction = batch(term, transaction(LeaderTerm.MAX_TRANSACTION_BYTES + 1), 1);
-            assertThat(TestCluster.outcome(term.submit(tooLargeTransaction))).isInstanceOf(CommitOutcome.Dropped.class);
+            assertThat(TestCluster.awaitOutcome(term.submit(tooLargeTransaction))).isInstanceOf(CommitOutcome.Dropped.class);
             Batch tooLargeBatch = batch(term, large, 4);
-            assertThat(TestCluster.outcome(term.submit(tooLargeBatch))).isInstanceOf(CommitOutcome.Dropped.class);
+            assertThat(TestCluster.awaitOutcome(term.submit(tooLargeBatch))).isInstanceOf(CommitOutcome.Dropped.class);
             assertThat(term.isOpen()).isTrue();
 
-            int rest = LeaderTerm.MAX_BATCH_BYTES - batch(term, large, 3).getSerializedSize() - 200;
-            Batch justSmallEnough = batch(term, large, 3).toBuilder().addTransactions(transaction(rest)).build();
+            int remaining = LeaderTerm.MAX_BATCH_BYTES - batch(term, large, 3).getSerializedSize() - 200;
+            Batch justSmallEnough = batch(term, large, 3).toBuilder().addTransactions(transaction(remaining)).build();
             assertThat(justSmallEnough.getSerializedSize()).isBetween(LeaderTerm.MAX_BATCH_BYTES - 300,
                     LeaderTerm.MAX_BATCH_BYTES);
-            assertThat(TestCluster.outcome(term.submit(justSmallEnough))).isInstanceOf(CommitOutcome.Applied.class);
+            assertThat(TestCluster.awaitOutcome(term.submit(justSmallEnough))).isInstanceOf(CommitOutcome.Applied.class);
             assertThat(term.isOpen()).isTrue();
-            cluster.awaitEqual();
+            cluster.awaitConvergence();
         }
     }
 

@@ -19,38 +19,38 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("long-2")
 class LargeSnapshotTest {
 
-    private static final SnapshotPolicy SMALL = new SnapshotPolicy(10, 1 << 20, Duration.ofHours(1), 1, 2);
+    private static final SnapshotPolicy FREQUENT_SNAPSHOTS = new SnapshotPolicy(10, 1 << 20, Duration.ofHours(1), 1, 2);
     private static final int RECORDS = 10;
     private static final int RECORD_BYTES = 500_000;
     /** Transferring the whole snapshot takes five seconds at this rate. */
     private static final long BYTES_PER_SECOND = 1_000_000;
-    private static final Duration ATTEMPTS = Duration.ofSeconds(3);
+    private static final Duration RETRY_PERIOD = Duration.ofSeconds(3);
 
     @TempDir
     Path dir;
 
     @Test
-    void aMajorityThatNeedsALargeSnapshotFirstIsBackWhenItHasArrived() throws Exception {
+    void regainsQuorumAfterASlowSnapshotTransfer() throws Exception {
         try (TestCluster cluster =
-                new TestCluster(dir, settings -> settings.withSnapshots(SMALL).withCommitTimeout(TestCluster.TIMEOUT),
+                new TestCluster(dir, settings -> settings.withSnapshots(FREQUENT_SNAPSHOTS).withCommitTimeout(TestCluster.TIMEOUT),
                         properties -> {}).grow(3)) {
             RaftMember lagging = cluster.followers().getFirst();
             cluster.stop(lagging);
             for (int i = 0; i < 3 * RECORDS; i++) {
-                cluster.commitSurely("n" + i % RECORDS, String.valueOf(i % 10).repeat(RECORD_BYTES));
+                cluster.commitWithRetry("n" + i % RECORDS, String.valueOf(i % 10).repeat(RECORD_BYTES));
             }
             RaftMember leader = cluster.leader();
-            Path group = leader.identity().groupDir(cluster.settingsOf(leader));
+            Path groupDir = leader.identity().groupDir(cluster.settingsOf(leader));
             TestCluster.awaitTrue("the log is purged",
-                    () -> BoundedLogTest.firstIndex(group) > RECORDS);
+                    () -> BoundedLogTest.firstIndex(groupDir) > RECORDS);
             cluster.stop(
                     cluster.followersOf(leader).stream().filter(other -> other != lagging).findFirst().orElseThrow());
 
-            cluster.network().slowDown(BYTES_PER_SECOND);
-            RaftMember again = cluster.restart(lagging);
-            cluster.commitSurely("after", "the snapshot");
+            cluster.network().throttleSnapshots(BYTES_PER_SECOND);
+            RaftMember restarted = cluster.restart(lagging);
+            cluster.commitWithRetry("after", "the snapshot");
 
-            assertThat(again.feed().awaitIndex(cluster.leader().feed().current().index(), TestCluster.TIMEOUT)
+            assertThat(restarted.feed().awaitIndex(cluster.leader().feed().current().index(), TestCluster.TIMEOUT)
                     .recordCount())
                     .isEqualTo(RECORDS + 1);
         }
@@ -58,22 +58,22 @@ class LargeSnapshotTest {
 
     /** The leader starts sending the snapshot while the member is down, and must not wait long for responses. */
     @Test
-    void aMemberThatWasAwayGetsItsSnapshotAsSoonAsItIsBack() throws Exception {
+    void anOfflineMemberGetsItsSnapshotAsSoonAsItReturns() throws Exception {
         try (TestCluster cluster =
-                new TestCluster(dir, settings -> settings.withSnapshots(SMALL), properties -> {}).grow(3)) {
-            RaftMember away = cluster.followers().getFirst();
-            cluster.stop(away);
+                new TestCluster(dir, settings -> settings.withSnapshots(FREQUENT_SNAPSHOTS), properties -> {}).grow(3)) {
+            RaftMember offline = cluster.followers().getFirst();
+            cluster.stop(offline);
             for (int i = 0; i < 3 * RECORDS; i++) {
-                cluster.commitSurely("n" + i % RECORDS, String.valueOf(i % 10).repeat(RECORD_BYTES));
+                cluster.commitWithRetry("n" + i % RECORDS, String.valueOf(i % 10).repeat(RECORD_BYTES));
             }
-            long purged = System.nanoTime();
+            long purgedNanos = System.nanoTime();
             TestCluster.awaitTrue("several attempts at the snapshot", () -> {
-                cluster.commitSurely("small", "changed");
-                return System.nanoTime() - purged > ATTEMPTS.toNanos();
+                cluster.commitWithRetry("small", "changed");
+                return System.nanoTime() - purgedNanos > RETRY_PERIOD.toNanos();
             });
 
-            RaftMember again = cluster.restart(away);
-            assertThat(again.feed().awaitIndex(cluster.leader().feed().current().index(), TestCluster.TIMEOUT)
+            RaftMember restarted = cluster.restart(offline);
+            assertThat(restarted.feed().awaitIndex(cluster.leader().feed().current().index(), TestCluster.TIMEOUT)
                     .recordCount())
                     .isEqualTo(RECORDS + 1);
         }

@@ -23,21 +23,21 @@ final class LateMessage {
     static <Q, A> CompletableFuture<A> deliver(String address, Q message,
             BiFunction<RaftServerProtocolServiceStub, StreamObserver<A>, StreamObserver<Q>> stream) {
         ManagedChannel channel = ManagedChannelBuilder.forTarget(address).usePlaintext().build();
-        CompletableFuture<A> answer = new CompletableFuture<>();
-        stream.apply(RaftServerProtocolServiceGrpc.newStub(channel), new First<>(answer)).onNext(message);
-        return answer.orTimeout(TestCluster.TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+        CompletableFuture<A> response = new CompletableFuture<>();
+        stream.apply(RaftServerProtocolServiceGrpc.newStub(channel), new FirstResponse<>(response)).onNext(message);
+        return response.orTimeout(TestCluster.TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
                 .whenComplete((_, _) -> channel.shutdownNow());
     }
 
-    private record First<A>(CompletableFuture<A> answer) implements StreamObserver<A> {
+    private record FirstResponse<A>(CompletableFuture<A> response) implements StreamObserver<A> {
         @Override
         public void onNext(A reply) {
-            answer.complete(reply);
+            response.complete(reply);
         }
 
         @Override
         public void onError(Throwable failure) {
-            answer.completeExceptionally(failure);
+            response.completeExceptionally(failure);
         }
 
         @Override

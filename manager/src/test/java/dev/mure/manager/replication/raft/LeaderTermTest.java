@@ -24,22 +24,22 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(120)
 class LeaderTermTest {
 
-    private static final Duration LONG = Duration.ofSeconds(20);
-    private static final Duration SHORT = Duration.ofMillis(50);
+    private static final Duration LONG_TIMEOUT = Duration.ofSeconds(20);
+    private static final Duration SHORT_TIMEOUT = Duration.ofMillis(50);
 
-    private final ScheduledExecutorService deadlines = Executors.newSingleThreadScheduledExecutor();
+    private final ScheduledExecutorService scheduler = Executors.newSingleThreadScheduledExecutor();
     private final EntryCodec codec = TestKeys.codec();
     private final List<Proposal> raftLog = new CopyOnWriteArrayList<>();
-    private final AtomicInteger closed = new AtomicInteger();
+    private final AtomicInteger closeCount = new AtomicInteger();
 
     @AfterEach
     void stop() {
-        deadlines.shutdownNow();
+        scheduler.shutdownNow();
     }
 
     @Test
-    void theOrderOfSubmissionIsTheOrderOfTheLog() throws Exception {
-        LeaderTerm term = term(LONG, this::silent);
+    void appendsInSubmissionOrder() throws Exception {
+        LeaderTerm term = term(LONG_TIMEOUT, this::appendWithoutReply);
         List<CompletableFuture<CommitOutcome>> futures = new ArrayList<>();
         for (int i = 0; i < 50; i++) {
             futures.add(term.submit(batch(i)));
@@ -48,123 +48,123 @@ class LeaderTermTest {
         for (int i = 0; i < 50; i++) {
             assertThat(codec.decode(raftLog.get(i).getContent())).isEqualTo(batch(i));
             raftLog.get(i).onApplied(List.of(), i);
-            assertThat(TestCluster.outcome(futures.get(i))).isEqualTo(new CommitOutcome.Applied(List.of(), i));
+            assertThat(TestCluster.awaitOutcome(futures.get(i))).isEqualTo(new CommitOutcome.Applied(List.of(), i));
         }
         assertThat(term.isOpen()).isTrue();
         term.close("end of test");
     }
 
     @Test
-    void whoSubmitsWaitsForAPlace() throws Exception {
-        LeaderTerm term = term(LONG, this::silent);
+    void submitBlocksAtTheInFlightLimit() throws Exception {
+        LeaderTerm term = term(LONG_TIMEOUT, this::appendWithoutReply);
         for (int i = 0; i < LeaderTerm.MAX_IN_FLIGHT; i++) {
             assertThat(term.submit(batch(i))).isNotDone();
         }
         assertThat(term.inFlight()).isEqualTo(LeaderTerm.MAX_IN_FLIGHT);
-        CompletableFuture<CommitOutcome> waiting = submitElsewhere(term, batch(64));
+        CompletableFuture<CommitOutcome> waiting = submitAsync(term, batch(64));
         TestCluster.awaitTrue("all are in the log", () -> raftLog.size() == LeaderTerm.MAX_IN_FLIGHT);
         assertThat(waiting).isNotDone();
         raftLog.getFirst().onApplied(List.of(), 1);
         TestCluster.awaitTrue("the place is taken", () -> raftLog.size() == LeaderTerm.MAX_IN_FLIGHT + 1);
         assertThat(term.isOpen()).isTrue();
         term.close("end of test");
-        assertThat(TestCluster.outcome(waiting)).isInstanceOf(CommitOutcome.Unknown.class);
+        assertThat(TestCluster.awaitOutcome(waiting)).isInstanceOf(CommitOutcome.Unknown.class);
     }
 
     @Test
-    void whoWaitsForAPlaceIsRefusedWhenTheTermEnds() throws Exception {
-        LeaderTerm term = term(LONG, this::silent);
+    void aBlockedSubmitIsDroppedWhenTheTermCloses() throws Exception {
+        LeaderTerm term = term(LONG_TIMEOUT, this::appendWithoutReply);
         for (int i = 0; i < LeaderTerm.MAX_IN_FLIGHT; i++) {
             assertThat(term.submit(batch(i))).isNotDone();
         }
-        CompletableFuture<CommitOutcome> waiting = submitElsewhere(term, batch(64));
+        CompletableFuture<CommitOutcome> waiting = submitAsync(term, batch(64));
         term.close("the test says so");
-        assertThat(TestCluster.outcome(waiting)).isInstanceOf(CommitOutcome.Dropped.class);
+        assertThat(TestCluster.awaitOutcome(waiting)).isInstanceOf(CommitOutcome.Dropped.class);
         assertThat(term.inFlight()).isZero();
     }
 
     @Test
-    void closingRefusesWhatWaitsAndLeavesTheRestUnknown() throws Exception {
+    void closingDropsQueuedBatchesAndLeavesAppendedOnesUnknown() throws Exception {
         CountDownLatch stalled = new CountDownLatch(1);
-        CountDownLatch goOn = new CountDownLatch(1);
-        LeaderTerm term = term(LONG, proposal -> {
+        CountDownLatch release = new CountDownLatch(1);
+        LeaderTerm term = term(LONG_TIMEOUT, proposal -> {
             stalled.countDown();
-            await(goOn);
-            return silent(proposal);
+            await(release);
+            return appendWithoutReply(proposal);
         });
         CompletableFuture<CommitOutcome> handedOver = term.submit(batch(0));
         stalled.await();
         CompletableFuture<CommitOutcome> queued = term.submit(batch(1));
         term.close("the test says so");
-        assertThat(TestCluster.outcome(handedOver)).isInstanceOf(CommitOutcome.Unknown.class);
-        assertThat(TestCluster.outcome(queued)).isInstanceOf(CommitOutcome.Dropped.class);
-        goOn.countDown();
-        assertThat(TestCluster.outcome(term.submit(batch(2)))).isInstanceOf(CommitOutcome.Dropped.class);
+        assertThat(TestCluster.awaitOutcome(handedOver)).isInstanceOf(CommitOutcome.Unknown.class);
+        assertThat(TestCluster.awaitOutcome(queued)).isInstanceOf(CommitOutcome.Dropped.class);
+        release.countDown();
+        assertThat(TestCluster.awaitOutcome(term.submit(batch(2)))).isInstanceOf(CommitOutcome.Dropped.class);
         term.close("again");
-        assertThat(closed).hasValue(1);
+        assertThat(closeCount).hasValue(1);
         assertThat(raftLog).as("nothing more reached the log").hasSizeLessThanOrEqualTo(1);
     }
 
     @Test
-    void whatGetsNoAnswerInTimeEndsTheTerm() throws Exception {
-        LeaderTerm term = term(SHORT, this::silent);
+    void aCommitTimeoutClosesTheTerm() throws Exception {
+        LeaderTerm term = term(SHORT_TIMEOUT, this::appendWithoutReply);
         CompletableFuture<CommitOutcome> first = term.submit(batch(0));
-        assertThat(TestCluster.outcome(first)).isInstanceOf(CommitOutcome.Unknown.class);
+        assertThat(TestCluster.awaitOutcome(first)).isInstanceOf(CommitOutcome.Unknown.class);
         assertThat(term.isOpen()).isFalse();
-        TestCluster.awaitTrue("the one who opened it knows", () -> closed.get() == 1);
+        TestCluster.awaitTrue("the one who opened it knows", () -> closeCount.get() == 1);
     }
 
     @Test
-    void aStalledDiskHoldsUpNobodyForEver() throws Exception {
-        CountDownLatch goOn = new CountDownLatch(1);
-        LeaderTerm term = term(SHORT, proposal -> {
-            await(goOn);
-            return silent(proposal);
+    void aStalledDiskDoesNotBlockCallersIndefinitely() throws Exception {
+        CountDownLatch release = new CountDownLatch(1);
+        LeaderTerm term = term(SHORT_TIMEOUT, proposal -> {
+            await(release);
+            return appendWithoutReply(proposal);
         });
         CompletableFuture<CommitOutcome> stuck = term.submit(batch(0));
         CompletableFuture<CommitOutcome> behind = term.submit(batch(1));
-        assertThat(TestCluster.outcome(stuck)).isInstanceOf(CommitOutcome.Unknown.class);
-        assertThat(TestCluster.outcome(behind)).isInstanceOf(CommitOutcome.Dropped.class);
-        goOn.countDown();
+        assertThat(TestCluster.awaitOutcome(stuck)).isInstanceOf(CommitOutcome.Unknown.class);
+        assertThat(TestCluster.awaitOutcome(behind)).isInstanceOf(CommitOutcome.Dropped.class);
+        release.countDown();
     }
 
     @Test
-    void whateverTheLogAnswersButSuccessEndsTheTerm() throws Exception {
+    void anyLogFailureClosesTheTerm() throws Exception {
         List<Function<Proposal, CompletableFuture<RaftClientReply>>> logs = List.of(
                 proposal -> CompletableFuture.failedFuture(new IOException("on purpose")),
                 proposal -> {
                     throw new IllegalStateException("on purpose");
                 });
         for (Function<Proposal, CompletableFuture<RaftClientReply>> log : logs) {
-            LeaderTerm term = term(LONG, log);
-            CommitOutcome outcome = TestCluster.outcome(term.submit(batch(0)));
+            LeaderTerm term = term(LONG_TIMEOUT, log);
+            CommitOutcome outcome = TestCluster.awaitOutcome(term.submit(batch(0)));
             assertThat(((CommitOutcome.Unknown) outcome).cause()).hasMessage("on purpose");
             assertThat(term.isOpen()).isFalse();
         }
     }
 
     @Test
-    void aBatchOfAnotherTermIsAMistake() {
-        LeaderTerm term = term(LONG, this::silent);
+    void throwsForABatchOfAnotherTerm() {
+        LeaderTerm term = term(LONG_TIMEOUT, this::appendWithoutReply);
         assertThatThrownBy(() -> term.submit(TestCluster.put(8, "n", "x")))
                 .isInstanceOf(IllegalArgumentException.class);
         term.close("end of test");
     }
 
     private LeaderTerm term(Duration commitTimeout, Function<Proposal, CompletableFuture<RaftClientReply>> log) {
-        return new LeaderTerm(7, commitTimeout, codec, log, deadlines, closed::incrementAndGet);
+        return new LeaderTerm(7, commitTimeout, codec, log, scheduler, closeCount::incrementAndGet);
     }
 
     private static Batch batch(int i) {
         return TestCluster.put(7, "n" + i, "name");
     }
 
-    private CompletableFuture<RaftClientReply> silent(Proposal proposal) {
+    private CompletableFuture<RaftClientReply> appendWithoutReply(Proposal proposal) {
         raftLog.add(proposal);
         return new CompletableFuture<>();
     }
 
-    private static CompletableFuture<CommitOutcome> submitElsewhere(LeaderTerm term, Batch batch) {
+    private static CompletableFuture<CommitOutcome> submitAsync(LeaderTerm term, Batch batch) {
         CompletableFuture<CommitOutcome> outcome = new CompletableFuture<>();
         Thread.ofVirtual().start(() -> {
             try {

@@ -63,7 +63,7 @@ class LeadershipOrderTest {
             for (int i = 0; i < 5; i++) {
                 RaftMember leader = cluster.leader();
                 leader.transferLeadership(TestCluster.TIMEOUT);
-                cluster.commitSurely("n" + i, "after a change");
+                cluster.commitWithRetry("n" + i, "after a change");
             }
         }
         Set<Long> terms = new HashSet<>();
@@ -93,21 +93,21 @@ class LeadershipOrderTest {
             LeaderTerm second = member.openTerm().orElseThrow();
             assertThat(second.number()).isGreaterThan(first.number());
             assertThat(first.isOpen()).isFalse();
-            assertThat(TestCluster.outcome(first.submit(TestCluster.put(first, "a", "old"))))
+            assertThat(TestCluster.awaitOutcome(first.submit(TestCluster.put(first, "a", "old"))))
                     .isInstanceOf(CommitOutcome.Dropped.class);
-            assertThat(TestCluster.outcome(second.submit(TestCluster.put(second, "a", "new"))))
+            assertThat(TestCluster.awaitOutcome(second.submit(TestCluster.put(second, "a", "new"))))
                     .isInstanceOf(CommitOutcome.Applied.class);
         }
     }
 
     @Test
-    void aListenerThatFailsEndsTheTerm() throws Exception {
+    void aListenerThatThrowsClosesTheTerm() throws Exception {
         try (TestCluster cluster = TestCluster.of(dir, 1)) {
             RaftMember member = cluster.leader();
             LeaderTerm first = member.openTerm().orElseThrow();
             member.addLeadershipListener(new FailingOnce());
             TestCluster.awaitTrue("the term is closed", () -> !first.isOpen());
-            assertThat(cluster.commitSurely("a", "in the next term").stateIndex()).isEqualTo(1);
+            assertThat(cluster.commitWithRetry("a", "in the next term").stateIndex()).isEqualTo(1);
         }
     }
 
@@ -127,7 +127,7 @@ class LeadershipOrderTest {
     }
 
     @Test
-    void leadershipIsHandedOver() throws Exception {
+    void transfersLeadership() throws Exception {
         try (TestCluster cluster = TestCluster.of(dir, 3)) {
             RaftMember leader = cluster.leader();
             assertThat(leader.transferLeadership(Duration.ofSeconds(5))).isTrue();
@@ -138,7 +138,7 @@ class LeadershipOrderTest {
     }
 
     @Test
-    void leadershipGoesToTheOneThatIsUpToDate() throws Exception {
+    void transfersLeadershipToTheUpToDateFollower() throws Exception {
         try (TestCluster cluster = TestCluster.of(dir, 3)) {
             RaftMember leader = cluster.leader();
             RaftMember dead = cluster.followers().getFirst();

@@ -21,7 +21,7 @@ class LinearizableReadTest {
     Path dir;
 
     @Test
-    void aReadSeesWhatWasCommittedBefore() throws Exception {
+    void aReadSeesAllEarlierCommits() throws Exception {
         try (TestCluster cluster = TestCluster.of(dir, 3)) {
             ReadBarrier barrier = cluster.leader().readBarrier(probe(cluster, cluster.leader()));
             for (int i = 0; i < 20; i++) {
@@ -37,25 +37,25 @@ class LinearizableReadTest {
     }
 
     @Test
-    void aLeaderThatWasCutOffAnswersNoRead() throws Exception {
+    void aPartitionedLeaderRejectsReads() throws Exception {
         try (TestCluster cluster = TestCluster.of(dir, 3)) {
-            RaftMember old = cluster.leader();
-            ReadBarrier barrier = old.readBarrier(probe(cluster, old));
+            RaftMember oldLeader = cluster.leader();
+            ReadBarrier barrier = oldLeader.readBarrier(probe(cluster, oldLeader));
             cluster.commit("node", "old");
             barrier.readIndex(TestCluster.TIMEOUT);
 
-            cluster.network().isolate(old.peerId());
+            cluster.network().isolate(oldLeader.peerId());
             // The old leader's term may still be open at this point.
             assertThatThrownBy(() -> barrier.readIndex(TestCluster.TIMEOUT)).isInstanceOf(NotLeaderException.class);
             TestCluster.awaitTrue("the others have a leader",
-                    () -> cluster.followersOf(old).stream().anyMatch(member -> member.openTerm().isPresent()));
-            cluster.commitSurely("node", "new");
+                    () -> cluster.followersOf(oldLeader).stream().anyMatch(member -> member.openTerm().isPresent()));
+            cluster.commitWithRetry("node", "new");
             assertThatThrownBy(() -> barrier.readIndex(TestCluster.TIMEOUT)).isInstanceOf(NotLeaderException.class);
         }
     }
 
     @Test
-    void aFollowerAnswersNoRead() throws Exception {
+    void aFollowerRejectsReads() throws Exception {
         try (TestCluster cluster = TestCluster.of(dir, 2)) {
             RaftMember follower = cluster.followers().getFirst();
             ReadBarrier barrier = follower.readBarrier(probe(cluster, follower));
@@ -66,7 +66,7 @@ class LinearizableReadTest {
     /** Returns a probe that behaves like the gRPC one: a partitioned peer does not respond. */
     private static TermProbe probe(TestCluster cluster, RaftMember from) {
         return (peerId, timeout) -> {
-            if (!cluster.network().connected(from.peerId(), peerId)) {
+            if (!cluster.network().isConnected(from.peerId(), peerId)) {
                 throw new IOException("cut by the test");
             }
             return cluster.members().stream()

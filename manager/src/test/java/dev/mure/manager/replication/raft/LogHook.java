@@ -36,13 +36,13 @@ final class LogHook implements AutoCloseable {
             }
         };
         appender.start();
-        LogHook moment = new LogHook(Loggers.named(logger), appender);
-        synchronized (moment.logger) {
-            moment.logger.addAppender(appender);
-            moment.logger.setAdditive(false);
-            moment.logger.setLevel(Level.INFO);
+        LogHook hook = new LogHook(Loggers.named(logger), appender);
+        synchronized (hook.logger) {
+            hook.logger.addAppender(appender);
+            hook.logger.setAdditive(false);
+            hook.logger.setLevel(Level.INFO);
         }
-        return moment;
+        return hook;
     }
 
     @Override

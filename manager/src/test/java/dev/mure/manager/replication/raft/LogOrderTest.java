@@ -18,7 +18,7 @@ class LogOrderTest {
     Path dir;
 
     @Test
-    void underLoadTheOrderOfSubmissionIsTheOrderOfTheLogOnEveryMember() throws Exception {
+    void everyMemberAppliesInSubmissionOrderUnderLoad() throws Exception {
         int count = 2_000;
         // The order is guaranteed only within a term, and on a busy host this many concurrent proposals can keep
         // followers from responding for a second.
@@ -32,11 +32,11 @@ class LogOrderTest {
                 outcomes.add(term.submit(TestCluster.put(term, "node", "value " + i)));
             }
             for (int i = 1; i <= count; i++) {
-                CommitOutcome outcome = TestCluster.outcome(outcomes.get(i - 1));
+                CommitOutcome outcome = TestCluster.awaitOutcome(outcomes.get(i - 1));
                 assertThat(outcome).isInstanceOf(CommitOutcome.Applied.class);
                 assertThat(((CommitOutcome.Applied) outcome).stateIndex()).isEqualTo(i);
             }
-            cluster.awaitEqual();
+            cluster.awaitConvergence();
             assertThat(cluster.leader().feed().current().node("node").orElseThrow().getName())
                     .isEqualTo("value " + count);
         }

@@ -28,14 +28,14 @@ class LongPauseTest {
     Path dir;
 
     @Test
-    void aPauseOfADayIsTolerated() {
+    void toleratesAPauseOfADay() {
         RaftSettings settings = TestCluster.settings(dir, 1);
         assertThat(RaftServerConfigKeys.closeThreshold(RatisProperties.of(settings)))
                 .isGreaterThanOrEqualTo(TimeDuration.valueOf(1, TimeUnit.DAYS));
     }
 
     @Test
-    void theProcessEndsWhenRatisHasClosedItsServer() throws Exception {
+    void theProcessExitsWhenRatisClosesItsServer() throws Exception {
         try (MemberProcess member = MemberProcess.start("", dir, Duration.ofMillis(200))) {
             assertThat(member.commit(10)).isTrue();
             pause(member, Duration.ofSeconds(1));
@@ -45,12 +45,12 @@ class LongPauseTest {
 
     @Test
     @Tag("long-2")
-    void aPauseOfMoreThanAMinuteIsSurvived() throws Exception {
+    void survivesAPauseOfMoreThanAMinute() throws Exception {
         try (MemberProcess member = MemberProcess.start("", dir, Duration.ZERO)) {
             assertThat(member.commit(10)).isTrue();
             pause(member, Duration.ofSeconds(65));
             assertThat(member.commit(10)).isTrue();
-            assertThat(member.alive()).isTrue();
+            assertThat(member.isAlive()).isTrue();
         }
     }
 

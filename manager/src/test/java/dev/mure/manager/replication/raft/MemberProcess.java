@@ -47,7 +47,7 @@ final class MemberProcess implements AutoCloseable {
                 Long.toString(closeThreshold.toMillis())));
         Process process = new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.DISCARD).start();
         MemberProcess member = new MemberProcess(process);
-        member.await(LEADING);
+        member.awaitLine(LEADING);
         return member;
     }
 
@@ -58,7 +58,7 @@ final class MemberProcess implements AutoCloseable {
         try {
             process.getOutputStream().write((bytes + "\n").getBytes(StandardCharsets.UTF_8));
             process.getOutputStream().flush();
-            return await(COMMITTED);
+            return awaitLine(COMMITTED);
         } catch (IOException e) {
             return false;
         }
@@ -78,13 +78,13 @@ final class MemberProcess implements AutoCloseable {
         return process.exitValue();
     }
 
-    boolean alive() {
+    boolean isAlive() {
         return process.isAlive();
     }
 
-    private boolean await(String wanted) throws IOException {
+    private boolean awaitLine(String expected) throws IOException {
         for (String line = out.readLine(); line != null; line = out.readLine()) {
-            if (line.equals(wanted)) {
+            if (line.equals(expected)) {
                 return true;
             }
         }

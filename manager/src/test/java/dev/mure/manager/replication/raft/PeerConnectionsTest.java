@@ -16,28 +16,28 @@ import org.junit.jupiter.api.io.TempDir;
 class PeerConnectionsTest {
 
     /** More attempts than gRPC would make in the same time with its own backoff, which grows to two minutes. */
-    private static final int TRIES = 30;
+    private static final int ATTEMPTS = 30;
 
     @TempDir
     Path dir;
 
     @Test
-    void aMemberThatIsAwayIsTriedAgainAndAgainSoThatItVotesAsSoonAsItIsBack() throws Exception {
+    void reconnectsWithoutBackoffSoThatAReturningMemberVotesPromptly() throws Exception {
         try (TestCluster cluster = TestCluster.of(dir, 3)) {
-            List<RaftMember> away = cluster.followers();
-            int port = cluster.settingsOf(away.getFirst()).port();
-            away.forEach(cluster::stop);
+            List<RaftMember> offline = cluster.followers();
+            int port = cluster.settingsOf(offline.getFirst()).port();
+            offline.forEach(cluster::stop);
 
-            int tries = 0;
-            try (ServerSocket inItsPlace = new ServerSocket(port, 50, InetAddress.getLoopbackAddress())) {
-                inItsPlace.setSoTimeout((int) TestCluster.TIMEOUT.toMillis());
-                long end = System.nanoTime() + TestCluster.TIMEOUT.toNanos();
-                while (tries < TRIES && System.nanoTime() < end) {
-                    inItsPlace.accept().close();
-                    tries++;
+            int attempts = 0;
+            try (ServerSocket standIn = new ServerSocket(port, 50, InetAddress.getLoopbackAddress())) {
+                standIn.setSoTimeout((int) TestCluster.TIMEOUT.toMillis());
+                long deadline = System.nanoTime() + TestCluster.TIMEOUT.toNanos();
+                while (attempts < ATTEMPTS && System.nanoTime() < deadline) {
+                    standIn.accept().close();
+                    attempts++;
                 }
             }
-            assertThat(tries).isEqualTo(TRIES);
+            assertThat(attempts).isEqualTo(ATTEMPTS);
         }
     }
 }

@@ -35,12 +35,12 @@ import org.jspecify.annotations.Nullable;
 public final class PeerNetwork implements GrpcServices.Customizer {
 
     private final Set<String> isolated = ConcurrentHashMap.newKeySet();
-    private final Map<String, Integer> breaking = new ConcurrentHashMap<>();
-    private final AtomicInteger entries = new AtomicInteger();
+    private final Map<String, Integer> breakIntervals = new ConcurrentHashMap<>();
+    private final AtomicInteger appendCount = new AtomicInteger();
     private final Map<String, CountDownLatch> held = new ConcurrentHashMap<>();
-    private final Map<Way, AppendEntriesRequestProto> first = new ConcurrentHashMap<>();
+    private final Map<Link, AppendEntriesRequestProto> firstAppends = new ConcurrentHashMap<>();
     private volatile long bytesPerSecond = Long.MAX_VALUE;
-    private volatile Runnable beforeSnapshotEnds = () -> {};
+    private volatile Runnable beforeLastSnapshotChunk = () -> {};
     private volatile Consumer<AppendEntriesRequestProto> beforeAppend = append -> {};
 
     /** Blocks all messages to and from the member. */
@@ -54,11 +54,11 @@ public final class PeerNetwork implements GrpcServices.Customizer {
 
     /** Breaks the member's append stream on every n-th message that carries entries. */
     public void breakEvery(int messages, String peerId) {
-        breaking.put(peerId, messages);
+        breakIntervals.put(peerId, messages);
     }
 
-    public void breakNoMore() {
-        breaking.clear();
+    public void stopBreaking() {
+        breakIntervals.clear();
     }
 
     /** Holds back entries for the member until {@link #release} is called. */
@@ -72,13 +72,13 @@ public final class PeerNetwork implements GrpcServices.Customizer {
     }
 
     /** Delays each snapshot chunk as a link of the given rate would. */
-    public void slowDown(long bytesPerSecond) {
+    public void throttleSnapshots(long bytesPerSecond) {
         this.bytesPerSecond = bytesPerSecond;
     }
 
     /** Sets an action to run before the last chunk of a snapshot is delivered. */
-    public void beforeSnapshotEnds(Runnable action) {
-        beforeSnapshotEnds = action;
+    public void beforeLastSnapshotChunk(Runnable action) {
+        beforeLastSnapshotChunk = action;
     }
 
     /** Sets an action to run before a heartbeat or entries are delivered. */
@@ -87,30 +87,30 @@ public final class PeerNetwork implements GrpcServices.Customizer {
     }
 
     /** Returns the first append request from the leader to the follower, which must exist. */
-    public AppendEntriesRequestProto firstWord(String leader, String follower) {
-        return Objects.requireNonNull(first.get(new Way(leader, follower)));
+    public AppendEntriesRequestProto firstAppend(String leader, String follower) {
+        return Objects.requireNonNull(firstAppends.get(new Link(leader, follower)));
     }
 
-    public boolean connected(String from, String to) {
+    public boolean isConnected(String from, String to) {
         return !isolated.contains(from) && !isolated.contains(to);
     }
 
-    public void left(String peerId) {
+    public void disconnect(String peerId) {
         isolated.add(peerId);
     }
 
-    public void joined(String peerId) {
+    public void reconnect(String peerId) {
         isolated.remove(peerId);
     }
 
     @Override
     public NettyServerBuilder customize(NettyServerBuilder builder, EnumSet<GrpcServices.Type> types) {
-        return new PeerOnlyFilter(certificate -> false).customize(builder, types).intercept(new Cut());
+        return new PeerOnlyFilter(certificate -> false).customize(builder, types).intercept(new FaultInterceptor());
     }
 
-    private record Way(String from, String to) {}
+    private record Link(String from, String to) {}
 
-    private final class Cut implements ServerInterceptor {
+    private final class FaultInterceptor implements ServerInterceptor {
         @Override
         public <Q, A> ServerCall.Listener<Q> interceptCall(ServerCall<Q, A> call, Metadata headers,
                 ServerCallHandler<Q, A> next) {
@@ -119,7 +119,7 @@ public final class PeerNetwork implements GrpcServices.Customizer {
 
                 @Override
                 public void onMessage(Q message) {
-                    if (!closed && passes(message)) {
+                    if (!closed && admit(message)) {
                         super.onMessage(message);
                     } else if (!closed) {
                         closed = true;
@@ -137,47 +137,47 @@ public final class PeerNetwork implements GrpcServices.Customizer {
         }
     }
 
-    private boolean passes(Object message) {
+    private boolean admit(Object message) {
         RaftRpcRequestProto request = header(message);
         if (request == null) {
             return true;
         }
         if (message instanceof AppendEntriesRequestProto append) {
-            first.putIfAbsent(new Way(request.getRequestorId().toStringUtf8(), receiver(append)), append);
+            firstAppends.putIfAbsent(new Link(request.getRequestorId().toStringUtf8(), receiver(append)), append);
             beforeAppend.accept(append);
         }
         if (message instanceof AppendEntriesRequestProto append && append.getEntriesCount() > 0) {
-            if (breaks(append)) {
+            if (shouldBreak(append)) {
                 return false;
             }
-            arrive(append);
+            awaitRelease(append);
         }
         if (message instanceof InstallSnapshotRequestProto install) {
-            travel(install.getSerializedSize());
+            delayTransfer(install.getSerializedSize());
             if (install.getSnapshotChunk().getDone()) {
-                beforeSnapshotEnds.run();
+                beforeLastSnapshotChunk.run();
             }
         }
-        return connected(request.getRequestorId().toStringUtf8(), request.getReplyId().toStringUtf8());
+        return isConnected(request.getRequestorId().toStringUtf8(), request.getReplyId().toStringUtf8());
     }
 
-    private void travel(long bytes) {
-        long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(1) * bytes / bytesPerSecond;
-        for (long left = end - System.nanoTime(); left > 0; left = end - System.nanoTime()) {
-            LockSupport.parkNanos(left);
+    private void delayTransfer(long bytes) {
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(1) * bytes / bytesPerSecond;
+        for (long remaining = deadline - System.nanoTime(); remaining > 0; remaining = deadline - System.nanoTime()) {
+            LockSupport.parkNanos(remaining);
         }
     }
 
-    private boolean breaks(AppendEntriesRequestProto append) {
-        return Optional.ofNullable(breaking.get(receiver(append)))
-                .filter(every -> entries.incrementAndGet() % every == 0)
+    private boolean shouldBreak(AppendEntriesRequestProto append) {
+        return Optional.ofNullable(breakIntervals.get(receiver(append)))
+                .filter(interval -> appendCount.incrementAndGet() % interval == 0)
                 .isPresent();
     }
 
-    private void arrive(AppendEntriesRequestProto append) {
-        CountDownLatch release = held.get(receiver(append));
-        if (release != null) {
-            boolean _ = Uninterruptibles.awaitUninterruptibly(release, TestCluster.TIMEOUT);
+    private void awaitRelease(AppendEntriesRequestProto append) {
+        CountDownLatch latch = held.get(receiver(append));
+        if (latch != null) {
+            boolean _ = Uninterruptibles.awaitUninterruptibly(latch, TestCluster.TIMEOUT);
         }
     }
 

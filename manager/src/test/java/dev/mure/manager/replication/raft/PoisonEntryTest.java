@@ -39,25 +39,25 @@ import org.junit.jupiter.api.io.TempDir;
 class PoisonEntryTest {
 
     private final StateFeed feed = new StateFeed(System::nanoTime);
-    private final FatalErrorSignal fate = new FatalErrorSignal();
+    private final FatalErrorSignal fatalSignal = new FatalErrorSignal();
     private final EntryCodec codec = TestKeys.codec();
 
     @Test
-    void anEntryThatIsNoBatchIsPassedOver() {
-        ReplicatedState state = state(Applier::apply);
-        apply(state, 1, ByteString.copyFromUtf8("\u0001 this is no protobuf"));
-        apply(state, 2, ByteString.EMPTY);
-        apply(state, 3, codec.encode(TestCluster.put(1, "a", "alpha")));
+    void skipsAnEntryThatIsNotABatch() {
+        ReplicatedState stateMachine = stateMachine(Applier::apply);
+        apply(stateMachine, 1, ByteString.copyFromUtf8("\u0001 this is no protobuf"));
+        apply(stateMachine, 2, ByteString.EMPTY);
+        apply(stateMachine, 3, codec.encode(TestCluster.put(1, "a", "alpha")));
 
         assertThat(feed.current().node("a")).isPresent();
         assertThat(feed.logIndex()).isEqualTo(3);
-        assertThat(state.getLastAppliedTermIndex().getIndex()).isEqualTo(3);
-        assertThat(fate.reason()).isEmpty();
+        assertThat(stateMachine.getLastAppliedTermIndex().getIndex()).isEqualTo(3);
+        assertThat(fatalSignal.reason()).isEmpty();
     }
 
     @Test
-    void aBatchThatMakesTheRulesFailIsRejected() throws Exception {
-        ReplicatedState state = state((before, batch, term) -> {
+    void rejectsABatchWhoseApplyThrows() throws Exception {
+        ReplicatedState stateMachine = stateMachine((before, batch, term) -> {
             throw new IllegalStateException("a bug");
         });
         CompletableFuture<CommitOutcome> outcome = new CompletableFuture<>();
@@ -65,114 +65,114 @@ class PoisonEntryTest {
                 (done, result) -> outcome.complete(result));
         assertThat(proposal.tryHandOver()).isTrue();
         TransactionContext context = TransactionContext.newBuilder()
-                .setStateMachine(state)
+                .setStateMachine(stateMachine)
                 .setLogEntry(entry(1, proposal.getContent()))
                 .setServerRole(RaftPeerRole.LEADER)
                 .build();
-        state.applyTransaction(context.setStateMachineContext(proposal)).get(1, TimeUnit.SECONDS);
+        stateMachine.applyTransaction(context.setStateMachineContext(proposal)).get(1, TimeUnit.SECONDS);
 
         CommitOutcome.Applied applied = (CommitOutcome.Applied) outcome.get(1, TimeUnit.SECONDS);
         assertThat(applied.results()).singleElement().isInstanceOf(TransactionResult.Rejected.class);
         assertThat(feed.current().index()).isZero();
         assertThat(feed.logIndex()).isEqualTo(1);
-        assertThat(fate.reason()).isEmpty();
+        assertThat(fatalSignal.reason()).isEmpty();
     }
 
     @Test
     void aBatchOfAnotherTermIsRejected() {
-        ReplicatedState state = state(Applier::apply);
-        apply(state, 1, codec.encode(TestCluster.put(2, "a", "proposed in term 2, logged in 1")));
+        ReplicatedState stateMachine = stateMachine(Applier::apply);
+        apply(stateMachine, 1, codec.encode(TestCluster.put(2, "a", "proposed in term 2, logged in 1")));
         assertThat(feed.current().nodes()).isEmpty();
         assertThat(feed.logIndex()).isEqualTo(1);
     }
 
     @Test
-    void whatThisBuildDoesNotKnowIsNeverSkipped() throws Exception {
+    void neverSkipsAnUnsupportedEntry() throws Exception {
         List<ByteString> unknown = List.of(
                 codec.encode(Batch.newBuilder(TestCluster.put(1, "a", "alpha")).setFeatureLevel(99).build()),
                 ByteString.copyFrom(Envelope.newBuilder().setFormat(2).build().toByteArray()));
         for (ByteString content : unknown) {
-            FatalErrorSignal own = new FatalErrorSignal();
-            ReplicatedState state = state(Applier::apply, own);
-            assertThatThrownBy(() -> apply(state, 1, content)).isInstanceOf(UnsupportedEntryException.class);
-            assertThat(own.future().get(1, TimeUnit.SECONDS).kind()).isEqualTo(FatalReason.Kind.UNSUPPORTED);
+            FatalErrorSignal signal = new FatalErrorSignal();
+            ReplicatedState stateMachine = stateMachine(Applier::apply, signal);
+            assertThatThrownBy(() -> apply(stateMachine, 1, content)).isInstanceOf(UnsupportedEntryException.class);
+            assertThat(signal.future().get(1, TimeUnit.SECONDS).kind()).isEqualTo(FatalReason.Kind.UNSUPPORTED);
             assertThat(feed.logIndex()).isEqualTo(-1);
         }
     }
 
     @Test
-    void whatThisMemberAloneCantReadIsNeverSkipped() throws Exception {
+    void neverSkipsAnEntryThatOnlyThisMemberCannotRead() throws Exception {
         Envelope sealed = Envelope.parseFrom(codec.encode(TestCluster.put(1, "a", "alpha")).toByteArray());
         Map<Envelope, String> unreadable = Map.of(
                 sealed.toBuilder().setKeyId(7).build(), "is encrypted with data key 7, and this manager has only 1",
                 sealed.toBuilder().setPayload(com.google.protobuf.ByteString.copyFromUtf8("short")).build(),
                 "is damaged or was altered");
-        for (Map.Entry<Envelope, String> one : unreadable.entrySet()) {
-            FatalErrorSignal own = new FatalErrorSignal();
-            ReplicatedState state = state(Applier::apply, own);
-            ByteString content = ByteString.copyFrom(one.getKey().toByteArray());
-            assertThatThrownBy(() -> apply(state, 1, content)).isInstanceOf(UncheckedIOException.class);
-            FatalReason reason = own.future().get(1, TimeUnit.SECONDS);
+        for (Map.Entry<Envelope, String> testCase : unreadable.entrySet()) {
+            FatalErrorSignal signal = new FatalErrorSignal();
+            ReplicatedState stateMachine = stateMachine(Applier::apply, signal);
+            ByteString content = ByteString.copyFrom(testCase.getKey().toByteArray());
+            assertThatThrownBy(() -> apply(stateMachine, 1, content)).isInstanceOf(UncheckedIOException.class);
+            FatalReason reason = signal.future().get(1, TimeUnit.SECONDS);
             assertThat(reason.kind()).isEqualTo(FatalReason.Kind.UNREADABLE);
-            assertThat(reason.message()).contains("log entry 1: ", one.getValue(), "join as a new manager");
+            assertThat(reason.message()).contains("log entry 1: ", testCase.getValue(), "join as a new manager");
             assertThat(feed.logIndex()).isEqualTo(-1);
         }
     }
 
     @Test
-    void aMemberThatMetWhatItDoesNotKnowStopsNowAndAtEachRestart(@TempDir Path dir) throws Exception {
+    void anUnsupportedEntryStopsTheMemberAtEveryStart(@TempDir Path dir) throws Exception {
         try (TestCluster cluster = TestCluster.of(dir, 1)) {
             RaftMember member = cluster.leader();
             LeaderTerm term = member.openTerm().orElseThrow();
             Batch newer = TestCluster.put(term, "a", "alpha").toBuilder().setFeatureLevel(99).build();
             CompletableFuture<CommitOutcome> outcome = term.submit(newer);
 
-            assertThat(kindOfDeath(member)).isEqualTo(FatalReason.Kind.UNSUPPORTED);
-            assertThat(TestCluster.outcome(outcome)).isInstanceOf(CommitOutcome.Unknown.class);
+            assertThat(awaitFatalKind(member)).isEqualTo(FatalReason.Kind.UNSUPPORTED);
+            assertThat(TestCluster.awaitOutcome(outcome)).isInstanceOf(CommitOutcome.Unknown.class);
             assertThat(member.openTerm()).isEmpty();
             cluster.stop(member);
-            assertThat(kindOfDeath(cluster.restart(member))).isEqualTo(FatalReason.Kind.UNSUPPORTED);
+            assertThat(awaitFatalKind(cluster.restart(member))).isEqualTo(FatalReason.Kind.UNSUPPORTED);
         }
     }
 
     /** If the disk fills up as a log segment is closed, the state machine is first notified by the next log task. */
     @Test
-    void aLogThatFailedBeforeSaysWhy() {
-        IOException full = new IOException("No space left on device");
-        state(Applier::apply).notifyLogFailed(new RaftLogIOException("Log already failed at index 5578", full), null);
+    void reportsTheCauseOfAnEarlierLogFailure() {
+        IOException diskFull = new IOException("No space left on device");
+        stateMachine(Applier::apply).notifyLogFailed(new RaftLogIOException("Log already failed at index 5578", diskFull), null);
 
-        assertThat(fate.reason()).hasValueSatisfying(reason -> {
+        assertThat(fatalSignal.reason()).hasValueSatisfying(reason -> {
             assertThat(reason.kind()).isEqualTo(FatalReason.Kind.LOG_FAILED);
             assertThat(reason.message()).contains("the log can't be written", "No space left on device");
         });
     }
 
-    private static FatalReason.Kind kindOfDeath(RaftMember member) throws Exception {
+    private static FatalReason.Kind awaitFatalKind(RaftMember member) throws Exception {
         FatalReason reason = member.fatalError().get(TestCluster.TIMEOUT.toSeconds(), TimeUnit.SECONDS);
         assertThat(reason.message()).contains("feature level 99");
         return reason.kind();
     }
 
-    private ReplicatedState state(ReplicatedState.BatchApplier rules) {
-        return state(rules, fate);
+    private ReplicatedState stateMachine(ReplicatedState.BatchApplier rules) {
+        return stateMachine(rules, fatalSignal);
     }
 
-    private ReplicatedState state(ReplicatedState.BatchApplier rules, FatalErrorSignal fate) {
+    private ReplicatedState stateMachine(ReplicatedState.BatchApplier rules, FatalErrorSignal fatalSignal) {
         SnapshotDirectory directory = new SnapshotDirectory(3, TestKeys.fresh());
         SnapshotWriter writer =
                 new SnapshotWriter(SnapshotPolicy.DEFAULT, directory, timeout -> {}, () -> 0, System::nanoTime);
-        return new ReplicatedState(rules, codec, TestKeys.fresh(), feed, directory, writer, fate,
+        return new ReplicatedState(rules, codec, TestKeys.fresh(), feed, directory, writer, fatalSignal,
                 TermIndex.INITIAL_VALUE,
-                new Ignoring());
+                new NoOpObserver());
     }
 
-    private static void apply(ReplicatedState state, long index, ByteString content) {
+    private static void apply(ReplicatedState stateMachine, long index, ByteString content) {
         TransactionContext context = TransactionContext.newBuilder()
-                .setStateMachine(state)
+                .setStateMachine(stateMachine)
                 .setLogEntry(entry(index, content))
                 .setServerRole(RaftPeerRole.FOLLOWER)
                 .build();
-        assertThat(state.applyTransaction(context)).isCompleted();
+        assertThat(stateMachine.applyTransaction(context)).isCompleted();
     }
 
     private static LogEntryProto entry(long index, ByteString content) {
@@ -184,7 +184,7 @@ class PoisonEntryTest {
     }
 
     /** No-op observer. */
-    static final class Ignoring implements ReplicatedState.Observer {
+    static final class NoOpObserver implements ReplicatedState.Observer {
         @Override
         public void onLeadershipChanged() {}
 

@@ -20,26 +20,26 @@ class RaftBootstrapTest {
     Path dir;
 
     @Test
-    void aPortThatIsTakenIsSaidInOneLineAndCanBeMended() throws Exception {
-        try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            RaftSettings settings = TestCluster.settings(dir, taken.getLocalPort());
-            assertThatThrownBy(() -> RaftBootstrap.initialise(settings, "c", "n", TestCluster.inClear()))
+    void reportsAPortInUseInOneLineAndStartsOnAnother() throws Exception {
+        try (ServerSocket occupied = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            RaftSettings settings = TestCluster.settings(dir, occupied.getLocalPort());
+            assertThatThrownBy(() -> RaftBootstrap.initialise(settings, "c", "n", TestCluster.plaintextEnvironment()))
                     .isInstanceOf(RaftStartException.class)
-                    .hasMessageStartingWith("can't listen on port " + taken.getLocalPort())
+                    .hasMessageStartingWith("can't listen on port " + occupied.getLocalPort())
                     .hasMessageNotContaining("\n");
         }
         try (RaftMember member = RaftBootstrap.initialise(TestCluster.settings(dir, TestCluster.freePort()), "c", "n",
-                TestCluster.inClear())) {
+                TestCluster.plaintextEnvironment())) {
             assertThat(member.openTerm().isPresent() || member.leaderPeerId().isPresent()).isTrue();
         }
     }
 
     @Test
-    void aDirectoryInUseIsRefused() throws Exception {
+    void rejectsADirectoryInUse() throws Exception {
         try (RaftMember member = RaftBootstrap.initialise(TestCluster.settings(dir, TestCluster.freePort()), "c", "n",
-                TestCluster.inClear())) {
-            RaftSettings again = TestCluster.settings(dir, TestCluster.freePort());
-            assertThatThrownBy(() -> RaftBootstrap.restart(again, TestCluster.inClear()))
+                TestCluster.plaintextEnvironment())) {
+            RaftSettings sameDirectory = TestCluster.settings(dir, TestCluster.freePort());
+            assertThatThrownBy(() -> RaftBootstrap.restart(sameDirectory, TestCluster.plaintextEnvironment()))
                     .isInstanceOf(RaftStartException.class)
                     .hasMessageContaining("in use by another process");
             assertThat(member.fatalError()).isNotDone();
@@ -47,14 +47,14 @@ class RaftBootstrapTest {
     }
 
     @Test
-    void anEmptyDirectoryHasNothingToRestart() {
-        assertThatThrownBy(() -> RaftBootstrap.restart(TestCluster.settings(dir, 1), TestCluster.inClear()))
+    void restartFailsOnAnEmptyDirectory() {
+        assertThatThrownBy(() -> RaftBootstrap.restart(TestCluster.settings(dir, 1), TestCluster.plaintextEnvironment()))
                 .isInstanceOf(RaftStartException.class)
                 .hasMessageContaining("no cluster");
     }
 
     @Test
-    void settingsThatCanNotWorkAreRefused() {
+    void rejectsInvalidTimeouts() {
         RaftSettings settings = TestCluster.settings(dir, 1);
         assertThatThrownBy(() -> settings.withElectionTimeout(Duration.ofMillis(300), Duration.ofMillis(300)))
                 .isInstanceOf(IllegalArgumentException.class);

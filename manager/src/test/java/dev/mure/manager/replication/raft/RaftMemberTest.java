@@ -16,7 +16,7 @@ class RaftMemberTest {
     Path dir;
 
     @Test
-    void oneMemberMakesAClusterAndCommits() throws Exception {
+    void aSingleMemberFormsAClusterAndCommits() throws Exception {
         try (TestCluster cluster = TestCluster.of(dir, 1)) {
             CommitOutcome outcome = cluster.commit("a", "alpha");
             assertThat(outcome).isInstanceOf(CommitOutcome.Applied.class);
@@ -26,12 +26,12 @@ class RaftMemberTest {
     }
 
     @Test
-    void threeMembersFormAndHoldTheSameState() throws Exception {
+    void threeMembersReplicateTheSameState() throws Exception {
         try (TestCluster cluster = TestCluster.of(dir, 3)) {
             for (int i = 0; i < 20; i++) {
                 assertThat(cluster.commit("n" + i, "name")).isInstanceOf(CommitOutcome.Applied.class);
             }
-            cluster.awaitEqual();
+            cluster.awaitConvergence();
             assertThat(cluster.leader().voters()).hasSize(3);
             assertThat(cluster.leader().reachableVoters(Duration.ofSeconds(1))).hasSize(3);
             for (RaftMember follower : cluster.followers()) {
@@ -43,12 +43,12 @@ class RaftMemberTest {
 
     /** The member needs that state to identify its peers, and an operator can still read it without a quorum. */
     @Test
-    void aMemberThatFindsNobodyAfterARestartHasTheStateThatItHad() throws Exception {
+    void restoresTheAppliedStateAfterARestartWithoutQuorum() throws Exception {
         try (TestCluster cluster = TestCluster.of(dir, 3)) {
             for (int i = 0; i < 10; i++) {
                 cluster.commit("n" + i, "name");
             }
-            cluster.awaitEqual();
+            cluster.awaitConvergence();
             ClusterState before = cluster.leader().feed().current();
             cluster.members().forEach(cluster::stop);
             RaftMember alone = cluster.restart(cluster.members().getLast());
@@ -64,14 +64,14 @@ class RaftMemberTest {
             for (int i = 0; i < 10; i++) {
                 cluster.commit("n" + i, "name");
             }
-            cluster.awaitEqual();
+            cluster.awaitConvergence();
             var before = TestCluster.contents(cluster.leader().feed().current());
             cluster.members().forEach(cluster::stop);
             for (RaftMember member : java.util.List.copyOf(cluster.members())) {
                 cluster.restart(member);
             }
             assertThat(TestCluster.contents(cluster.leader().feed().current())).isEqualTo(before);
-            cluster.awaitEqual();
+            cluster.awaitConvergence();
         }
     }
 }

@@ -32,13 +32,13 @@ import org.junit.jupiter.api.Timeout;
 class ReadBarrierTest {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
-    private static final Duration ROUND = Duration.ofMillis(200);
+    private static final Duration ROUND_TIMEOUT = Duration.ofMillis(200);
 
-    private final ScheduledExecutorService deadlines = Executors.newSingleThreadScheduledExecutor();
+    private final ScheduledExecutorService scheduler = Executors.newSingleThreadScheduledExecutor();
     private final LeaderTerm term =
-            new LeaderTerm(5, TIMEOUT, TestKeys.codec(), proposal -> new CompletableFuture<>(), deadlines,
+            new LeaderTerm(5, TIMEOUT, TestKeys.codec(), proposal -> new CompletableFuture<>(), scheduler,
                     () -> {});
-    private final Map<String, Long> terms = new ConcurrentHashMap<>();
+    private final Map<String, Long> peerTerms = new ConcurrentHashMap<>();
     private final AtomicInteger probes = new AtomicInteger();
     private final AtomicLong commitIndex = new AtomicLong(42);
     private volatile Voters voters = new Voters(voters("a", "b", "c"), Set.of(), 1);
@@ -46,54 +46,54 @@ class ReadBarrierTest {
     @AfterEach
     void stop() {
         term.close("end of test");
-        deadlines.shutdownNow();
+        scheduler.shutdownNow();
     }
 
     @Test
-    void aMajorityThatIsNotAboveConfirms() throws Exception {
-        terms.put("b", 5L);
+    void aMajorityWithoutAHigherTermConfirmsLeadership() throws Exception {
+        peerTerms.put("b", 5L);
         assertThat(barrier().readIndex(TIMEOUT)).isEqualTo(42);
-        terms.put("b", 3L);
+        peerTerms.put("b", 3L);
         assertThat(barrier().readIndex(TIMEOUT)).as("one that lags behind has not voted for another").isEqualTo(42);
     }
 
     @Test
-    void oneAboveEndsTheTerm() {
-        terms.put("b", 6L);
+    void aHigherTermClosesTheTerm() {
+        peerTerms.put("b", 6L);
         assertThatThrownBy(() -> barrier().readIndex(TIMEOUT)).isInstanceOf(NotLeaderException.class);
         assertThat(term.isOpen()).isFalse();
-        terms.put("b", 5L);
+        peerTerms.put("b", 5L);
         assertThatThrownBy(() -> barrier().readIndex(TIMEOUT)).isInstanceOf(NotLeaderException.class);
     }
 
     @Test
-    void withoutAMajorityThereIsNoAnswer() {
+    void failsWithoutAMajority() {
         assertThatThrownBy(() -> barrier().readIndex(TIMEOUT)).isInstanceOf(NotLeaderException.class);
         assertThat(term.isOpen()).as("silence alone proves nothing").isTrue();
     }
 
     @Test
-    void duringAChangeBothSetsCount() throws Exception {
+    void jointConsensusRequiresBothMajorities() throws Exception {
         voters = new Voters(voters("a", "b", "c", "d", "e"), voters("a", "b", "c"), 2);
-        terms.put("d", 5L);
-        terms.put("e", 5L);
+        peerTerms.put("d", 5L);
+        peerTerms.put("e", 5L);
         assertThatThrownBy(() -> barrier().readIndex(TIMEOUT)).as("no majority of the old")
                 .isInstanceOf(NotLeaderException.class);
-        terms.remove("e");
-        terms.put("b", 5L);
+        peerTerms.remove("e");
+        peerTerms.put("b", 5L);
         assertThat(barrier().readIndex(TIMEOUT)).isEqualTo(42);
     }
 
     @Test
-    void aLeaderThatIsAloneAsksNobody() throws Exception {
+    void aSoleVoterProbesNoPeers() throws Exception {
         voters = new Voters(voters("a"), Set.of(), 1);
         assertThat(barrier().readIndex(TIMEOUT)).isEqualTo(42);
         assertThat(probes).hasValue(0);
     }
 
     @Test
-    void aChangeOfTheVotersMeanwhileIsAskedAgain() throws Exception {
-        terms.put("b", 5L);
+    void retriesWhenTheVotersChangeDuringARound() throws Exception {
+        peerTerms.put("b", 5L);
         ReadBarrier barrier =
                 new ReadBarrier("a", () -> Optional.of(term), () -> voters, commitIndex::get, (peer, timeout) -> {
                     if (probes.incrementAndGet() <= 2) {
@@ -101,24 +101,24 @@ class ReadBarrierTest {
                         commitIndex.set(43);
                     }
                     return 5;
-                }, ROUND);
+                }, ROUND_TIMEOUT);
         assertThat(barrier.readIndex(TIMEOUT)).isEqualTo(43);
     }
 
     @Test
     void waitingReadsShareARound() throws Exception {
-        CountDownLatch goOn = new CountDownLatch(1);
-        CountDownLatch asked = new CountDownLatch(1);
+        CountDownLatch release = new CountDownLatch(1);
+        CountDownLatch probeStarted = new CountDownLatch(1);
         ReadBarrier barrier =
                 new ReadBarrier("a", () -> Optional.of(term), () -> voters, commitIndex::get, (peer, timeout) -> {
                     probes.incrementAndGet();
-                    asked.countDown();
-                    await(goOn);
+                    probeStarted.countDown();
+                    await(release);
                     return 5;
                 }, TIMEOUT);
         try (ExecutorService readers = Executors.newVirtualThreadPerTaskExecutor()) {
             Future<Long> first = readers.submit(() -> barrier.readIndex(TIMEOUT));
-            asked.await();
+            probeStarted.await();
             commitIndex.set(50);
             CountDownLatch started = new CountDownLatch(100);
             List<Thread> threads = new ArrayList<>();
@@ -134,7 +134,7 @@ class ReadBarrierTest {
             started.await();
             TestCluster.awaitTrue("all wait",
                     () -> threads.stream().allMatch(t -> t.getState() == Thread.State.TIMED_WAITING));
-            goOn.countDown();
+            release.countDown();
             assertThat(first.get(20, TimeUnit.SECONDS)).isEqualTo(42);
             for (CompletableFuture<Long> index : later) {
                 assertThat(index.get(20, TimeUnit.SECONDS)).as("began after the index moved").isEqualTo(50);
@@ -145,7 +145,7 @@ class ReadBarrierTest {
     }
 
     @Test
-    void aReaderDoesNotWaitLongerThanItWants() {
+    void aReadTimesOut() {
         ReadBarrier barrier =
                 new ReadBarrier("a", () -> Optional.of(term), () -> voters, commitIndex::get, (peer, timeout) -> {
                     await(new CountDownLatch(1));
@@ -158,12 +158,12 @@ class ReadBarrierTest {
         return new ReadBarrier("a", () -> Optional.of(term).filter(LeaderTerm::isOpen), () -> voters, commitIndex::get,
                 (peer, timeout) -> {
                     probes.incrementAndGet();
-                    Long answer = terms.get(peer);
-                    if (answer == null) {
+                    Long peerTerm = peerTerms.get(peer);
+                    if (peerTerm == null) {
                         throw new IOException("no answer");
                     }
-                    return answer;
-                }, ROUND);
+                    return peerTerm;
+                }, ROUND_TIMEOUT);
     }
 
     private static void read(ReadBarrier barrier, CompletableFuture<Long> index) {

@@ -21,7 +21,7 @@ class RestoredMemberTest {
     Path dir;
 
     @Test
-    void aStateGoesOnInANewGroupWhichOthersJoin() throws Exception {
+    void aRestoredStateStartsANewGroupThatOthersJoin() throws Exception {
         ClusterState saved = SnapshotFilesTest.state(120);
         try (TestCluster cluster = new TestCluster(dir)) {
             RaftMember first = cluster.restored(saved);
@@ -29,39 +29,39 @@ class RestoredMemberTest {
             assertThat(first.identity().clusterId()).isEqualTo(TestCluster.CLUSTER_ID);
             assertThat(first.voters()).extracting(Voter::peerId).containsExactly(first.peerId());
             assertThat(TestCluster.contents(first.feed().current())).isEqualTo(TestCluster.contents(saved));
-            assertThat(cluster.commitSurely("c", "gamma").stateIndex()).isEqualTo(saved.index() + 1);
+            assertThat(cluster.commitWithRetry("c", "gamma").stateIndex()).isEqualTo(saved.index() + 1);
 
             cluster.grow(3);
-            cluster.awaitEqual();
-            assertThat(cluster.commitSurely("d", "delta").stateIndex()).isEqualTo(saved.index() + 2);
-            cluster.awaitEqual();
+            cluster.awaitConvergence();
+            assertThat(cluster.commitWithRetry("d", "delta").stateIndex()).isEqualTo(saved.index() + 2);
+            cluster.awaitConvergence();
 
             for (RaftMember member : List.copyOf(cluster.members())) {
                 cluster.stop(member);
             }
             cluster.network().heal();
             cluster.restartStopped();
-            assertThat(cluster.commitSurely("e", "epsilon").stateIndex()).isEqualTo(saved.index() + 3);
-            cluster.awaitEqual();
+            assertThat(cluster.commitWithRetry("e", "epsilon").stateIndex()).isEqualTo(saved.index() + 3);
+            cluster.awaitConvergence();
             assertThat(cluster.leader().voters()).hasSize(3);
         }
     }
 
     @Test
-    void everyRestoreMakesAGroupAndAMemberOfItsOwn() throws Exception {
-        RaftIdentity one =
+    void everyRestoreCreatesNewGroupAndPeerIds() throws Exception {
+        RaftIdentity firstIdentity =
                 RestoredMember.write(TestCluster.settings(dir.resolve("1"), 1), TestKeys.fresh(), "c", "n",
                         ClusterState.empty());
-        RaftIdentity two =
+        RaftIdentity secondIdentity =
                 RestoredMember.write(TestCluster.settings(dir.resolve("2"), 1), TestKeys.fresh(), "c", "n",
                         ClusterState.empty());
-        assertThat(one.groupId()).isNotEqualTo(two.groupId());
-        assertThat(one.peerId()).isNotEqualTo(two.peerId());
-        assertThat(RaftIdentity.load(TestCluster.settings(dir.resolve("1"), 1))).contains(one);
+        assertThat(firstIdentity.groupId()).isNotEqualTo(secondIdentity.groupId());
+        assertThat(firstIdentity.peerId()).isNotEqualTo(secondIdentity.peerId());
+        assertThat(RaftIdentity.load(TestCluster.settings(dir.resolve("1"), 1))).contains(firstIdentity);
     }
 
     @Test
-    void aDirectoryOfAMemberIsLeftAlone() throws Exception {
+    void rejectsADirectoryThatBelongsToAMember() throws Exception {
         RaftSettings settings = TestCluster.settings(dir.resolve("1"), 1);
         RaftIdentity before = RestoredMember.write(settings, TestKeys.fresh(), "c", "n", ClusterState.empty());
         assertThatThrownBy(() -> RestoredMember.write(settings, TestKeys.fresh(), "c", "n", ClusterState.empty()))

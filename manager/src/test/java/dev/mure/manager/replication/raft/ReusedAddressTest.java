@@ -19,30 +19,30 @@ class ReusedAddressTest {
     Path dir;
 
     @Test
-    void aMemberThatCameBackAsANewOneCountsOnce() throws Exception {
+    void aNewMemberAtAnOldAddressCountsOnce() throws Exception {
         try (TestCluster cluster = TestCluster.of(dir, 3)) {
             cluster.commit("a", "alpha");
             RaftMember wiped = cluster.followers().getFirst();
-            RaftMember again = cluster.wipe(wiped, "n9");
-            cluster.admit(again);
+            RaftMember replacement = cluster.wipe(wiped, "n9");
+            cluster.admit(replacement);
             RaftMember leader = cluster.leader();
             assertThat(leader.voters()).hasSize(4);
             TestCluster.awaitTrue("the old one is missed", () -> !leader.reachableVoters(Duration.ofSeconds(1))
                     .contains(wiped.peerId()));
-            assertThat(leader.reachableVoters(Duration.ofSeconds(1))).contains(again.peerId());
+            assertThat(leader.reachableVoters(Duration.ofSeconds(1))).contains(replacement.peerId());
 
             // Only two of four voters remain, so no write may be acknowledged.
-            RaftMember third = cluster.members().stream().filter(member -> member != leader && member != again)
+            RaftMember third = cluster.members().stream().filter(member -> member != leader && member != replacement)
                     .findFirst().orElseThrow();
             LeaderTerm term = leader.openTerm().orElseThrow();
             cluster.stop(third);
-            assertThat(TestCluster.outcome(term.submit(TestCluster.put(term, "b", "beta"))))
+            assertThat(TestCluster.awaitOutcome(term.submit(TestCluster.put(term, "b", "beta"))))
                     .isNotInstanceOf(CommitOutcome.Applied.class);
             cluster.restart(third);
-            cluster.commitSurely("c", "gamma");
+            cluster.commitWithRetry("c", "gamma");
             cluster.leader().removeVoter(wiped.peerId(), TestCluster.TIMEOUT);
             assertThat(cluster.leader().voters()).hasSize(3);
-            cluster.awaitEqual();
+            cluster.awaitConvergence();
         }
     }
 }

@@ -21,34 +21,34 @@ class SecondSnapshotTest {
 
     private static final int ENTRIES = 60;
     /** Maximum time to stall the loading of the first snapshot, so that Ratis can handle the second meanwhile. */
-    private static final Duration TO_BE_NOTED = Duration.ofSeconds(1);
+    private static final Duration LOAD_STALL = Duration.ofSeconds(1);
 
     @TempDir
     Path dir;
 
     @Test
-    void aSnapshotThatArrivesWhileAnotherIsLoadedIsLoadedToo() throws Exception {
+    void loadsASnapshotThatArrivesWhileAnotherIsLoading() throws Exception {
         CountDownLatch installed = new CountDownLatch(2);
         AtomicBoolean first = new AtomicBoolean(true);
-        try (TestCluster cluster = TestCluster.withSmallSnapshots(dir).grow(3);
+        try (TestCluster cluster = TestCluster.withFrequentSnapshots(dir).grow(3);
                 LogHook _ = LogHook.when("org.apache.ratis.server.impl.SnapshotInstallationHandler",
                         "successfully install the entire snapshot", installed::countDown);
                 LogHook _ = LogHook.when(ReplicatedState.class.getName(), "Installed the leader's snapshot",
                         () -> {
-                            boolean _ = Uninterruptibles.awaitUninterruptibly(installed, TO_BE_NOTED);
+                            boolean _ = Uninterruptibles.awaitUninterruptibly(installed, LOAD_STALL);
                         })) {
-            RaftMember away = cluster.followers().getFirst();
-            cluster.stop(away);
+            RaftMember offline = cluster.followers().getFirst();
+            cluster.stop(offline);
             cluster.writeUntilPurged(cluster.leader(), ENTRIES);
-            cluster.network().beforeSnapshotEnds(() -> {
+            cluster.network().beforeLastSnapshotChunk(() -> {
                 if (first.getAndSet(false)) {
                     cluster.writeUntilPurged(cluster.leader(), cluster.leader().feed().logIndex() + 1);
                 }
             });
 
-            cluster.restart(away);
+            cluster.restart(offline);
             assertThat(installed.await(TestCluster.TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)).isTrue();
-            cluster.awaitEqual();
+            cluster.awaitConvergence();
         }
     }
 }

@@ -45,63 +45,63 @@ class SnapshotFilesTest {
     Path dir;
     private final SnapshotDirectory directory = new SnapshotDirectory(2, TestKeys.fresh());
     private final DataKeys keys = TestKeys.fresh();
-    private Path sm = Path.of("");
+    private Path stateMachineDir = Path.of("");
 
     @BeforeEach
-    void open() throws Exception {
-        sm = dir.resolve("sm");
-        opened(directory, dir);
+    void setUp() throws Exception {
+        stateMachineDir = dir.resolve("sm");
+        initDirectory(directory, dir);
     }
 
     @Test
-    void aStateComesBackAsItWas() throws Exception {
+    void roundTripsTheState() throws Exception {
         ClusterState state = state(100);
         Path file = dir.resolve("file");
         SnapshotFile.write(file, state, TermIndex.valueOf(3, 17), keys);
-        ClusterState back = SnapshotFile.read(file, TermIndex.valueOf(3, 17), keys);
-        assertThat(TestCluster.contents(back)).isEqualTo(TestCluster.contents(state));
+        ClusterState restored = SnapshotFile.read(file, TermIndex.valueOf(3, 17), keys);
+        assertThat(TestCluster.contents(restored)).isEqualTo(TestCluster.contents(state));
 
         SnapshotFile.write(file, ClusterState.empty(), TermIndex.valueOf(1, 0), keys);
         assertThat(SnapshotFile.read(file, TermIndex.valueOf(1, 0), keys).index()).isZero();
     }
 
     @Test
-    void damageIsNoticedWhereverItIs() throws Exception {
+    void detectsCorruptionAtAnyOffset() throws Exception {
         Path file = dir.resolve("file");
         TermIndex position = TermIndex.valueOf(3, 17);
         SnapshotFile.write(file, state(20), position, keys);
-        byte[] whole = Files.readAllBytes(file);
+        byte[] intact = Files.readAllBytes(file);
         Random random = new Random(4711);
         for (int i = 0; i < 300; i++) {
-            byte[] damaged = whole.clone();
-            damaged[random.nextInt(damaged.length)] ^= (byte) (1 << random.nextInt(8));
-            Files.write(file, damaged);
+            byte[] corrupt = intact.clone();
+            corrupt[random.nextInt(corrupt.length)] ^= (byte) (1 << random.nextInt(8));
+            Files.write(file, corrupt);
             assertThatThrownBy(() -> SnapshotFile.read(file, position, keys))
                     .isInstanceOf(SnapshotDamagedException.class)
                     .hasMessageContaining("checksum");
         }
-        for (int length : List.of(0, 1, 3, 4, whole.length / 2, whole.length - 1)) {
-            Files.write(file, Arrays.copyOf(whole, length));
+        for (int length : List.of(0, 1, 3, 4, intact.length / 2, intact.length - 1)) {
+            Files.write(file, Arrays.copyOf(intact, length));
             assertThatThrownBy(() -> SnapshotFile.read(file, position, keys))
                     .isInstanceOf(SnapshotDamagedException.class);
         }
-        Files.write(file, whole);
+        Files.write(file, intact);
         assertThatThrownBy(() -> SnapshotFile.read(file, TermIndex.valueOf(3, 18), keys))
                 .isInstanceOf(SnapshotDamagedException.class);
     }
 
     @Test
-    void recordsCantBeMovedLeftOutOrTakenFromAnotherFile() throws Exception {
+    void detectsReorderedOmittedAndSubstitutedRecords() throws Exception {
         TermIndex position = TermIndex.valueOf(3, 17);
         List<byte[]> parts = parts(position);
         List<byte[]> other = parts(position);
         SnapshotHeader shorter = SnapshotHeader.parseFrom(parts.getFirst());
         shorter = shorter.toBuilder().setRecords(shorter.getRecords() - 1).build();
         List<List<byte[]>> altered = List.of(
-                with(parts, 1, parts.get(2), 2, parts.get(1)),
-                with(parts, 1, other.get(1), 2, parts.get(2)),
-                with(parts, 0, other.getFirst(), 1, parts.get(1)),
-                with(parts, 0, shorter.toByteArray(), 1, parts.get(1)));
+                replaceParts(parts, 1, parts.get(2), 2, parts.get(1)),
+                replaceParts(parts, 1, other.get(1), 2, parts.get(2)),
+                replaceParts(parts, 0, other.getFirst(), 1, parts.get(1)),
+                replaceParts(parts, 0, shorter.toByteArray(), 1, parts.get(1)));
         for (List<byte[]> content : altered) {
             Path file = dir.resolve("altered");
             write(file, content);
@@ -128,10 +128,10 @@ class SnapshotFilesTest {
         return parts;
     }
 
-    private static List<byte[]> with(List<byte[]> parts, int first, byte[] one, int second, byte[] another) {
+    private static List<byte[]> replaceParts(List<byte[]> parts, int firstIndex, byte[] firstPart, int secondIndex, byte[] secondPart) {
         List<byte[]> changed = new ArrayList<>(parts);
-        changed.set(first, one);
-        changed.set(second, another);
+        changed.set(firstIndex, firstPart);
+        changed.set(secondIndex, secondPart);
         return changed;
     }
 
@@ -150,69 +150,69 @@ class SnapshotFilesTest {
     }
 
     @Test
-    void aStateInClearComesBackToo() throws Exception {
-        DataKeys none = TestKeys.of(KeyRing.empty(TestCluster.CLUSTER_ID));
+    void roundTripsAnUnencryptedState() throws Exception {
+        DataKeys noKeys = TestKeys.of(KeyRing.empty(TestCluster.CLUSTER_ID));
         Path file = dir.resolve("clear");
-        SnapshotFile.write(file, state(20), TermIndex.valueOf(3, 17), none);
-        for (DataKeys reader : List.of(none, keys)) {
+        SnapshotFile.write(file, state(20), TermIndex.valueOf(3, 17), noKeys);
+        for (DataKeys reader : List.of(noKeys, keys)) {
             assertThat(TestCluster.contents(SnapshotFile.read(file, TermIndex.valueOf(3, 17), reader)))
                     .isEqualTo(TestCluster.contents(state(20)));
         }
     }
 
     @Test
-    void aSnapshotCountsOnceItIsAdopted() throws Exception {
+    void aSnapshotBecomesTheLatestOnlyWhenAdopted() throws Exception {
         assertThat(directory.write(state(3), TermIndex.valueOf(1, 3))).isTrue();
         assertThat(directory.getLatestSnapshot()).isNull();
         assertThat(directory.adopt()).contains(TermIndex.valueOf(1, 3));
         assertThat(directory.getLatestSnapshot()).isNotNull();
-        Path file = sm.resolve("snapshot.1_3");
+        Path file = stateMachineDir.resolve("snapshot.1_3");
         MD5FileUtil.verifySavedMD5(file.toFile(), MD5FileUtil.computeMd5ForFile(file.toFile()));
     }
 
     @Test
-    void theNewestStayAndTheOthersGo() throws Exception {
+    void retainsOnlyTheNewestSnapshots() throws Exception {
         for (int i = 1; i <= 5; i++) {
             directory.write(state(i), TermIndex.valueOf(1, i));
             directory.adopt();
             directory.cleanupOldSnapshots(new SnapshotRetentionPolicy() {});
         }
-        assertThat(Directories.list(sm)).containsExactly(sm.resolve("snapshot.1_4"), sm.resolve("snapshot.1_4.md5"),
-                sm.resolve("snapshot.1_5"), sm.resolve("snapshot.1_5.md5"));
+        assertThat(Directories.list(stateMachineDir)).containsExactly(stateMachineDir.resolve("snapshot.1_4"), stateMachineDir.resolve("snapshot.1_4.md5"),
+                stateMachineDir.resolve("snapshot.1_5"), stateMachineDir.resolve("snapshot.1_5.md5"));
     }
 
     @Test
-    void whatWasNotCompletedIsRemovedAtStart() throws Exception {
+    void removesIncompleteSnapshotsAtStart() throws Exception {
         directory.write(state(3), TermIndex.valueOf(1, 3));
-        Files.writeString(sm.resolve("snapshot.1_9.tmp"), "half");
-        Files.writeString(sm.resolve("snapshot.1_8"), "without its digest");
+        Files.writeString(stateMachineDir.resolve("snapshot.1_9.tmp"), "half");
+        Files.writeString(stateMachineDir.resolve("snapshot.1_8"), "without its digest");
         assertThat(directory.rescan().orElseThrow().position()).isEqualTo(TermIndex.valueOf(1, 3));
-        assertThat(Directories.list(sm)).containsExactly(sm.resolve("snapshot.1_3"), sm.resolve("snapshot.1_3.md5"));
+        assertThat(Directories.list(stateMachineDir)).containsExactly(stateMachineDir.resolve("snapshot.1_3"), stateMachineDir.resolve("snapshot.1_3.md5"));
     }
 
     @Test
-    void theDigestOfAWholeSnapshotIsMadeAnew() throws Exception {
+    void regeneratesTheDigestOfAnIntactSnapshot() throws Exception {
         directory.write(state(3), TermIndex.valueOf(1, 3));
-        Path digest = sm.resolve("snapshot.1_3.md5");
-        byte[] right = Files.readAllBytes(digest);
-        byte[] wrong = right.clone();
-        wrong[0] = (byte) (right[0] == 'a' ? 'b' : 'a');
-        for (byte[] damaged : List.of(wrong, new byte[0], "nonsense".getBytes(StandardCharsets.US_ASCII))) {
-            Files.write(digest, damaged);
+        Path digest = stateMachineDir.resolve("snapshot.1_3.md5");
+        byte[] validDigest = Files.readAllBytes(digest);
+        byte[] wrongDigest = validDigest.clone();
+        wrongDigest[0] = (byte) (validDigest[0] == 'a' ? 'b' : 'a');
+        for (byte[] corrupt : List.of(wrongDigest, new byte[0], "nonsense".getBytes(StandardCharsets.US_ASCII))) {
+            Files.write(digest, corrupt);
             assertThat(directory.rescan().orElseThrow().position()).isEqualTo(TermIndex.valueOf(1, 3));
-            assertThat(digest).hasBinaryContent(right);
+            assertThat(digest).hasBinaryContent(validDigest);
         }
         Files.delete(digest);
         assertThat(directory.rescan()).isPresent();
-        assertThat(digest).hasBinaryContent(right);
+        assertThat(digest).hasBinaryContent(validDigest);
     }
 
     @Test
-    void anInterruptedSwapGoesBackToTheOldDirectory() throws Exception {
+    void rollsBackAnInterruptedDirectorySwap() throws Exception {
         directory.write(state(3), TermIndex.valueOf(1, 3));
-        Files.move(sm, dir.resolve("sm.tmp20260101"));
+        Files.move(stateMachineDir, dir.resolve("sm.tmp20260101"));
         Files.createDirectories(dir.resolve("tmp").resolve("snapshot-1").resolve("half"));
-        opened(directory, dir);
+        initDirectory(directory, dir);
         assertThat(directory.rescan().orElseThrow().position()).isEqualTo(TermIndex.valueOf(1, 3));
         assertThat(dir.resolve("tmp")).doesNotExist();
         assertThat(dir.resolve("sm.tmp20260101")).doesNotExist();
@@ -222,14 +222,14 @@ class SnapshotFilesTest {
     void leftoversOfAFinishedSwapAreRemoved() throws Exception {
         directory.write(state(3), TermIndex.valueOf(1, 3));
         Files.createDirectories(dir.resolve("sm.tmp20260101").resolve("old"));
-        opened(directory, dir);
+        initDirectory(directory, dir);
         assertThat(directory.rescan()).isPresent();
         assertThat(dir.resolve("sm.tmp20260101")).doesNotExist();
     }
 
     /** Initializes the snapshot directory under {@code dir} and returns it. */
-    static SnapshotDirectory opened(SnapshotDirectory directory, Path dir) throws Exception {
-        directory.init(new Storage(dir.toFile()));
+    static SnapshotDirectory initDirectory(SnapshotDirectory directory, Path dir) throws Exception {
+        directory.init(new StubStorage(dir.toFile()));
         return directory;
     }
 
@@ -242,7 +242,7 @@ class SnapshotFilesTest {
     }
 
     /** Storage stub that provides only the directories. */
-    private record Storage(File root) implements RaftStorage {
+    private record StubStorage(File root) implements RaftStorage {
         @Override
         public void initialize() {}
 

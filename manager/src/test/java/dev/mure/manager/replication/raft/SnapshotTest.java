@@ -32,27 +32,27 @@ class SnapshotTest {
     Path dir;
 
     @Test
-    void applyingGoesOnWhileASnapshotIsWritten() throws Exception {
+    void applyDoesNotBlockWhileASnapshotIsWritten() throws Exception {
         SnapshotDirectory directory = new SnapshotDirectory(3, TestKeys.fresh());
-        CountDownLatch begun = new CountDownLatch(1);
-        CountDownLatch mayEnd = new CountDownLatch(1);
+        CountDownLatch started = new CountDownLatch(1);
+        CountDownLatch release = new CountDownLatch(1);
         SnapshotPolicy everyTwo = new SnapshotPolicy(2, Long.MAX_VALUE, Duration.ofHours(1), 0, 3);
-        try (SnapshotWriter writer = new SnapshotWriter(everyTwo, SnapshotFilesTest.opened(directory, dir), timeout -> {
-            begun.countDown();
-            mayEnd.await();
+        try (SnapshotWriter writer = new SnapshotWriter(everyTwo, SnapshotFilesTest.initDirectory(directory, dir), timeout -> {
+            started.countDown();
+            release.await();
         }, () -> 0, System::nanoTime)) {
             writer.start();
             ClusterState state = SnapshotFilesTest.state(5);
             TestCluster.awaitTrue("the writer takes a state", () -> {
                 writer.onApplied(state, TermIndex.valueOf(1, 1), 10);
-                return begun.getCount() == 0;
+                return started.getCount() == 0;
             });
             // The writer is busy, so each of these calls returns immediately.
             for (int i = 2; i < 10_000; i++) {
                 writer.onApplied(state, TermIndex.valueOf(1, i), 10);
             }
             assertThat(directory.adopt()).contains(TermIndex.valueOf(1, 1));
-            mayEnd.countDown();
+            release.countDown();
             TestCluster.awaitTrue("the next one is of now", () -> {
                 writer.onApplied(state, TermIndex.valueOf(1, 10_000), 10);
                 return directory.adopt().filter(TermIndex.valueOf(1, 10_000)::equals).isPresent();
@@ -61,11 +61,11 @@ class SnapshotTest {
     }
 
     @Test
-    void aStartWithMuchOfTheLogToApplyIsLeftInPeaceForAWhile() throws Exception {
+    void defersSnapshotsAfterStartingWithALongLogReplay() throws Exception {
         SnapshotDirectory directory = new SnapshotDirectory(3, TestKeys.fresh());
         SnapshotPolicy always = new SnapshotPolicy(1, Long.MAX_VALUE, Duration.ofHours(1), 0, 3);
         AtomicLong now = new AtomicLong();
-        try (SnapshotWriter writer = new SnapshotWriter(always, SnapshotFilesTest.opened(directory, dir), timeout -> {},
+        try (SnapshotWriter writer = new SnapshotWriter(always, SnapshotFilesTest.initDirectory(directory, dir), timeout -> {},
                 () -> 1_000, now::get)) {
             writer.start();
             ClusterState state = SnapshotFilesTest.state(5);
@@ -89,23 +89,23 @@ class SnapshotTest {
 
     @Test
     void eachSnapshotHoldsTheStateAtItsIndex() throws Exception {
-        SnapshotPolicy often = new SnapshotPolicy(10, Long.MAX_VALUE, Duration.ofHours(1), 5, 1000);
-        Map<Long, List<Object>> seen = new HashMap<>();
+        SnapshotPolicy frequent = new SnapshotPolicy(10, Long.MAX_VALUE, Duration.ofHours(1), 5, 1000);
+        Map<Long, List<Object>> contentsByIndex = new HashMap<>();
         try (TestCluster cluster =
-                new TestCluster(dir, settings -> settings.withSnapshots(often), properties -> {}).grow(1)) {
+                new TestCluster(dir, settings -> settings.withSnapshots(frequent), properties -> {}).grow(1)) {
             RaftMember member = cluster.leader();
             for (int i = 0; i < 200; i++) {
                 assertThat(cluster.commit("n" + i % 7, "value " + i)).isInstanceOf(CommitOutcome.Applied.class);
                 ClusterState state = member.feed().current();
-                seen.put(state.index(), TestCluster.contents(state));
+                contentsByIndex.put(state.index(), TestCluster.contents(state));
             }
-            Path sm = member.identity().groupDir(cluster.settingsOf(member)).resolve("sm");
+            Path stateMachineDir = member.identity().groupDir(cluster.settingsOf(member)).resolve("sm");
             int checked = 0;
-            for (Path file : Directories.list(sm)) {
+            for (Path file : Directories.list(stateMachineDir)) {
                 Optional<TermIndex> position = SnapshotDirectory.position(file);
                 if (position.isPresent()) {
                     ClusterState state = SnapshotFile.read(file, position.get(), TestKeys.fresh());
-                    assertThat(TestCluster.contents(state)).isEqualTo(seen.get(state.index()));
+                    assertThat(TestCluster.contents(state)).isEqualTo(contentsByIndex.get(state.index()));
                     checked++;
                 }
             }
@@ -114,32 +114,32 @@ class SnapshotTest {
     }
 
     @Test
-    void aRestartBeginsAtTheNewestSnapshotAndADamagedOneIsRefused() throws Exception {
+    void restartsFromTheNewestSnapshotAndRejectsACorruptOne() throws Exception {
         try (TestCluster cluster = BoundedLogTest.cluster(dir).grow(1)) {
             RaftMember member = cluster.leader();
-            Path group = member.identity().groupDir(cluster.settingsOf(member));
+            Path groupDir = member.identity().groupDir(cluster.settingsOf(member));
             for (int i = 0; i < 100; i++) {
-                cluster.commitSurely("n" + i % 7, "value " + i);
+                cluster.commitWithRetry("n" + i % 7, "value " + i);
             }
             TestCluster.awaitTrue("the log does not begin at 0",
-                    () -> BoundedLogTest.firstIndex(group) > 0);
+                    () -> BoundedLogTest.firstIndex(groupDir) > 0);
             List<Object> before = TestCluster.contents(member.feed().current());
             cluster.stop(member);
-            RaftMember again = cluster.restart(member);
-            assertThat(again.feed().current().index()).as("at once, from the snapshot").isPositive();
+            RaftMember restarted = cluster.restart(member);
+            assertThat(restarted.feed().current().index()).as("at once, from the snapshot").isPositive();
             assertThat(TestCluster.contents(cluster.leader().feed().current())).isEqualTo(before);
-            cluster.stop(again);
+            cluster.stop(restarted);
 
-            List<Path> snapshots = Directories.list(group.resolve("sm")).stream()
+            List<Path> snapshots = Directories.list(groupDir.resolve("sm")).stream()
                     .filter(file -> SnapshotDirectory.position(file).isPresent())
                     .toList();
             Path newest = snapshots.stream()
                     .max(Comparator.comparing(file -> SnapshotDirectory.position(file).orElseThrow()))
                     .orElseThrow();
-            byte[] whole = Files.readAllBytes(newest);
-            whole[whole.length / 2] ^= 1;
-            Files.write(newest, whole);
-            assertThatThrownBy(() -> cluster.restart(again)).isInstanceOf(RaftStartException.class)
+            byte[] bytes = Files.readAllBytes(newest);
+            bytes[bytes.length / 2] ^= 1;
+            Files.write(newest, bytes);
+            assertThatThrownBy(() -> cluster.restart(restarted)).isInstanceOf(RaftStartException.class)
                     .hasMessageContaining(newest.toString())
                     .hasMessageContaining("checksum")
                     .hasMessageContaining("join as a new manager");
@@ -147,7 +147,7 @@ class SnapshotTest {
             for (Path snapshot : snapshots) {
                 Files.delete(snapshot);
             }
-            assertThatThrownBy(() -> cluster.restart(again)).isInstanceOf(RaftStartException.class)
+            assertThatThrownBy(() -> cluster.restart(restarted)).isInstanceOf(RaftStartException.class)
                     .hasMessageContaining("a snapshot is missing");
         }
     }

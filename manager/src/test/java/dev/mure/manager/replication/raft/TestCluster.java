@@ -52,11 +52,11 @@ public final class TestCluster implements AutoCloseable {
     private final Consumer<RaftProperties> tuning;
     private final PeerNetwork network = new PeerNetwork();
     private final List<RaftMember> members = new ArrayList<>();
-    private final List<RaftSettings> used = new ArrayList<>();
+    private final List<RaftSettings> memberSettings = new ArrayList<>();
     private final Set<RaftMember> stopped = new HashSet<>();
     private final Map<Path, DataKeys> keys = new HashMap<>();
-    private KeyRing firstKeys = TestKeys.RING;
-    private int made;
+    private KeyRing initialKeys = TestKeys.RING;
+    private int createdCount;
 
     public TestCluster(Path dir, UnaryOperator<RaftSettings> settings, Consumer<RaftProperties> tuning) {
         this.dir = dir;
@@ -74,9 +74,9 @@ public final class TestCluster implements AutoCloseable {
     }
 
     /** Returns an empty cluster whose members take snapshots and purge their logs very frequently. */
-    public static TestCluster withSmallSnapshots(Path dir) {
-        SnapshotPolicy small = new SnapshotPolicy(10, 64 << 10, Duration.ofHours(1), 1, 2);
-        return new TestCluster(dir, settings -> settings.withSnapshots(small), properties -> {});
+    public static TestCluster withFrequentSnapshots(Path dir) {
+        SnapshotPolicy frequent = new SnapshotPolicy(10, 64 << 10, Duration.ofHours(1), 1, 2);
+        return new TestCluster(dir, settings -> settings.withSnapshots(frequent), properties -> {});
     }
 
     public TestCluster grow(int size) throws Exception {
@@ -85,7 +85,7 @@ public final class TestCluster implements AutoCloseable {
             add(RaftBootstrap.initialise(first, CLUSTER_ID, "n0", environment(first)), first);
         }
         while (members.size() < size) {
-            admit(joiner("n" + members.size()));
+            admit(startJoiner("n" + members.size()));
         }
         return this;
     }
@@ -100,7 +100,7 @@ public final class TestCluster implements AutoCloseable {
     }
 
     /** Starts a member that waits to be admitted. */
-    public RaftMember joiner(String nodeId) throws Exception {
+    public RaftMember startJoiner(String nodeId) throws Exception {
         RaftSettings fresh = freshSettings();
         RaftMember member =
                 RaftBootstrap.join(fresh, CLUSTER_ID, members.getFirst().identity().groupId(), nodeId,
@@ -120,7 +120,7 @@ public final class TestCluster implements AutoCloseable {
     }
 
     public RaftSettings settingsOf(RaftMember member) {
-        return used.get(members.indexOf(member));
+        return memberSettings.get(members.indexOf(member));
     }
 
     public List<RaftMember> members() {
@@ -158,55 +158,55 @@ public final class TestCluster implements AutoCloseable {
     public void stop(RaftMember member) {
         stopped.add(member);
         member.close();
-        network.left(member.peerId());
+        network.disconnect(member.peerId());
     }
 
     /** Simulates the loss of a member's disk: starts a new member at the same address, which waits to be admitted. */
     public RaftMember wipe(RaftMember member, String nodeId) throws Exception {
-        RaftSettings same = settingsOf(member);
+        RaftSettings oldSettings = settingsOf(member);
         stop(member);
         // Unblocks the old id, so that only the members themselves distinguish the old member from the new one.
-        network.joined(member.peerId());
-        forget(member);
-        Directories.deleteTree(same.dataDir());
-        RaftMember again =
-                RaftBootstrap.join(same, CLUSTER_ID, members.getFirst().identity().groupId(), nodeId, environment());
-        add(again, same);
-        return again;
+        network.reconnect(member.peerId());
+        remove(member);
+        Directories.deleteTree(oldSettings.dataDir());
+        RaftMember started =
+                RaftBootstrap.join(oldSettings, CLUSTER_ID, members.getFirst().identity().groupId(), nodeId, environment());
+        add(started, oldSettings);
+        return started;
     }
 
     /** Removes a stopped member from this fixture permanently. */
-    public void forget(RaftMember member) {
+    public void remove(RaftMember member) {
         stopped.remove(member);
-        used.remove(members.indexOf(member));
+        memberSettings.remove(members.indexOf(member));
         members.remove(member);
     }
 
     /** Restarts a stopped member from its data directory. */
     public RaftMember restart(RaftMember member) throws Exception {
-        int at = members.indexOf(member);
-        RaftMember again = RaftBootstrap.restart(used.get(at), environment(used.get(at)));
-        network.joined(again.peerId());
-        members.set(at, again);
+        int position = members.indexOf(member);
+        RaftMember started = RaftBootstrap.restart(memberSettings.get(position), environment(memberSettings.get(position)));
+        network.reconnect(started.peerId());
+        members.set(position, started);
         stopped.remove(member);
-        return again;
+        return started;
     }
 
     @Override
     public void close() {
         network.heal();
-        try (ExecutorService all = Executors.newVirtualThreadPerTaskExecutor()) {
-            members.forEach(member -> all.execute(member::close));
+        try (ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor()) {
+            members.forEach(member -> executor.execute(member::close));
         }
     }
 
     private void add(RaftMember member, RaftSettings fresh) {
         members.add(member);
-        used.add(fresh);
+        memberSettings.add(fresh);
     }
 
     /** Returns an environment without TLS, which no member of a test cluster uses. */
-    public static RaftEnvironment inClear() {
+    public static RaftEnvironment plaintextEnvironment() {
         return new RaftEnvironment(System::nanoTime, new PeerOnlyFilter(certificate -> false), properties -> {},
                 TestKeys.fresh(), Optional.empty());
     }
@@ -219,29 +219,29 @@ public final class TestCluster implements AutoCloseable {
         return environment(keysOf(settings));
     }
 
-    private RaftEnvironment environment(DataKeys own) {
-        return new RaftEnvironment(System::nanoTime, network, tuning, own, Optional.empty());
+    private RaftEnvironment environment(DataKeys dataKeys) {
+        return new RaftEnvironment(System::nanoTime, network, tuning, dataKeys, Optional.empty());
     }
 
     /** Returns a member's data keys, which survive restarts. A new member gets the keys of the first member. */
     public DataKeys keysOf(RaftSettings settings) {
-        DataKeys known = keys.get(settings.dataDir());
-        if (known != null) {
-            return known;
+        DataKeys existing = keys.get(settings.dataDir());
+        if (existing != null) {
+            return existing;
         }
-        DataKeys fresh = TestKeys.of(keys.isEmpty() ? firstKeys : keysOf(used.getFirst()).ring());
+        DataKeys fresh = TestKeys.of(keys.isEmpty() ? initialKeys : keysOf(memberSettings.getFirst()).ring());
         keys.put(settings.dataDir(), fresh);
         return fresh;
     }
 
     /** Disables encryption for this cluster. */
     public TestCluster withoutKeys() {
-        firstKeys = KeyRing.empty(CLUSTER_ID);
+        initialKeys = KeyRing.empty(CLUSTER_ID);
         return this;
     }
 
     private RaftSettings freshSettings() throws IOException {
-        return settings.apply(settings(dir.resolve("m" + made++), freePort()));
+        return settings.apply(settings(dir.resolve("m" + createdCount++), freePort()));
     }
 
     /**
@@ -280,35 +280,35 @@ public final class TestCluster implements AutoCloseable {
     /** Submits a write on the leader and waits for the outcome. */
     public CommitOutcome commit(String nodeId, String name) throws Exception {
         LeaderTerm term = leader().openTerm().orElseThrow();
-        return outcome(term.submit(put(term, nodeId, name)));
+        return awaitOutcome(term.submit(put(term, nodeId, name)));
     }
 
     /** Submits a write on the current leader, and retries until it is applied. */
-    public CommitOutcome.Applied commitSurely(String nodeId, String name) {
+    public CommitOutcome.Applied commitWithRetry(String nodeId, String name) {
         return (CommitOutcome.Applied) await("a commit").atMost(TIMEOUT)
                 .pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(5))
                 .ignoreException(NoSuchElementException.class)
                 .until(() -> commit(nodeId, name), CommitOutcome.Applied.class::isInstance);
     }
 
-    public static CommitOutcome outcome(CompletableFuture<CommitOutcome> future) throws Exception {
+    public static CommitOutcome awaitOutcome(CompletableFuture<CommitOutcome> future) throws Exception {
         return future.get(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
     }
 
     /** Commits until the member's log starts after the given index. */
     public void writeUntilPurged(RaftMember member, long upTo) {
-        Path group = member.identity().groupDir(settingsOf(member));
-        for (int i = 0; BoundedLogTest.firstIndex(group) <= upTo; i++) {
-            commitSurely("n" + i % 30, (i + "x").repeat(3_000));
+        Path groupDir = member.identity().groupDir(settingsOf(member));
+        for (int i = 0; BoundedLogTest.firstIndex(groupDir) <= upTo; i++) {
+            commitWithRetry("n" + i % 30, (i + "x").repeat(3_000));
         }
     }
 
     /** Waits until every running member has the leader's state. */
-    public void awaitEqual() throws Exception {
-        ClusterState wanted = leader().feed().current();
+    public void awaitConvergence() throws Exception {
+        ClusterState expected = leader().feed().current();
         for (RaftMember member : members) {
-            ClusterState state = member.feed().awaitIndex(wanted.index(), TIMEOUT);
-            assertThat(contents(state)).isEqualTo(contents(wanted));
+            ClusterState state = member.feed().awaitIndex(expected.index(), TIMEOUT);
+            assertThat(contents(state)).isEqualTo(contents(expected));
         }
     }
 
@@ -316,8 +316,8 @@ public final class TestCluster implements AutoCloseable {
         return List.of(state.index(), state.clockMillis(), state.records().toList());
     }
 
-    public static void awaitTrue(String what, BooleanSupplier condition) {
-        await(what).atMost(TIMEOUT)
+    public static void awaitTrue(String description, BooleanSupplier condition) {
+        await(description).atMost(TIMEOUT)
                 .pollDelay(Duration.ZERO)
                 .pollInterval(Duration.ofMillis(5))
                 .until(condition::getAsBoolean);

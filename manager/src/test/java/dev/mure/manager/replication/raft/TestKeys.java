@@ -21,7 +21,7 @@ public final class TestKeys {
     }
 
     public static DataKeys of(KeyRing ring) {
-        return new DataKeys(ring, KeyLock.NONE, (kept, lock) -> {}, new SecureRandom());
+        return new DataKeys(ring, KeyLock.NONE, (storedRing, lock) -> {}, new SecureRandom());
     }
 
     public static EntryCodec codec() {

@@ -23,7 +23,7 @@ class UnknownOutcomeTest {
     Path dir;
 
     @Test
-    void whatGotNoAnswerIsUnknownAndEndsTheTerm() throws Exception {
+    void aProposalWithoutAResponseIsUnknownAndClosesTheTerm() throws Exception {
         try (TestCluster cluster = TestCluster.of(dir, 3)) {
             cluster.commit("a", "first");
             RaftMember leader = cluster.leader();
@@ -31,35 +31,35 @@ class UnknownOutcomeTest {
             cluster.network().isolate(leader.peerId());
             CompletableFuture<CommitOutcome> outcome = term.submit(TestCluster.put(term, "b", "perhaps"));
 
-            assertThat(TestCluster.outcome(outcome)).isInstanceOf(CommitOutcome.Unknown.class);
+            assertThat(TestCluster.awaitOutcome(outcome)).isInstanceOf(CommitOutcome.Unknown.class);
             assertThat(term.isOpen()).isFalse();
-            assertThat(TestCluster.outcome(term.submit(TestCluster.put(term, "c", "never"))))
+            assertThat(TestCluster.awaitOutcome(term.submit(TestCluster.put(term, "c", "never"))))
                     .isInstanceOf(CommitOutcome.Dropped.class);
 
             cluster.network().heal();
-            cluster.commitSurely("d", "later");
-            cluster.awaitEqual();
+            cluster.commitWithRetry("d", "later");
+            cluster.awaitConvergence();
             assertThat(cluster.leader().feed().current().node("c")).isEmpty();
         }
     }
 
     @Test
-    void aRejectionIsAnAnswerAndCanBeTriedAgain() throws Exception {
+    void aRejectedTransactionCompletesAndCanBeRetried() throws Exception {
         try (TestCluster cluster = TestCluster.of(dir, 1)) {
             LeaderTerm term = cluster.leader().openTerm().orElseThrow();
-            Batch relying = TestCluster.put(term, "a", "alpha");
-            Batch rejected = relying.toBuilder()
-                    .setTransactions(0, relying.getTransactions(0).toBuilder()
+            Batch valid = TestCluster.put(term, "a", "alpha");
+            Batch rejected = valid.toBuilder()
+                    .setTransactions(0, valid.getTransactions(0).toBuilder()
                             .addPreconditions(Precondition.newBuilder()
                                     .setVersion(ObjectVersion.newBuilder().setNodeId("a").setVersion(77))))
                     .build();
             for (int i = 0; i < 3; i++) {
-                CommitOutcome outcome = TestCluster.outcome(term.submit(rejected));
+                CommitOutcome outcome = TestCluster.awaitOutcome(term.submit(rejected));
                 assertThat(((CommitOutcome.Applied) outcome).results()).singleElement()
                         .isInstanceOf(TransactionResult.Rejected.class);
             }
             assertThat(term.isOpen()).isTrue();
-            assertThat(TestCluster.outcome(term.submit(relying))).isInstanceOf(CommitOutcome.Applied.class);
+            assertThat(TestCluster.awaitOutcome(term.submit(valid))).isInstanceOf(CommitOutcome.Applied.class);
         }
     }
 }

@@ -26,45 +26,45 @@ class VoterChangesTest {
     Path dir;
 
     @Test
-    void membersAreAdmittedOneAfterTheOtherAndKnowEachOther() throws Exception {
+    void serializesConcurrentAdmissions() throws Exception {
         try (TestCluster cluster = TestCluster.of(dir, 1)) {
             cluster.commit("a", "before they came");
             RaftMember leader = cluster.leader();
-            RaftMember one = cluster.joiner("n1");
-            RaftMember two = cluster.joiner("n2");
-            assertThat(one.awaitAdmission(Duration.ofMillis(1))).isFalse();
-            assertThat(leader.isVoter(one.peerId())).isFalse();
-            try (ExecutorService both = Executors.newVirtualThreadPerTaskExecutor()) {
-                for (Future<?> done : List.of(both.submit(() -> admit(cluster, one)),
-                        both.submit(() -> admit(cluster, two)))) {
-                    done.get(TestCluster.TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+            RaftMember first = cluster.startJoiner("n1");
+            RaftMember second = cluster.startJoiner("n2");
+            assertThat(first.awaitAdmission(Duration.ofMillis(1))).isFalse();
+            assertThat(leader.isVoter(first.peerId())).isFalse();
+            try (ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor()) {
+                for (Future<?> admission : List.of(executor.submit(() -> admit(cluster, first)),
+                        executor.submit(() -> admit(cluster, second)))) {
+                    admission.get(TestCluster.TIMEOUT.toSeconds(), TimeUnit.SECONDS);
                 }
             }
-            admit(cluster, one);
+            admit(cluster, first);
             assertThat(leader.voters()).extracting(Voter::peerId)
-                    .containsExactlyInAnyOrder(leader.peerId(), one.peerId(), two.peerId());
+                    .containsExactlyInAnyOrder(leader.peerId(), first.peerId(), second.peerId());
             assertThat(leader.voters()).extracting(Voter::address)
-                    .contains(cluster.settingsOf(two).advertisedAddress());
-            cluster.awaitEqual();
+                    .contains(cluster.settingsOf(second).advertisedAddress());
+            cluster.awaitConvergence();
 
-            assertThatThrownBy(() -> one.admit("x", "127.0.0.1:1", Duration.ofSeconds(1)))
+            assertThatThrownBy(() -> first.admit("x", "127.0.0.1:1", Duration.ofSeconds(1)))
                     .isInstanceOf(NotLeaderException.class);
             // Ratis would treat this as no change and report success.
-            assertThatThrownBy(() -> leader.admit(one.peerId(), "127.0.0.1:1", Duration.ofSeconds(1)))
+            assertThatThrownBy(() -> leader.admit(first.peerId(), "127.0.0.1:1", Duration.ofSeconds(1)))
                     .isInstanceOf(MembershipException.class)
                     .hasMessageContaining("can't move");
         }
     }
 
     @Test
-    void aMemberThatDoesNotAnswerIsNotAdmittedAndDoesNoHarm() throws Exception {
+    void anUnreachableMemberIsNotAdmittedAndTheClusterKeepsWorking() throws Exception {
         try (TestCluster cluster = new TestCluster(dir, settings -> settings,
                 properties -> RaftServerConfigKeys.setStagingTimeout(properties,
                         TimeDuration.valueOf(1, TimeUnit.SECONDS)))
                 .grow(2)) {
             RaftMember leader = cluster.leader();
-            String nobody = "127.0.0.1:" + TestCluster.freePort();
-            assertThatThrownBy(() -> leader.admit("ghost-1", nobody, TestCluster.TIMEOUT))
+            String unusedAddress = "127.0.0.1:" + TestCluster.freePort();
+            assertThatThrownBy(() -> leader.admit("ghost-1", unusedAddress, TestCluster.TIMEOUT))
                     .isInstanceOf(MembershipException.class)
                     .hasMessageContaining("does not answer");
             assertThat(leader.voters()).hasSize(2);
@@ -73,7 +73,7 @@ class VoterChangesTest {
     }
 
     @Test
-    void aLiveAndADeadMemberAreReleasedAndTheLastOnesAreNot() throws Exception {
+    void removesLiveAndDeadVotersButProtectsQuorumAndTheLastManager() throws Exception {
         try (TestCluster cluster = TestCluster.of(dir, 3)) {
             RaftMember leader = cluster.leader();
             RaftMember dead = cluster.followers().getFirst();
@@ -91,7 +91,7 @@ class VoterChangesTest {
 
             leader.removeVoter(dead.peerId(), TestCluster.TIMEOUT);
             leader.removeVoter(dead.peerId(), TestCluster.TIMEOUT);
-            cluster.forget(dead);
+            cluster.remove(dead);
             assertThat(leader.voters()).extracting(Voter::peerId)
                     .containsExactlyInAnyOrder(leader.peerId(), alive.peerId());
             assertThat(cluster.commit("a", "alpha")).isInstanceOf(CommitOutcome.Applied.class);
@@ -101,7 +101,7 @@ class VoterChangesTest {
                     .isEqualTo(FatalReason.Kind.REMOVED);
             RaftSettings settings = cluster.settingsOf(alive);
             cluster.stop(alive);
-            cluster.forget(alive);
+            cluster.remove(alive);
             assertThat(alive.identity().archive(settings)).isDirectoryContaining("glob:**raft-identity");
             assertThat(RaftIdentity.load(settings)).as("the directory belongs to no cluster").isEmpty();
             assertThat(cluster.commit("b", "beta")).isInstanceOf(CommitOutcome.Applied.class);

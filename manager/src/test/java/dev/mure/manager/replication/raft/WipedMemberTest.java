@@ -24,37 +24,37 @@ class WipedMemberTest {
     Path dir;
 
     @Test
-    void aMemberWithoutItsLogIsRefusedAndJoinsUnderANewId() throws Exception {
+    void aMemberWithoutItsLogFailsToStartAndJoinsUnderANewId() throws Exception {
         try (TestCluster cluster = TestCluster.of(dir, 3)) {
             cluster.commit("a", "alpha");
-            RaftMember lost = cluster.followers().getFirst();
-            RaftSettings settings = cluster.settingsOf(lost);
-            cluster.stop(lost);
+            RaftMember wiped = cluster.followers().getFirst();
+            RaftSettings settings = cluster.settingsOf(wiped);
+            cluster.stop(wiped);
             Directories.deleteTree(settings.raftDir());
 
-            assertThatThrownBy(() -> cluster.restart(lost)).isInstanceOf(RaftStartException.class)
+            assertThatThrownBy(() -> cluster.restart(wiped)).isInstanceOf(RaftStartException.class)
                     .hasMessageContaining("raft-meta")
                     .hasMessageContaining("join as a new manager");
             assertThatThrownBy(
-                    () -> RaftBootstrap.join(settings, TestCluster.CLUSTER_ID, lost.identity().groupId(), "n",
-                            TestCluster.inClear()))
+                    () -> RaftBootstrap.join(settings, TestCluster.CLUSTER_ID, wiped.identity().groupId(), "n",
+                            TestCluster.plaintextEnvironment()))
                     .isInstanceOf(RaftStartException.class);
-            assertThatThrownBy(() -> RaftBootstrap.initialise(settings, "another", "n", TestCluster.inClear()))
+            assertThatThrownBy(() -> RaftBootstrap.initialise(settings, "another", "n", TestCluster.plaintextEnvironment()))
                     .isInstanceOf(RaftStartException.class);
             assertThat(settings.raftDir()).doesNotExist();
 
-            cluster.forget(lost);
+            cluster.remove(wiped);
             Directories.deleteTree(settings.dataDir());
-            RaftMember again = cluster.joiner("n9");
-            cluster.admit(again);
-            assertThat(again.peerId()).isNotEqualTo(lost.peerId());
-            assertThat(cluster.commitSurely("b", "beta").stateIndex()).isGreaterThanOrEqualTo(2);
-            cluster.awaitEqual();
+            RaftMember replacement = cluster.startJoiner("n9");
+            cluster.admit(replacement);
+            assertThat(replacement.peerId()).isNotEqualTo(wiped.peerId());
+            assertThat(cluster.commitWithRetry("b", "beta").stateIndex()).isGreaterThanOrEqualTo(2);
+            cluster.awaitConvergence();
         }
     }
 
     @Test
-    void aLogWithoutAnIdentityIsRefused() throws Exception {
+    void rejectsALogWithoutAnIdentity() throws Exception {
         RaftSettings settings;
         try (TestCluster cluster = TestCluster.of(dir, 1)) {
             settings = cluster.settingsOf(cluster.leader());
@@ -62,13 +62,13 @@ class WipedMemberTest {
         Files.delete(settings.dataDir().resolve("raft-identity"));
         assertThatThrownBy(() -> RaftIdentity.load(settings)).isInstanceOf(RaftStartException.class)
                 .hasMessageContaining("raft-identity is missing");
-        assertThatThrownBy(() -> RaftBootstrap.initialise(settings, "another", "n", TestCluster.inClear()))
+        assertThatThrownBy(() -> RaftBootstrap.initialise(settings, "another", "n", TestCluster.plaintextEnvironment()))
                 .isInstanceOf(RaftStartException.class);
         assertThat(settings.raftDir()).isNotEmptyDirectory();
     }
 
     @Test
-    void aDamagedIdentityIsRefused() throws Exception {
+    void rejectsACorruptIdentity() throws Exception {
         RaftSettings settings = TestCluster.settings(dir, TestCluster.freePort());
         Files.writeString(dir.resolve("raft-identity"), "cluster=c\ngroup=no uuid\npeer=p\n");
         assertThatThrownBy(() -> RaftIdentity.load(settings)).isInstanceOf(RaftStartException.class)
@@ -79,12 +79,12 @@ class WipedMemberTest {
     }
 
     @Test
-    void aMemberThatDiedWhileItWasMadeIsMadeAnew() throws Exception {
+    void restartsAnInterruptedInitialization() throws Exception {
         RaftSettings settings = TestCluster.settings(dir, TestCluster.freePort());
         RaftIdentity.beginCreation(settings);
         Files.createDirectories(settings.raftDir().resolve("half").resolve("current"));
         assertThat(RaftIdentity.load(settings)).isEmpty();
-        try (RaftMember member = RaftBootstrap.initialise(settings, "c", "n", TestCluster.inClear())) {
+        try (RaftMember member = RaftBootstrap.initialise(settings, "c", "n", TestCluster.plaintextEnvironment())) {
             assertThat(RaftIdentity.load(settings)).contains(member.identity());
         }
         assertThat(settings.raftDir().resolve("half")).doesNotExist();

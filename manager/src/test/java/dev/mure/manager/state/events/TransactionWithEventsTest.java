@@ -43,22 +43,22 @@ class TransactionWithEventsTest {
     private ClusterState state = ClusterState.empty();
 
     private List<String> eventsOf(String author, Mutation... mutations) {
-        TransactionWithEvents whole = TransactionWithEvents.of(state, Transaction.newBuilder()
+        TransactionWithEvents withEvents = TransactionWithEvents.of(state, Transaction.newBuilder()
                 .setClockMillis(state.clockMillis() + 1)
                 .setWallTime(Timestamp.newBuilder().setSeconds(1_700_000_000L))
                 .addAllMutations(List.of(mutations))
                 .build(), author);
-        state = whole.applied().state();
+        state = withEvents.applied().state();
         assertThat(state.eventsAfter(state.index() - 1).values()).as("what is kept of it")
-                .allSatisfy(kept -> assertThat(kept).hasSameSizeAs(whole.transaction().getEventsList()));
-        return whole.transaction().getEventsList().stream().map(TransactionWithEventsTest::line).toList();
+                .allSatisfy(stored -> assertThat(stored).hasSameSizeAs(withEvents.transaction().getEventsList()));
+        return withEvents.transaction().getEventsList().stream().map(TransactionWithEventsTest::format).toList();
     }
 
     private List<String> events(Mutation... mutations) {
         return eventsOf("", mutations);
     }
 
-    private static String line(Event event) {
+    private static String format(Event event) {
         return event.getType() + ' ' + event.getAction() + ' ' + event.getId() + event.getAttributesList().stream()
                 .map(attribute -> attribute.getKey() + '=' + attribute.getValue())
                 .collect(Collectors.joining(", ", " (", ")"));
@@ -81,7 +81,7 @@ class TransactionWithEventsTest {
     }
 
     @Test
-    void ofAService() {
+    void derivesServiceEvents() {
         assertThat(eventsOf("admin alice", revision(1, "web:1"), service(2, 1, false)))
                 .containsExactly("service create s1 (by=admin alice, name=web)");
         assertThat(
@@ -101,7 +101,7 @@ class TransactionWithEventsTest {
     }
 
     @Test
-    void ofARollout() {
+    void derivesRolloutEvents() {
         events(revision(1, "web:1"), service(2, 1, false));
         assertThat(events(rollout(RolloutState.ROLLOUT_STATE_UPDATING, "update in progress", "")))
                 .containsExactly("service update s1 (name=web, updatestate.new=updating)");
@@ -117,7 +117,7 @@ class TransactionWithEventsTest {
     }
 
     @Test
-    void ofANode() {
+    void derivesNodeEvents() {
         assertThat(events(Mutation.newBuilder().setEnrolNode(EnrolNode.newBuilder().setNodeId("n1").setName("host")
                 .setEnrolment(NodeEnrolment.newBuilder().setRole(CertificateRole.CERTIFICATE_ROLE_WORKER))).build()))
                 .containsExactly("node create n1 (name=host)");
@@ -147,7 +147,7 @@ class TransactionWithEventsTest {
     }
 
     @Test
-    void ofWhatServicesReferTo() {
+    void derivesSecretConfigAndNetworkEvents() {
         assertThat(events(object("a", NamedObject.newBuilder().setName("key").setSecret(FileVersion.newBuilder()))))
                 .containsExactly("secret create a (name=key)");
         assertThat(events(object("b", NamedObject.newBuilder().setName("key").setSecret(FileVersion.newBuilder()))))
@@ -163,7 +163,7 @@ class TransactionWithEventsTest {
 
     /** An older manager would ignore the events and replicate a state without them. */
     @Test
-    void nobodyKeepsAnyWhileAManagerIsOlder() {
+    void storesNoEventsWhileAManagerIsOlder() {
         Mutation node = Mutation.newBuilder().setPutNode(PutNode.newBuilder().setId("n1").setName("host")).build();
         assertThat(events(node, role(FeatureLevel.CURRENT))).hasSize(1);
         assertThat(events(role(6))).isEmpty();
@@ -175,7 +175,7 @@ class TransactionWithEventsTest {
     }
 
     @Test
-    void theyAreKeptForADayAndInABoundedNumber() {
+    void retainsEventsForADayAndUpToALimit() {
         events(service(1, 1, false));
         assertThat(state.eventsAfter(0)).hasSize(1);
         Transaction next =

@@ -23,20 +23,20 @@ class LimitsTest {
      * Compares the names and values in the code with the table in docs/developers/limits.md, in that table's notation.
      */
     @Test
-    void theDocumentNamesEachLimitWithItsValue() throws Exception {
-        Map<String, String> here = new TreeMap<>();
+    void theDocumentListsEachLimitWithItsValue() throws Exception {
+        Map<String, String> actual = new TreeMap<>();
         for (Class<?> limits : List.of(Limits.class, SpecLimits.class)) {
             for (Field field : limits.getFields()) {
-                here.put(field.getName().toLowerCase(Locale.ROOT).replace('_', '-'), text(field.get(null)));
+                actual.put(field.getName().toLowerCase(Locale.ROOT).replace('_', '-'), format(field.get(null)));
             }
         }
         for (RecordComponent component : HttpTimeouts.class.getRecordComponents()) {
-            here.put("http-" + component.getName(), text(component.getAccessor().invoke(HttpTimeouts.DEFAULT)));
+            actual.put("http-" + component.getName(), format(component.getAccessor().invoke(HttpTimeouts.DEFAULT)));
         }
-        assertThat(document()).containsExactlyEntriesOf(here);
+        assertThat(documentedLimits()).containsExactlyEntriesOf(actual);
     }
 
-    private static String text(Object value) {
+    private static String format(Object value) {
         if (value instanceof Duration time) {
             return time.toSeconds() + " s";
         }
@@ -47,7 +47,7 @@ class LimitsTest {
         return number % (1 << 10) == 0 && number >= 8 << 10 ? (number >> 10) + " KiB" : Long.toString(number);
     }
 
-    private static Map<String, String> document() throws IOException {
+    private static Map<String, String> documentedLimits() throws IOException {
         Map<String, String> rows = new TreeMap<>();
         boolean inTable = false;
         for (String line : Files.readAllLines(DOCUMENT)) {

@@ -34,7 +34,7 @@ class ExpandedSpecTest {
     }
 
     @Test
-    void aTaskHasItsOwnValues() {
+    void expandsTemplatesPerTask() {
         Scenario web = Scenario.nodes(2).create("web:1", 2).update(spec -> {
             spec.getContainerBuilder()
                     .setHostname("web-{{.Task.Slot}}")
@@ -64,7 +64,7 @@ class ExpandedSpecTest {
 
     /** Volume names may be derived from this value, so it must not change for existing tasks. */
     @Test
-    void aTaskOfAGlobalServiceIsNamedByItsNode() {
+    void aGlobalTasksNameContainsItsNode() {
         Scenario web = Scenario.nodes(1).createGlobal("web:1").settle();
         Task task = web.newest(1);
 
@@ -73,8 +73,8 @@ class ExpandedSpecTest {
 
     @ParameterizedTest
     @CsvSource({"false, raspberry", "true, n1"})
-    void theNodesHostnameIsItsNameButForRevisionsFromBefore(boolean byName, String expected) {
-        Scenario web = Scenario.nodes(1).machineCalled("n1", "raspberry").create("web:1", 1).settleFor(60_000);
+    void theHostnameIsTheNodeNameExceptInLegacyRevisions(boolean byName, String expected) {
+        Scenario web = Scenario.nodes(1).setHostname("n1", "raspberry").create("web:1", 1).settleFor(60_000);
         web.commit(Mutation.newBuilder().setPutRevision(
                 web.state().currentRevision(web.service()).orElseThrow().toBuilder().setHostnameIsNodeName(byName)));
         assertThat(ExpandedSpec.expand(web.state(), web.newest(1), "data-{{.Node.Hostname}}"))
@@ -82,18 +82,18 @@ class ExpandedSpecTest {
     }
 
     @Test
-    void anUpdateOfSomethingElseLeavesTheNodesHostnameAsItWas() {
+    void anUnrelatedUpdateKeepsTheHostnameMode() {
         TaskSpec plain = web("A=b", "").getTask();
-        TaskSpec named = web("A={{.Node.Hostname}}", "").getTask();
-        Revision fromBefore = Revision.newBuilder().setTask(named).build();
+        TaskSpec withHostname = web("A={{.Node.Hostname}}", "").getTask();
+        Revision legacy = Revision.newBuilder().setTask(withHostname).build();
 
         assertThat(ExpandedSpec.hostnameIsNodeName(Optional.empty(), plain)).as("needs no newer managers").isFalse();
-        assertThat(ExpandedSpec.hostnameIsNodeName(Optional.empty(), named)).isTrue();
-        assertThat(ExpandedSpec.hostnameIsNodeName(Optional.of(fromBefore), named)).isFalse();
-        assertThat(ExpandedSpec.hostnameIsNodeName(Optional.of(fromBefore.toBuilder().setTask(plain).build()), named))
+        assertThat(ExpandedSpec.hostnameIsNodeName(Optional.empty(), withHostname)).isTrue();
+        assertThat(ExpandedSpec.hostnameIsNodeName(Optional.of(legacy), withHostname)).isFalse();
+        assertThat(ExpandedSpec.hostnameIsNodeName(Optional.of(legacy.toBuilder().setTask(plain).build()), withHostname))
                 .isTrue();
         assertThat(ExpandedSpec.hostnameIsNodeName(
-                Optional.of(fromBefore.toBuilder().setHostnameIsNodeName(true).build()), named)).isTrue();
+                Optional.of(legacy.toBuilder().setHostnameIsNodeName(true).build()), withHostname)).isTrue();
     }
 
     @ParameterizedTest
@@ -102,7 +102,7 @@ class ExpandedSpecTest {
         "{{.Service.Labels.none}}|its service has no such label",
         "{{env .Task.ID}}|unknown function 'env'",
     })
-    void whatNoTaskCouldHaveStaysWithAWarning(String value, String reason) throws InvalidSpecException {
+    void leavesAnUnresolvableTemplateUnexpandedWithAWarning(String value, String reason) throws InvalidSpecException {
         ServiceSpec spec = web("A=" + value, "").build();
         SpecValidation.check(spec);
         ExampleTask example = ExampleTask.of(spec);
@@ -112,7 +112,7 @@ class ExpandedSpecTest {
     }
 
     @Test
-    void aHostNameMustBePossibleWhenItIsFilledIn() throws InvalidSpecException {
+    void validatesTheExpandedHostname() throws InvalidSpecException {
         SpecValidation.check(web("A=", "{{.Service.Name}}_{{.Task.Slot}}").build());
         assertThatThrownBy(() -> SpecValidation.check(web("A=", "{{.Service.Name}} 1").build()))
                 .isInstanceOf(InvalidSpecException.class)
@@ -121,7 +121,7 @@ class ExpandedSpecTest {
 
     @ParameterizedTest
     @CsvSource({"A={{.Service.Labels.team}}", "A={{.Names}}", "A={{", "A={{frob}}"})
-    void otherBracesAreText(String variable) {
+    void treatsOtherBracesAsLiterals(String variable) {
         assertThat(ExampleTask.of(web(variable, "").build()).unrendered()).isEmpty();
     }
 }

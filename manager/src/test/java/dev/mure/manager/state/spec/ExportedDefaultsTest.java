@@ -25,7 +25,7 @@ class ExportedDefaultsTest {
 
     @Test
     void aStoredStackIsExportedAsItWasWritten(@TempDir Path directory) throws InvalidSpecException {
-        String written = """
+        String yaml = """
                 services:
                   web:
                     image: web:1
@@ -68,7 +68,7 @@ class ExportedDefaultsTest {
                     external: true
                 """;
         StackSpec.Builder stack = ComposeProject.load(new ComposeProject.Input(List.of("-"),
-                new ByteArrayInputStream(written.getBytes(StandardCharsets.UTF_8)), Map.of(), directory, List.of(),
+                new ByteArrayInputStream(yaml.getBytes(StandardCharsets.UTF_8)), Map.of(), directory, List.of(),
                 List.of(), true))
                 .stack("shop").toBuilder();
         for (StackService.Builder service : stack.getServicesBuilderList()) {
@@ -76,6 +76,6 @@ class ExportedDefaultsTest {
             service.setSpec(SpecDefaults.complete(service.getSpec()));
         }
 
-        assertThat(ComposeWriter.write(stack.build())).isEqualTo(written);
+        assertThat(ComposeWriter.write(stack.build())).isEqualTo(yaml);
     }
 }

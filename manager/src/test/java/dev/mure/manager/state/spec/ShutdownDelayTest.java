@@ -29,17 +29,17 @@ class ShutdownDelayTest {
             traefik.enable=true                                     | 5  | 5
             team=shop                                               | 45 | 45
             """)
-    void followsTheSpecThenTheLabels(String labels, @Nullable Long given, long seconds) {
+    void prefersTheSpecOverTheLabels(String labels, @Nullable Long explicitSeconds, long expectedSeconds) {
         ServiceSpec.Builder spec = ServiceSpec.newBuilder().setName("web");
         for (String label : labels.split(" ", -1)) {
             String[] parts = label.split("=", 2);
             spec.addLabels(Label.newBuilder().setKey(parts[0]).setValue(parts[1]));
         }
-        if (given != null) {
-            spec.getEndpointBuilder().setShutdownDelay(Durations.fromSeconds(given));
+        if (explicitSeconds != null) {
+            spec.getEndpointBuilder().setShutdownDelay(Durations.fromSeconds(explicitSeconds));
         }
         ServiceSpec stored = SpecDefaults.complete(spec.build());
-        assertThat(stored.getEndpoint().hasShutdownDelay()).isEqualTo(given != null);
-        assertThat(ShutdownDelay.millis(stored.getEndpoint(), stored.getLabelsList())).isEqualTo(seconds * 1_000);
+        assertThat(stored.getEndpoint().hasShutdownDelay()).isEqualTo(explicitSeconds != null);
+        assertThat(ShutdownDelay.millis(stored.getEndpoint(), stored.getLabelsList())).isEqualTo(expectedSeconds * 1_000);
     }
 }

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 /** Tests the defaults that are stored for fields that a client leaves unset. */
 class SpecDefaultsTest {
 
-    private static final UpdateConfig POLICY = UpdateConfig.newBuilder()
+    private static final UpdateConfig DEFAULT_POLICY = UpdateConfig.newBuilder()
             .setParallelism(Share.newBuilder().setCount(1))
             .setDelay(Durations.ZERO)
             .setFailureAction(UpdateConfig.FailureAction.PAUSE)
@@ -42,15 +42,15 @@ class SpecDefaultsTest {
     @Test
     void updateAndRollbackHaveTheSameDefaults() {
         ServiceSpec full = SpecDefaults.complete(SpecSamples.redis("web", "redis:3"));
-        assertThat(full.getUpdate()).isEqualTo(POLICY);
-        assertThat(full.getRollback()).isEqualTo(POLICY);
+        assertThat(full.getUpdate()).isEqualTo(DEFAULT_POLICY);
+        assertThat(full.getRollback()).isEqualTo(DEFAULT_POLICY);
         assertThat(full.getReplicated().getReplicas()).isEqualTo(1);
         assertThat(full.hasMaxUnavailable()).isFalse();
     }
 
     /** The label exists for clients that cannot set the field on the port itself. */
     @Test
-    void aLabelSaysWhereAPortIsOpen() {
+    void aLabelSetsThePortsBindAddress() {
         ServiceSpec spec = SpecSamples.redis("db", "redis:3").toBuilder()
                 .addLabels(Label.newBuilder().setKey("mure.only-at.6379").setValue("127.0.0.1"))
                 .addLabels(Label.newBuilder().setKey("mure.only-at.6380").setValue("eth0"))
@@ -64,13 +64,13 @@ class SpecDefaultsTest {
     }
 
     @Test
-    void zeroMeansTheDefaultWhereNothingElseMakesSense() {
+    void zeroSelectsTheDefaultWhereZeroIsMeaningless() {
         UpdateConfig zero = UpdateConfig.newBuilder()
                 .setMonitor(Durations.ZERO)
                 .setStartDeadline(Durations.ZERO)
                 .setProgressDeadline(Durations.ZERO)
                 .build();
-        assertThat(SpecDefaults.complete(zero)).isEqualTo(POLICY);
+        assertThat(SpecDefaults.complete(zero)).isEqualTo(DEFAULT_POLICY);
         SetRollout set = SetRollout.newBuilder()
                 .setMonitor(Durations.ZERO)
                 .setStartDeadline(Durations.ZERO)
@@ -97,7 +97,7 @@ class SpecDefaultsTest {
     }
 
     @Test
-    void restartsBackOffUpToFiveMinutesOrTheDelay() {
+    void theMaxRestartDelayDefaultsToFiveMinutesAndIsAtLeastTheDelay() {
         assertThat(restart(RestartPolicy.newBuilder()).getMaxDelay()).isEqualTo(seconds(300));
         assertThat(restart(RestartPolicy.newBuilder().setDelay(seconds(600))).getMaxDelay()).isEqualTo(seconds(600));
         assertThat(restart(RestartPolicy.newBuilder().setMaxDelay(seconds(1))).getMaxDelay()).isEqualTo(seconds(5));
@@ -108,9 +108,9 @@ class SpecDefaultsTest {
     }
 
     @Test
-    void aCheckOfOnesOwnGetsTimesAndTheImagesKeepsItsOwn() {
-        HealthConfig.Builder own = HealthConfig.newBuilder().addTest("CMD-SHELL").addTest("true");
-        assertThat(health(own)).isEqualTo(HealthConfig.newBuilder()
+    void appliesTimingDefaultsOnlyToACustomHealthCheck() {
+        HealthConfig.Builder custom = HealthConfig.newBuilder().addTest("CMD-SHELL").addTest("true");
+        assertThat(health(custom)).isEqualTo(HealthConfig.newBuilder()
                 .addTest("CMD-SHELL")
                 .addTest("true")
                 .setInterval(seconds(30))
@@ -119,10 +119,10 @@ class SpecDefaultsTest {
                 .setStartPeriod(Durations.ZERO)
                 .setStartInterval(seconds(5))
                 .build());
-        HealthConfig.Builder images = HealthConfig.newBuilder().setInterval(seconds(2));
-        assertThat(health(images)).isEqualTo(images.build());
-        HealthConfig.Builder none = HealthConfig.newBuilder().addTest("NONE");
-        assertThat(health(none)).isEqualTo(none.build());
+        HealthConfig.Builder inherited = HealthConfig.newBuilder().setInterval(seconds(2));
+        assertThat(health(inherited)).isEqualTo(inherited.build());
+        HealthConfig.Builder disabled = HealthConfig.newBuilder().addTest("NONE");
+        assertThat(health(disabled)).isEqualTo(disabled.build());
     }
 
     private static HealthConfig health(HealthConfig.Builder health) {
@@ -132,7 +132,7 @@ class SpecDefaultsTest {
     }
 
     @Test
-    void whatSaysNothingIsLikeWhatIsAbsent() {
+    void emptyMessagesEqualAbsentOnes() {
         TaskSpec empty = TaskSpec.newBuilder()
                 .setContainer(ContainerSpec.newBuilder().setHealth(HealthConfig.getDefaultInstance()))
                 .setPlacement(Placement.getDefaultInstance())
@@ -144,7 +144,7 @@ class SpecDefaultsTest {
     }
 
     @Test
-    void portsAreTcp() {
+    void portsDefaultToTcp() {
         TaskSpec task = TaskSpec.newBuilder().addPorts(PortConfig.newBuilder().setTargetPort(80)).build();
         assertThat(complete(task).getPorts(0).getProtocol()).isEqualTo(PortConfig.Protocol.TCP);
     }

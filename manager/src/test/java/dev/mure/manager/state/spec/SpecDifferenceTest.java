@@ -73,7 +73,7 @@ class SpecDifferenceTest {
 
     @ParameterizedTest
     @MethodSource("changes")
-    void saysWhatWasAndWhatWillBe(ServiceSpec after, String line) {
+    void showsTheOldAndNewValue(ServiceSpec after, String line) {
         assertThat(SpecDifference.of(before(), after)).map(SpecDifference::format).containsExactly(line);
     }
 
@@ -83,12 +83,12 @@ class SpecDifferenceTest {
     }
 
     @Test
-    void anotherOrderOfVariablesIsADifference() {
-        ServiceSpec.Builder some = before().toBuilder();
-        some.getTaskBuilder().getContainerBuilder().addEnv("A=1");
-        ServiceSpec.Builder other = before().toBuilder();
-        other.getTaskBuilder().getContainerBuilder().clearEnv().addEnv("A=1").addEnv("MODE=slow");
-        assertThat(SpecDifference.of(some.build(), other.build())).map(SpecDifference::format)
+    void reorderedVariablesAreADifference() {
+        ServiceSpec.Builder original = before().toBuilder();
+        original.getTaskBuilder().getContainerBuilder().addEnv("A=1");
+        ServiceSpec.Builder reordered = before().toBuilder();
+        reordered.getTaskBuilder().getContainerBuilder().clearEnv().addEnv("A=1").addEnv("MODE=slow");
+        assertThat(SpecDifference.of(original.build(), reordered.build())).map(SpecDifference::format)
                 .containsExactly("task.container.env: MODE=slow A=1 -> A=1 MODE=slow");
     }
 

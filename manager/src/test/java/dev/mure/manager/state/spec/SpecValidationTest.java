@@ -41,7 +41,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests invalid specs and their one-line error messages. */
 class SpecValidationTest {
 
-    static Stream<Arguments> badPolicies() {
+    static Stream<Arguments> invalidPolicies() {
         return Stream.of(
                 policy(config -> config.setParallelism(count(100_001)),
                         "parallelism: 100001 is too many: at most 100000"),
@@ -82,25 +82,25 @@ class SpecValidationTest {
                         "pause-after: 101 stages are too many: at most 100"));
     }
 
-    private static Arguments policy(Consumer<UpdateConfig.Builder> fault, String... lines) {
+    private static Arguments policy(Consumer<UpdateConfig.Builder> change, String... messages) {
         UpdateConfig.Builder config = UpdateConfig.newBuilder();
-        fault.accept(config);
-        return Arguments.argumentSet(lines[0], config.build(), lines);
+        change.accept(config);
+        return Arguments.argumentSet(messages[0], config.build(), messages);
     }
 
     @ParameterizedTest
-    @MethodSource("badPolicies")
-    void namesTheFlagOfTheUpdate(UpdateConfig config, String[] lines) {
-        assertRefused(redis().setUpdate(config), "update-", lines);
+    @MethodSource("invalidPolicies")
+    void namesTheUpdateFlagInTheError(UpdateConfig config, String[] messages) {
+        assertRejected(redis().setUpdate(config), "update-", messages);
     }
 
     @ParameterizedTest
-    @MethodSource("badPolicies")
-    void checksTheRollbackLikeTheUpdate(UpdateConfig config, String[] lines) {
-        assertRefused(redis().setRollback(config), "rollback-", lines);
+    @MethodSource("invalidPolicies")
+    void validatesTheRollbackConfigLikeTheUpdateConfig(UpdateConfig config, String[] messages) {
+        assertRejected(redis().setRollback(config), "rollback-", messages);
     }
 
-    static Stream<Arguments> badTasks() {
+    static Stream<Arguments> invalidTasks() {
         return Stream.of(
                 task(task -> task.getRestartBuilder().setMaxDelay(seconds(-1)),
                         "restart-max-delay: -1s cannot be negative"),
@@ -174,9 +174,9 @@ class SpecValidationTest {
                         .addPorts(IngressPort.newBuilder().setTargetPort(80).setPublishedPort(8080))
                         .addPorts(IngressPort.newBuilder().setTargetPort(81).setPublishedPort(8080))).build(),
                         new String[]{"publish: duplicate published ports provided: 8080/tcp"}),
-                placeLabel("mure.only-at.80", "here and there",
+                onlyAtLabel("mure.only-at.80", "here and there",
                         "publish: \"here and there\" is neither an IP address nor the name of a node's interface"),
-                placeLabel("mure.only-at.81", "lo",
+                onlyAtLabel("mure.only-at.81", "lo",
                         "labels: \"mure.only-at.81\" is for a port that the service does not publish"
                                 + " on every node: remove the label"),
                 onlyAt("256.0.0.1"), onlyAt("1.2.3"), onlyAt("a b"), onlyAt("::g"), onlyAt("interface-of-many"),
@@ -195,122 +195,122 @@ class SpecValidationTest {
                 health(health -> health.setRetries(-1), "health-retries: 4294967295 is too many"));
     }
 
-    private static Arguments ingress(PortConfig.Builder port, String... lines) {
-        return Arguments.argumentSet(lines[0], redis().setEndpoint(EndpointSpec.newBuilder()
+    private static Arguments ingress(PortConfig.Builder port, String... messages) {
+        return Arguments.argumentSet(messages[0], redis().setEndpoint(EndpointSpec.newBuilder()
                 .addPorts(IngressPort.newBuilder()
                         .setProtocol(port.getProtocol())
                         .setTargetPort(port.getTargetPort())
                         .setPublishedPort(port.getPublishedPort())))
-                .build(), lines);
+                .build(), messages);
     }
 
-    private static Arguments onlyAt(String place) {
-        return Arguments.argumentSet(place, redis().setEndpoint(EndpointSpec.newBuilder()
-                .addPorts(IngressPort.newBuilder().setTargetPort(80).setOnlyAt(place))).build(),
-                new String[]{"publish: \"" + place + "\" is neither an IP address nor the name of a node's interface"});
+    private static Arguments onlyAt(String bindTarget) {
+        return Arguments.argumentSet(bindTarget, redis().setEndpoint(EndpointSpec.newBuilder()
+                .addPorts(IngressPort.newBuilder().setTargetPort(80).setOnlyAt(bindTarget))).build(),
+                new String[]{"publish: \"" + bindTarget + "\" is neither an IP address nor the name of a node's interface"});
     }
 
-    private static Arguments placeLabel(String key, String place, String line) {
+    private static Arguments onlyAtLabel(String key, String bindTarget, String message) {
         return Arguments.argumentSet(key, redis().setEndpoint(EndpointSpec.newBuilder()
                 .addPorts(IngressPort.newBuilder().setTargetPort(80).setPublishedPort(80)))
-                .addLabels(Label.newBuilder().setKey(key).setValue(place)).build(), new String[]{line});
+                .addLabels(Label.newBuilder().setKey(key).setValue(bindTarget)).build(), new String[]{message});
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"", "127.0.0.1", "0.0.0.0", "::1", "fe80::1:2", "lo", "eth0", "br-12ab34", "wg0.5"})
-    void takesPlacesWhereAPortMayBeOpen(String place) {
+    void acceptsAddressesAndInterfacesAsBindTargets(String bindTarget) {
         assertThatCode(() -> SpecValidation.check(redis().setEndpoint(EndpointSpec.newBuilder()
-                .addPorts(IngressPort.newBuilder().setTargetPort(80).setOnlyAt(place))).build()))
+                .addPorts(IngressPort.newBuilder().setTargetPort(80).setOnlyAt(bindTarget))).build()))
                 .doesNotThrowAnyException();
     }
 
-    private static Arguments task(Consumer<TaskSpec.Builder> fault, String... lines) {
+    private static Arguments task(Consumer<TaskSpec.Builder> change, String... messages) {
         ServiceSpec.Builder spec = redis();
-        fault.accept(spec.getTaskBuilder());
-        return Arguments.argumentSet(lines[0], spec.build(), lines);
+        change.accept(spec.getTaskBuilder());
+        return Arguments.argumentSet(messages[0], spec.build(), messages);
     }
 
     /**
      * @param change the invalid fields, in protobuf text format
      */
-    private static Arguments spec(String fault, String... lines) {
+    private static Arguments spec(String change, String... messages) {
         return task(task -> {
             try {
-                TextFormat.merge(fault, task);
+                TextFormat.merge(change, task);
             } catch (TextFormat.ParseException e) {
                 throw new IllegalArgumentException(e);
             }
-        }, lines);
+        }, messages);
     }
 
-    private static Arguments health(Consumer<HealthConfig.Builder> fault, String... lines) {
-        return task(task -> fault.accept(task.getContainerBuilder().getHealthBuilder()), lines);
+    private static Arguments health(Consumer<HealthConfig.Builder> change, String... messages) {
+        return task(task -> change.accept(task.getContainerBuilder().getHealthBuilder()), messages);
     }
 
     @ParameterizedTest
-    @MethodSource("badTasks")
-    void namesTheFlagOfTheTask(ServiceSpec spec, String[] lines) {
-        assertRefused(spec.toBuilder(), "", lines);
+    @MethodSource("invalidTasks")
+    void namesTheTaskFlagInTheError(ServiceSpec spec, String[] messages) {
+        assertRejected(spec.toBuilder(), "", messages);
     }
 
     @Test
-    void wantsAtLeastOneSlotOfTheBudget() {
-        assertRefused(redis().setMaxUnavailable(count(0)), "", "max-unavailable: 0 is too few: at least 1");
-        assertRefused(redis().setMaxUnavailable(percent(0)), "", "max-unavailable: 0% is not possible");
-        assertRefused(redis().setMaxUnavailable(count(100_001)), "", "max-unavailable: 100001 is too many");
+    void maxUnavailableMustAllowAtLeastOneSlot() {
+        assertRejected(redis().setMaxUnavailable(count(0)), "", "max-unavailable: 0 is too few: at least 1");
+        assertRejected(redis().setMaxUnavailable(percent(0)), "", "max-unavailable: 0% is not possible");
+        assertRejected(redis().setMaxUnavailable(count(100_001)), "", "max-unavailable: 100001 is too many");
     }
 
-    static Stream<Arguments> goodSpecs() {
+    static Stream<Arguments> validSpecs() {
         return Stream.of(
-                good("global", spec -> spec.getGlobalBuilder()),
-                good("all at once", spec -> spec.getUpdateBuilder().setParallelism(count(0))),
-                good("a quarter at a time", spec -> spec.getUpdateBuilder().setParallelism(percent(25))),
-                good("stages", spec -> spec.getUpdateBuilder()
+                valid("global", spec -> spec.getGlobalBuilder()),
+                valid("all at once", spec -> spec.getUpdateBuilder().setParallelism(count(0))),
+                valid("a quarter at a time", spec -> spec.getUpdateBuilder().setParallelism(percent(25))),
+                valid("stages", spec -> spec.getUpdateBuilder()
                         .setCanary(count(1))
                         .setCanaryWait(seconds(30))
                         .addPauseAfter(percent(25))
                         .addPauseAfter(percent(50))),
-                good("a canary without a wait", spec -> spec.getUpdateBuilder()
+                valid("a canary without a wait", spec -> spec.getUpdateBuilder()
                         .setCanary(percent(5))
                         .setCanaryWait(Durations.ZERO)),
-                good("no wait without a canary", spec -> spec.getUpdateBuilder().setCanaryWait(Durations.ZERO)),
-                good("the same port for both protocols", spec -> spec.getTaskBuilder()
+                valid("no wait without a canary", spec -> spec.getUpdateBuilder().setCanaryWait(Durations.ZERO)),
+                valid("the same port for both protocols", spec -> spec.getTaskBuilder()
                         .addPorts(port(53, 53))
                         .addPorts(port(53, 53).setProtocol(PortConfig.Protocol.UDP))),
-                good("two ports that the runtime chooses", spec -> spec.getTaskBuilder()
+                valid("two ports that the runtime chooses", spec -> spec.getTaskBuilder()
                         .addPorts(port(80, 0))
                         .addPorts(port(81, 0))),
-                good("more reserved than allowed, as with Docker", spec -> {
+                valid("more reserved than allowed, as with Docker", spec -> {
                     limits(spec.getTaskBuilder(), 1_000_000, 4 << 20);
                     reservations(spec.getTaskBuilder(), 2_000_000, 8 << 20);
                 }),
-                good("addresses of both kinds for a name", spec -> spec.getTaskBuilder().getContainerBuilder()
+                valid("addresses of both kinds for a name", spec -> spec.getTaskBuilder().getContainerBuilder()
                         .addHosts("fd00::1 db").addHosts("host-gateway node")
                         .getDnsBuilder().addNameservers("fd00::1").addSearch(".").addOptions("ndots:2")),
-                good("no check",
+                valid("no check",
                         spec -> spec.getTaskBuilder().getContainerBuilder().getHealthBuilder().addTest("NONE")),
-                good("the image's check more often", spec -> spec.getTaskBuilder()
+                valid("the image's check more often", spec -> spec.getTaskBuilder()
                         .getContainerBuilder()
                         .getHealthBuilder()
                         .setInterval(seconds(2))));
     }
 
-    private static Arguments good(String name, Consumer<ServiceSpec.Builder> change) {
+    private static Arguments valid(String name, Consumer<ServiceSpec.Builder> change) {
         ServiceSpec.Builder spec = redis();
         change.accept(spec);
         return Arguments.argumentSet(name, spec.build());
     }
 
     @ParameterizedTest
-    @MethodSource("goodSpecs")
-    void takesWhatIsRightAndItsCompletedForm(ServiceSpec spec) {
+    @MethodSource("validSpecs")
+    void acceptsValidSpecsBeforeAndAfterDefaulting(ServiceSpec spec) {
         assertThatCode(() -> SpecValidation.check(spec)).doesNotThrowAnyException();
         ServiceSpec complete = SpecDefaults.complete(spec);
         assertThatCode(() -> SpecValidation.check(complete)).doesNotThrowAnyException();
         assertThat(SpecDefaults.complete(complete)).isEqualTo(complete);
     }
 
-    static Stream<Arguments> badSettings() {
+    static Stream<Arguments> invalidSettings() {
         return Stream.of(
                 setting(changes -> changes, "set: specify what to change"),
                 setting(changes -> changes.setParallelism(percent(0)), "parallelism: 0% is not possible"),
@@ -323,25 +323,25 @@ class SpecValidationTest {
                 setting(changes -> changes.setProgressDeadline(seconds(-1)), "progress-deadline: -1s cannot be"));
     }
 
-    private static Arguments setting(UnaryOperator<SetRollout.Builder> fault, String line) {
-        return Arguments.argumentSet(line, fault.apply(SetRollout.newBuilder()).build(), line);
+    private static Arguments setting(UnaryOperator<SetRollout.Builder> change, String message) {
+        return Arguments.argumentSet(message, change.apply(SetRollout.newBuilder()).build(), message);
     }
 
     @ParameterizedTest
-    @MethodSource("badSettings")
-    void checksWhatIsChangedUnderWayLikeTheUpdate(SetRollout changes, String line) {
-        InvalidSpecException refusal =
+    @MethodSource("invalidSettings")
+    void validatesChangesToARunningRolloutLikeTheUpdateConfig(SetRollout changes, String message) {
+        InvalidSpecException exception =
                 catchThrowableOfType(InvalidSpecException.class, () -> new UpdateConfigValidation("").check(changes));
-        assertThat(refusal).hasMessageStartingWith(line);
+        assertThat(exception).hasMessageStartingWith(message);
     }
 
-    private static void assertRefused(ServiceSpec.Builder spec, String flags, String... lines) {
-        InvalidSpecException refusal =
+    private static void assertRejected(ServiceSpec.Builder spec, String flagPrefix, String... messages) {
+        InvalidSpecException exception =
                 catchThrowableOfType(InvalidSpecException.class, () -> SpecValidation.check(spec.build()));
-        List<String> expected = new ArrayList<>(List.of(lines));
-        expected.set(0, flags + lines[0]);
-        assertThat(refusal).isNotNull();
-        assertThat(refusal.getMessage()).contains(expected).hasLineCount(1);
+        List<String> expected = new ArrayList<>(List.of(messages));
+        expected.set(0, flagPrefix + messages[0]);
+        assertThat(exception).isNotNull();
+        assertThat(exception.getMessage()).contains(expected).hasLineCount(1);
     }
 
     private static ServiceSpec.Builder redis() {

@@ -3,7 +3,7 @@ package dev.mure.manager.state.store;
 import static dev.mure.manager.state.store.MutationSamples.assign;
 import static dev.mure.manager.state.store.MutationSamples.at;
 import static dev.mure.manager.state.store.MutationSamples.desire;
-import static dev.mure.manager.state.store.MutationSamples.forget;
+import static dev.mure.manager.state.store.MutationSamples.removeTask;
 import static dev.mure.manager.state.store.MutationSamples.node;
 import static dev.mure.manager.state.store.MutationSamples.observe;
 import static dev.mure.manager.state.store.MutationSamples.revision;
@@ -53,7 +53,7 @@ class ApplierTest {
     }
 
     @Test
-    void aBrokenPreconditionRejectsTheWholeTransactionAndOnlyThat() {
+    void aFailedPreconditionRejectsOnlyItsOwnTransaction() {
         Transaction stale = at(1, node("n2"), node("n3")).toBuilder()
                 .addPreconditions(Precondition.newBuilder()
                         .setVersion(ObjectVersion.newBuilder().setServiceId("web").setVersion(9)))
@@ -68,10 +68,10 @@ class ApplierTest {
     }
 
     @Test
-    void aGuardSkipsItsOneMutationAndSaysSo() {
-        run(ONE_RUNNING_TASK);
+    void aGuardSkipsOnlyItsMutationAndReportsIt() {
+        apply(ONE_RUNNING_TASK);
 
-        TransactionResult result = run(at(1_100,
+        TransactionResult result = apply(at(1_100,
                 observe("t1", "n1", "another session", TaskState.TASK_STATE_RUNNING),
                 observe("nobody", "n1", "s1", TaskState.TASK_STATE_RUNNING),
                 observe("t1", "n1", "s1", TaskState.TASK_STATE_READY)));
@@ -81,13 +81,13 @@ class ApplierTest {
     }
 
     @Test
-    void aDataKeyBeginsOnceAndTheStateKeepsItsNumberOnly() {
+    void aDataKeyIsIntroducedOnceAndOnlyItsIdIsStored() {
         Mutation second = dataKey(2, 32);
-        assertThat(run(at(1_000, second))).as("without a cluster")
+        assertThat(apply(at(1_000, second))).as("without a cluster")
                 .isEqualTo(new TransactionResult.Applied(1, List.of(0)));
-        run(at(1_100, Mutation.newBuilder().setPutCluster(Cluster.newBuilder().setId("c")).build()));
+        apply(at(1_100, Mutation.newBuilder().setPutCluster(Cluster.newBuilder().setId("c")).build()));
 
-        assertThat(run(at(1_200, second, second, dataKey(1, 32), dataKey(3, 31))))
+        assertThat(apply(at(1_200, second, second, dataKey(1, 32), dataKey(3, 31))))
                 .isEqualTo(new TransactionResult.Applied(3, List.of(1, 2, 3)));
         assertThat(state.cluster().orElseThrow().getEncryption()).isEqualTo(ClusterEncryption.newBuilder()
                 .setDataKeyId(2)
@@ -103,112 +103,112 @@ class ApplierTest {
 
     @Test
     void anObservedStateOnlyMovesForward() {
-        run(ONE_RUNNING_TASK);
-        run(at(1_100, observe("t1", "n1", "s1", TaskState.TASK_STATE_FAILED)));
-        run(at(1_200, observe("t1", "n1", "s1", TaskState.TASK_STATE_RUNNING)));
+        apply(ONE_RUNNING_TASK);
+        apply(at(1_100, observe("t1", "n1", "s1", TaskState.TASK_STATE_FAILED)));
+        apply(at(1_200, observe("t1", "n1", "s1", TaskState.TASK_STATE_RUNNING)));
 
         assertThat(stateOf("t1")).isEqualTo(TaskState.TASK_STATE_FAILED);
     }
 
     @Test
-    void theMomentATaskBeganToRunIsKeptWhenItEnds() {
-        run(ONE_RUNNING_TASK);
-        run(at(1_100, observe("t1", "n1", "s1", TaskState.TASK_STATE_RUNNING)));
-        run(at(1_900, observe("t1", "n1", "s1", TaskState.TASK_STATE_FAILED)));
+    void retainsATasksStartTimeWhenItTerminates() {
+        apply(ONE_RUNNING_TASK);
+        apply(at(1_100, observe("t1", "n1", "s1", TaskState.TASK_STATE_RUNNING)));
+        apply(at(1_900, observe("t1", "n1", "s1", TaskState.TASK_STATE_FAILED)));
 
-        assertThat(found("t1").getStatus().getRunningClockMillis()).isEqualTo(1_100);
-        assertThat(found("t1").getStatus().getClockMillis()).isEqualTo(1_900);
+        assertThat(storedTask("t1").getStatus().getRunningClockMillis()).isEqualTo(1_100);
+        assertThat(storedTask("t1").getStatus().getClockMillis()).isEqualTo(1_900);
     }
 
     @Test
     void aDesiredStateOnlyMovesForward() {
-        run(ONE_RUNNING_TASK);
-        run(at(1_100, desire("t1", TaskState.TASK_STATE_SHUTDOWN)));
-        run(at(1_200, desire("t1", TaskState.TASK_STATE_RUNNING)));
+        apply(ONE_RUNNING_TASK);
+        apply(at(1_100, desire("t1", TaskState.TASK_STATE_SHUTDOWN)));
+        apply(at(1_200, desire("t1", TaskState.TASK_STATE_RUNNING)));
 
-        assertThat(found("t1").getDesired().getState()).isEqualTo(TaskState.TASK_STATE_SHUTDOWN);
+        assertThat(storedTask("t1").getDesired().getState()).isEqualTo(TaskState.TASK_STATE_SHUTDOWN);
     }
 
     @Test
     void aTaskNeverChangesItsNode() {
-        run(ONE_RUNNING_TASK);
-        run(at(1_100, node("n2"), assign("t1", "n2")));
+        apply(ONE_RUNNING_TASK);
+        apply(at(1_100, node("n2"), assign("t1", "n2")));
 
-        assertThat(found("t1").getNodeId()).isEqualTo("n1");
+        assertThat(storedTask("t1").getNodeId()).isEqualTo("n1");
         assertThat(state.tasksOnNode("n2")).isEmpty();
     }
 
     @Test
-    void aStatusDoesNotTouchWhatAClientReliesOn() {
-        run(ONE_RUNNING_TASK);
+    void aStatusChangesNeitherTheServiceNorTheDesiredVersion() {
+        apply(ONE_RUNNING_TASK);
         Service before = state.service("web").orElseThrow();
-        run(at(1_100, observe("t1", "n1", "s1", TaskState.TASK_STATE_RUNNING)));
+        apply(at(1_100, observe("t1", "n1", "s1", TaskState.TASK_STATE_RUNNING)));
 
         assertThat(state.service("web").orElseThrow()).isEqualTo(before);
-        assertThat(found("t1").getDesired().getVersion()).isEqualTo(1);
+        assertThat(storedTask("t1").getDesired().getVersion()).isEqualTo(1);
     }
 
     @Test
-    void onlyTheHeldSessionCanBeLost() {
-        run(ONE_RUNNING_TASK);
-        run(at(1_100, session("n1", "s2")));
-        TransactionResult late = run(at(1_200, lose("n1", "s1")));
-        run(at(1_300, lose("n1", "s2")));
-        TransactionResult again = run(at(1_400, lose("n1", "s2")));
+    void onlyTheCurrentSessionCanBeLost() {
+        apply(ONE_RUNNING_TASK);
+        apply(at(1_100, session("n1", "s2")));
+        TransactionResult late = apply(at(1_200, loseSession("n1", "s1")));
+        apply(at(1_300, loseSession("n1", "s2")));
+        TransactionResult repeated = apply(at(1_400, loseSession("n1", "s2")));
 
         assertThat(late).isEqualTo(new TransactionResult.Applied(3, List.of(0)));
-        assertThat(again).isEqualTo(new TransactionResult.Applied(5, List.of(0)));
+        assertThat(repeated).isEqualTo(new TransactionResult.Applied(5, List.of(0)));
         assertThat(state.node("n1").orElseThrow().getSession().getLostClockMillis()).isEqualTo(1_300);
     }
 
     @Test
     void theClockNeverGoesBack() {
-        run(at(5_000, node("n1")));
-        run(at(4_000, node("n2")));
+        apply(at(5_000, node("n1")));
+        apply(at(4_000, node("n2")));
 
         assertThat(state.clockMillis()).isEqualTo(5_000);
     }
 
     @Test
-    void removingAServiceFreesItsNameAtOnce() {
-        run(at(1, service("a", "Web", false)));
+    void removingAServiceFreesItsNameImmediately() {
+        apply(at(1, service("a", "Web", false)));
         assertThat(state.serviceByName("wEB")).isPresent();
-        run(at(2, service("a", "Web", true)));
+        apply(at(2, service("a", "Web", true)));
         assertThat(state.serviceByName("web")).isEmpty();
-        run(at(3, service("b", "web", false)));
-        run(at(4, Mutation.newBuilder().setRemoveService("a").build()));
+        apply(at(3, service("b", "web", false)));
+        apply(at(4, Mutation.newBuilder().setRemoveService("a").build()));
 
         assertThat(state.serviceByName("web").orElseThrow().getId()).isEqualTo("b");
     }
 
     @Test
-    void newContentTakesTheNameAndTheOldOneStaysForThoseThatReferToIt() {
-        run(at(1, MutationSamples.secret("s1", "db"), MutationSamples.volume("v1", "db"),
+    void aNewVersionTakesTheNameAndSupersedesTheOldOne() {
+        apply(at(1, MutationSamples.secret("s1", "db"), MutationSamples.volume("v1", "db"),
                 MutationSamples.volume("v2", "DB")));
-        run(at(2, MutationSamples.secret("s2", "DB")));
+        apply(at(2, MutationSamples.secret("s2", "DB")));
         assertThat(state.objectNamed(NamedObject.KindCase.SECRET, "db").map(NamedObject::getId)).contains("s2");
         assertThat(state.object("s1").orElseThrow().getSuperseded()).isTrue();
         assertThat(state.objectNamed(NamedObject.KindCase.VOLUME, "db").map(NamedObject::getId)).contains("v1");
         assertThat(state.objectNamed(NamedObject.KindCase.VOLUME, "DB").map(NamedObject::getId)).contains("v2");
         ApplyResult removed = Applier.applyAhead(state,
-                at(3, MutationSamples.forgetObject("s2"), MutationSamples.forgetObject("s9")));
+                at(3, MutationSamples.removeObject("s2"), MutationSamples.removeObject("s9")));
         assertThat(removed.state().objectNamed(NamedObject.KindCase.SECRET, "db")).isEmpty();
         assertThat(removed.delta().objects()).containsExactly("s2");
     }
 
     @Test
     void tasksOfASlotAreOrderedByAge() {
-        run(at(1, service("web", "web", false), task("z", "web", 1)));
-        run(at(2, task("a", "web", 1), task("m", "web", 2)));
+        apply(at(1, service("web", "web", false), task("z", "web", 1)));
+        apply(at(2, task("a", "web", 1), task("m", "web", 2)));
 
         assertThat(state.tasksOfSlot("web", 1)).extracting(Task::getId).containsExactly("z", "a");
         assertThat(state.tasksOfService("web")).extracting(Task::getId).containsExactly("z", "a", "m");
     }
 
     @Test
-    void theDeltaNamesWhatChanged() {
-        run(ONE_RUNNING_TASK);
-        StateDelta delta = Applier.applyAhead(state, at(2_000, forget("t1"))).delta();
+    void theDeltaListsTheChangedObjects() {
+        apply(ONE_RUNNING_TASK);
+        StateDelta delta = Applier.applyAhead(state, at(2_000, removeTask("t1"))).delta();
 
         assertThat(delta.removedTasks()).containsExactly(Map.entry("t1", "n1"));
         assertThat(delta.services()).containsExactly("web");
@@ -217,13 +217,13 @@ class ApplierTest {
     }
 
     @Test
-    void aRequestIsKeptWithItsAnswerAndForgottenWithAHorizon() {
-        run(withRequest("r1", 1_000));
-        run(withRequest("r2", 2_000));
+    void expiringARequestRecordAdvancesTheHorizon() {
+        apply(withRequest("r1", 1_000));
+        apply(withRequest("r2", 2_000));
         assertThat(state.request("r1").orElseThrow().getIndex()).isEqualTo(1);
         assertThat(state.requestHorizon()).isZero();
 
-        run(withRequest("r3", 1_001 + Applier.REQUEST_RETENTION_MILLIS));
+        apply(withRequest("r3", 1_001 + Applier.REQUEST_RETENTION_MILLIS));
 
         assertThat(state.request("r1")).isEmpty();
         assertThat(state.request("r2")).isPresent();
@@ -231,9 +231,9 @@ class ApplierTest {
     }
 
     @Test
-    void noMoreThanTheBoundOfRequestsIsKept() {
+    void limitsTheNumberOfRequestRecords() {
         for (int i = 0; i <= Applier.MAX_REQUESTS; i++) {
-            run(withRequest("r" + i, 1));
+            apply(withRequest("r" + i, 1));
         }
 
         assertThat(state.request("r0")).isEmpty();
@@ -241,7 +241,7 @@ class ApplierTest {
     }
 
     @Test
-    void aNewerEntryIsRefusedBeforeAnythingIsApplied() {
+    void rejectsAnUnsupportedEntryBeforeApplyingAnything() {
         Batch newer = Batch.newBuilder().setFeatureLevel(FeatureLevel.CURRENT + 1).build();
         Batch unknown = Batch.newBuilder()
                 .addTransactions(at(1, node("n1"), Mutation.getDefaultInstance()))
@@ -251,21 +251,21 @@ class ApplierTest {
         assertThatThrownBy(() -> Applier.apply(state, unknown, 0)).isInstanceOf(UnsupportedEntryException.class);
     }
 
-    private TransactionResult run(Transaction transaction) {
+    private TransactionResult apply(Transaction transaction) {
         ApplyResult applied = Applier.applyAhead(state, transaction);
         state = applied.state();
         return applied.results().getFirst();
     }
 
-    private Task found(String id) {
+    private Task storedTask(String id) {
         return state.task(id).orElseThrow();
     }
 
     private TaskState stateOf(String taskId) {
-        return found(taskId).getStatus().getState();
+        return storedTask(taskId).getStatus().getState();
     }
 
-    private static Mutation lose(String nodeId, String sessionId) {
+    private static Mutation loseSession(String nodeId, String sessionId) {
         return Mutation.newBuilder()
                 .setLoseSession(LoseSession.newBuilder().setNodeId(nodeId).setSessionId(sessionId))
                 .build();
@@ -276,8 +276,8 @@ class ApplierTest {
     }
 
     @Test
-    void removedNodesAreRememberedAsLongAsTheirCertificatesMayBeGood() {
-        run(at(1, Mutation.newBuilder().setPutCluster(Cluster.newBuilder().setId("c")).build()));
+    void retainsRemovedNodesWhileTheirCertificatesMayBeValid() {
+        apply(at(1, Mutation.newBuilder().setPutCluster(Cluster.newBuilder().setId("c")).build()));
         assertThat(Mutations.REMOVED_NODE_RETENTION_MILLIS)
                 .isGreaterThan(CertificateAuthority.NODE_LIFETIME.toMillis());
         long expired = 2 + Mutations.REMOVED_NODE_RETENTION_MILLIS;
@@ -296,6 +296,6 @@ class ApplierTest {
     }
 
     private void removeNode(String id, long clockMillis) {
-        run(at(clockMillis, node(id), Mutation.newBuilder().setRemoveNode(id).build()));
+        apply(at(clockMillis, node(id), Mutation.newBuilder().setRemoveNode(id).build()));
     }
 }

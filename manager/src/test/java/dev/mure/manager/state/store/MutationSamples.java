@@ -60,7 +60,7 @@ final class MutationSamples {
                 .build();
     }
 
-    static Mutation forgetObject(String id) {
+    static Mutation removeObject(String id) {
         return Mutation.newBuilder().setRemoveObject(id).build();
     }
 
@@ -95,7 +95,7 @@ final class MutationSamples {
                 .build();
     }
 
-    static Mutation forgetRevision(String serviceId, long number) {
+    static Mutation removeRevision(String serviceId, long number) {
         return Mutation.newBuilder()
                 .setRemoveRevision(RevisionKey.newBuilder().setServiceId(serviceId).setNumber(number))
                 .build();
@@ -145,7 +145,7 @@ final class MutationSamples {
                 .build();
     }
 
-    static Mutation forget(String taskId) {
+    static Mutation removeTask(String taskId) {
         return Mutation.newBuilder().setRemoveTask(taskId).build();
     }
 }

@@ -29,8 +29,8 @@ class RandomHistoryTest {
         TaskState.TASK_STATE_COMPLETE, TaskState.TASK_STATE_SHUTDOWN, TaskState.TASK_STATE_FAILED};
 
     static Stream<Long> seeds() {
-        Long one = Long.getLong("mure.store.seed");
-        return one == null ? Stream.iterate(1L, seed -> seed + 1).limit(60) : Stream.of(one);
+        Long singleSeed = Long.getLong("mure.store.seed");
+        return singleSeed == null ? Stream.iterate(1L, seed -> seed + 1).limit(60) : Stream.of(singleSeed);
     }
 
     @ParameterizedTest(name = "-Dmure.store.seed={0}")
@@ -41,7 +41,7 @@ class RandomHistoryTest {
         ClusterState replica = ClusterState.empty();
         StateDelta sinceStart = StateDelta.NONE;
         for (int entry = 0; entry < 40; entry++) {
-            Batch batch = batch(random);
+            Batch batch = randomBatch(random);
             for (Transaction transaction : batch.getTransactionsList()) {
                 ApplyResult step = Applier.applyAhead(ahead, transaction);
                 sinceStart = sinceStart.merge(step.delta());
@@ -49,23 +49,23 @@ class RandomHistoryTest {
             }
             replica = Applier.apply(replica, batch, batch.getTerm()).state();
             if (random.nextInt(5) == 0) {
-                replica = throughSnapshot(replica);
+                replica = snapshotRoundTrip(replica);
             }
         }
         assertThat(replica.records()).containsExactlyElementsOf(ahead.records().toList());
         assertThat(replica.snapshotHeader().build()).isEqualTo(ahead.snapshotHeader().build());
-        assertIndexesTellTheTruth(ahead);
-        assertIndexesTellTheTruth(replica);
+        assertIndexesConsistent(ahead);
+        assertIndexesConsistent(replica);
         assertThat(sinceStart.tasks()).containsExactlyElementsOf(ahead.tasks().stream().map(Task::getId).toList());
     }
 
-    private static ClusterState throughSnapshot(ClusterState state) {
+    private static ClusterState snapshotRoundTrip(ClusterState state) {
         List<SnapshotRecord> records = state.records().toList();
         assertThat(state.recordCount()).isEqualTo(records.size());
         return ClusterState.restore(state.snapshotHeader().build(), records.iterator());
     }
 
-    private static void assertIndexesTellTheTruth(ClusterState state) {
+    private static void assertIndexesConsistent(ClusterState state) {
         for (String name : List.of("x", "y")) {
             assertThat(state.objects().stream()
                     .filter(object -> object.getName().equals(name) && !object.getSuperseded()).toList())
@@ -76,10 +76,10 @@ class RandomHistoryTest {
                     .containsExactlyInAnyOrderElementsOf(
                             state.tasks().stream().filter(task -> task.getServiceId().equals(service)).toList());
             for (int slot = 1; slot <= 3; slot++) {
-                int wanted = slot;
+                int expectedSlot = slot;
                 assertThat(state.tasksOfSlot(service, slot))
                         .containsExactlyElementsOf(
-                                state.tasksOfService(service).stream().filter(task -> task.getSlot() == wanted)
+                                state.tasksOfService(service).stream().filter(task -> task.getSlot() == expectedSlot)
                                         .toList());
             }
         }
@@ -87,7 +87,7 @@ class RandomHistoryTest {
             assertThat(state.tasksOnNode(node))
                     .containsExactlyElementsOf(
                             state.tasks().stream().filter(task -> task.getNodeId().equals(node)).toList());
-            assertLoadsTellTheTruth(state, node);
+            assertLoadsConsistent(state, node);
         }
         assertThat(state.hasUnassignedTasks()).isEqualTo(!state.unassignedTasks().isEmpty());
         assertThat(state.unassignedTasks())
@@ -97,21 +97,21 @@ class RandomHistoryTest {
     }
 
     /** Recomputes the node's load from its tasks and compares it with the incrementally maintained one. */
-    private static void assertLoadsTellTheTruth(ClusterState state, String node) {
+    private static void assertLoadsConsistent(ClusterState state, String node) {
         NodeLoad load = state.loadOn(node);
-        List<Task> there = state.tasksOnNode(node)
+        List<Task> occupants = state.tasksOnNode(node)
                 .stream()
                 .filter(task -> TaskStates.occupiesNode(task) && !task.getServiceId().isEmpty())
                 .toList();
-        List<ResourceDemand> demands = there.stream().map(state::demandOf).toList();
-        assertThat(load.live()).isEqualTo((int) there.stream().filter(TaskStates::isDesired).count());
+        List<ResourceDemand> demands = occupants.stream().map(state::demandOf).toList();
+        assertThat(load.live()).isEqualTo((int) occupants.stream().filter(TaskStates::isDesired).count());
         assertThat(load.nanoCpus()).isEqualTo(demands.stream().mapToLong(ResourceDemand::nanoCpus).sum());
         assertThat(load.memoryBytes()).isEqualTo(demands.stream().mapToLong(ResourceDemand::memoryBytes).sum());
         assertThat(load.ports().stream().collect(Collectors.toMap(port -> port, load::holders)))
                 .isEqualTo(demands.stream()
                         .flatMap(demand -> demand.ports().stream())
                         .collect(Collectors.toMap(port -> port, port -> 1, Integer::sum)));
-        assertThat(load.sharedSlots()).containsExactlyInAnyOrderElementsOf(there.stream()
+        assertThat(load.sharedSlots()).containsExactlyInAnyOrderElementsOf(occupants.stream()
                 .collect(Collectors.groupingBy(task -> new SharedSlot(task.getServiceId(), task.getSlot()),
                         Collectors.counting()))
                 .entrySet()
@@ -120,26 +120,26 @@ class RandomHistoryTest {
                 .map(Map.Entry::getKey)
                 .toList());
         for (String service : List.of("a", "b")) {
-            int count = (int) there.stream()
+            int count = (int) occupants.stream()
                     .filter(task -> TaskStates.isDesired(task) && task.getServiceId().equals(service))
                     .count();
             assertThat(state.liveTasksByNode(service).get(node)).isEqualTo(count == 0 ? null : Integer.valueOf(count));
         }
     }
 
-    private static Batch batch(Random random) {
+    private static Batch randomBatch(Random random) {
         Batch.Builder batch = Batch.newBuilder().setTerm(1);
         for (int i = random.nextInt(3); i >= 0; i--) {
             List<Mutation> mutations = new ArrayList<>();
             for (int j = random.nextInt(4); j >= 0; j--) {
-                mutations.add(mutation(random));
+                mutations.add(randomMutation(random));
             }
             batch.addTransactions(MutationSamples.at(random.nextInt(100_000), mutations.toArray(Mutation[]::new)));
         }
         return batch.build();
     }
 
-    private static Mutation mutation(Random random) {
+    private static Mutation randomMutation(Random random) {
         String service = random.nextBoolean() ? "a" : "b";
         String node = random.nextBoolean() ? "n1" : "n2";
         String task = "t" + random.nextInt(12);
@@ -148,22 +148,22 @@ class RandomHistoryTest {
             case 1 -> MutationSamples.session(node, "s" + random.nextInt(2));
             case 2 -> MutationSamples.service(service, random.nextBoolean() ? "x" : "y", random.nextInt(4) == 0);
             case 3 -> random.nextInt(4) == 0
-                    ? MutationSamples.forgetRevision(service, 1 + random.nextInt(3))
-                    : MutationSamples.revision(service, 1 + random.nextInt(3), demanding(random));
+                    ? MutationSamples.removeRevision(service, 1 + random.nextInt(3))
+                    : MutationSamples.revision(service, 1 + random.nextInt(3), randomSpec(random));
             case 4, 5 -> MutationSamples.task(task, service, 1 + random.nextInt(3), 1 + random.nextInt(3));
             case 6 -> MutationSamples.assign(task, node);
             case 7 -> random.nextBoolean()
                     ? MutationSamples.desire(task, TaskState.TASK_STATE_SHUTDOWN)
-                    : random.nextBoolean() ? MutationSamples.forget(task) : MutationSamples.condemn(task, node);
+                    : random.nextBoolean() ? MutationSamples.removeTask(task) : MutationSamples.condemn(task, node);
             case 8 -> random.nextInt(4) == 0
-                    ? MutationSamples.forgetObject("o" + random.nextInt(4))
+                    ? MutationSamples.removeObject("o" + random.nextInt(4))
                     : MutationSamples.secret("o" + random.nextInt(4), random.nextBoolean() ? "x" : "y");
             default ->
                     MutationSamples.observe(task, node, "s" + random.nextInt(2), STATES[random.nextInt(STATES.length)]);
         };
     }
 
-    private static TaskSpec demanding(Random random) {
+    private static TaskSpec randomSpec(Random random) {
         TaskSpec.Builder spec = TaskSpec.newBuilder();
         if (random.nextBoolean()) {
             spec.getResourcesBuilder().getReservationsBuilder().setNanoCpus(random.nextInt(3)).setMemoryBytes(

@@ -20,7 +20,7 @@ class ApiVersionTest {
             new,  -
             99999999999.1, -
             """)
-    void isTheNewestThatBothSidesKnow(String engines, String common) {
-        assertThat(ApiVersion.negotiate(engines).map(ApiVersion::toString)).isEqualTo(Optional.ofNullable(common));
+    void negotiatesTheNewestCommonVersion(String engineVersion, String common) {
+        assertThat(ApiVersion.negotiate(engineVersion).map(ApiVersion::toString)).isEqualTo(Optional.ofNullable(common));
     }
 }

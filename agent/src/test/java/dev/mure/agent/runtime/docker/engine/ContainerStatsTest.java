@@ -34,32 +34,32 @@ class ContainerStatsTest {
             no details  | {"usage": 1000, "stats": null}                                               | 1000
             out of step | {"usage": 1000, "stats": {"inactive_file": 1001}}                            | 1000
             """)
-    void memoryIsWithoutFilesThatAreOnlyKeptAtHand(String controlGroups, String memory, long bytes) throws Exception {
-        assertThat(ContainerStats.parse(stats(memory))).as(controlGroups)
+    void memoryExcludesTheInactivePageCache(String description, String memory, long bytes) throws Exception {
+        assertThat(ContainerStats.parse(stats(memory))).as(description)
                 .contains(new Reading(bytes, Duration.ofSeconds(7), Duration.ofMillis(10_500)));
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"", "{\"read\": \"0001-01-01T00:00:00Z\", \"memory_stats\": {}}"})
-    void aContainerThatDoesNotRunHasNoFigures(String answer) throws Exception {
-        assertThat(ContainerStats.parse(answer)).isEmpty();
+    void aStoppedContainerHasNoStats(String response) throws Exception {
+        assertThat(ContainerStats.parse(response)).isEmpty();
     }
 
     @Test
-    void memoryThatIsNotCountedIsNotZero() {
+    void missingMemoryAccountingIsAnErrorNotZero() {
         assertThatThrownBy(() -> ContainerStats.parse(stats("{}"))).hasMessageContaining("no memory cgroup");
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"{", "{\"read\": \"noon\"}",
         "{\"read\": \"2026-01-01T00:00:00Z\", \"memory_stats\": {\"usage\": \"much\"}}"})
-    void nonsenseIsOneLine(String answer) {
-        assertThatThrownBy(() -> ContainerStats.parse(answer))
+    void reportsMalformedStatsInOneLine(String response) {
+        assertThatThrownBy(() -> ContainerStats.parse(response))
                 .hasMessage("the stats of its container engine can't be read");
     }
 
     @Test
-    void anEngineThatHangsIsWaitedForNoLongerThanTheLimit(@TempDir Path directory) throws Exception {
+    void timesOutOnAHangingEngine(@TempDir Path directory) throws Exception {
         Path socket = directory.resolve("engine.sock");
         try (ServerSocketChannel silent = ServerSocketChannel.open(StandardProtocolFamily.UNIX);
                 EngineConnection engine = new EngineConnection("unix://" + socket)) {

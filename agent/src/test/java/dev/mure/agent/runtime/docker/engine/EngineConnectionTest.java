@@ -19,9 +19,9 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(60)
 class EngineConnectionTest {
 
-    private static final Duration SOON = Duration.ofSeconds(20);
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
-    private final List<String> asked = new CopyOnWriteArrayList<>();
+    private final List<String> requestedPaths = new CopyOnWriteArrayList<>();
     private volatile String version = "";
     private HttpServer engine;
     private EngineConnection connection;
@@ -30,14 +30,14 @@ class EngineConnectionTest {
     void start() throws Exception {
         engine = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         engine.createContext("/", exchange -> {
-            asked.add(exchange.getRequestURI().getPath());
+            requestedPaths.add(exchange.getRequestURI().getPath());
             if (!version.isEmpty()) {
                 exchange.getResponseHeaders().add("Api-Version", version);
             }
-            byte[] answer = "{\"Version\":\"1\"}".getBytes(StandardCharsets.UTF_8);
+            byte[] body = "{\"Version\":\"1\"}".getBytes(StandardCharsets.UTF_8);
             exchange.getResponseHeaders().add("Content-Type", "application/json");
-            exchange.sendResponseHeaders(200, answer.length);
-            exchange.getResponseBody().write(answer);
+            exchange.sendResponseHeaders(200, body.length);
+            exchange.getResponseBody().write(body);
             exchange.close();
         });
         engine.start();
@@ -51,20 +51,20 @@ class EngineConnectionTest {
     }
 
     @Test
-    void callsAndStreamsNameTheVersionThatBothSidesKnow() throws Exception {
+    void callsAndStreamsUseTheNegotiatedVersion() throws Exception {
         version = "1.43";
-        ask();
-        assertThat(asked).containsExactly("/_ping", "/v1.43/version", "/v1.43/events");
+        callAndStream();
+        assertThat(requestedPaths).containsExactly("/_ping", "/v1.43/version", "/v1.43/events");
     }
 
     @Test
-    void anEngineThatDoesNotSayItsVersionIsAskedWithoutOne() throws Exception {
-        ask();
-        assertThat(asked).containsExactly("/_ping", "/version", "/events");
+    void omitsTheVersionIfTheEngineReportsNone() throws Exception {
+        callAndStream();
+        assertThat(requestedPaths).containsExactly("/_ping", "/version", "/events");
     }
 
-    private void ask() throws Exception {
-        String _ = connection.call("version", SOON, docker -> docker.versionCmd().exec().getVersion());
+    private void callAndStream() throws Exception {
+        String _ = connection.call("version", TIMEOUT, docker -> docker.versionCmd().exec().getVersion());
         int _ = connection.stream("events", Method.GET, "/events", response -> response.getStatusCode());
     }
 }

@@ -43,7 +43,7 @@ class EngineErrorsTest {
             REGISTRY       | error pulling image configuration: unexpected EOF
             REGISTRY       | no progress for 300 s
             """)
-    void pull(Kind kind, String reason) {
+    void classifiesPullErrors(Kind kind, String reason) {
         ImageName image = ImageName.parse(reason.contains("/timeout:") ? "localhost:5000/timeout:9" : "web:9");
         assertThat(EngineErrors.classifyPull(image, reason)).isEqualTo(kind);
     }
@@ -63,7 +63,7 @@ class EngineErrorsTest {
             INFRASTRUCTURE | 500 | error creating overlay mount to /var/lib/docker/overlay2/1/merged: input/output error
             INFRASTRUCTURE | 503 | dial unix /run/containerd/containerd.sock: timeout
             """)
-    void create(Kind kind, int status, String reason) {
+    void classifiesCreateErrors(Kind kind, int status, String reason) {
         assertThat(EngineErrors.classifyCreate(status, reason)).isEqualTo(kind);
     }
 
@@ -87,7 +87,7 @@ class EngineErrorsTest {
             INFRASTRUCTURE | 500 | failed to create task for container: context deadline exceeded
             INFRASTRUCTURE | 500 | error creating overlay mount to /var/lib/docker/overlay2/1/merged: no space left on device
             """)
-    void start(Kind kind, int status, String reason) {
+    void classifiesStartErrors(Kind kind, int status, String reason) {
         assertThat(EngineErrors.classifyStart(status, reason)).isEqualTo(kind);
     }
 
@@ -102,7 +102,7 @@ class EngineErrorsTest {
             nothing   | 404 | failed to create shim task: OCI runtime create failed: exec: "nope": executable file not found in $PATH: unknown
             nothing   | 500 | no such image or container
             """)
-    void whatIsMissingIsRecognisedAsEachEngineSaysIt(String missing, int status, String reason) {
+    void recognizesTheNotFoundMessagesOfEachEngine(String missing, int status, String reason) {
         assertThat(EngineErrors.isMissingImage(status, reason)).isEqualTo(missing.equals("image"));
         assertThat(EngineErrors.isMissingContainer(status, reason)).isEqualTo(missing.equals("container"));
         assertThat(EngineErrors.isMissingNetwork(status, reason)).isEqualTo(missing.equals("network"));

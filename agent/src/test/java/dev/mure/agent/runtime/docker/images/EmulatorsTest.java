@@ -25,7 +25,7 @@ class EmulatorsTest {
         Files.writeString(directory.resolve("register"), "");
     }
 
-    private void handler(String name, String state, String flags, String magic) throws IOException {
+    private void writeHandler(String name, String state, String flags, String magic) throws IOException {
         Files.writeString(directory.resolve(name), """
                 %s
                 interpreter /usr/libexec/emulator
@@ -40,23 +40,23 @@ class EmulatorsTest {
     @CsvSource({"arm64, " + ARM64, "amd64, 7f454c4602010100000000000000000002003e00",
         "arm, 7f454c4601010100000000000000000002002800", "s390x, 7f454c4602020100000000000000000000020016",
         "ppc64le, 7f454c4602010100000000000000000002001500", "riscv64, 7f454c460201010000000000000000000200f300"})
-    void theElfHeaderNamesTheArchitecture(String architecture, String magic) throws IOException {
-        handler("any-name", "enabled", "POCF", magic);
+    void derivesTheArchitectureFromTheElfHeader(String architecture, String magic) throws IOException {
+        writeHandler("any-name", "enabled", "POCF", magic);
         assertThat(new Emulators(directory).architectures()).containsExactly(architecture);
     }
 
     @Test
     void ignoresHandlersThatContainersCannotUse() throws IOException {
-        handler("disabled", "disabled", "F", ARM64);
-        handler("not-preloaded", "enabled", "OC", ARM64);
-        handler("python", "enabled", "F", "a70d0d0a");
+        writeHandler("disabled", "disabled", "F", ARM64);
+        writeHandler("not-preloaded", "enabled", "OC", ARM64);
+        writeHandler("python", "enabled", "F", "a70d0d0a");
         Files.writeString(directory.resolve("jar"), "enabled\ninterpreter /usr/bin/jexec\nflags: F\nextension .jar\n");
         assertThat(new Emulators(directory).architectures()).isEmpty();
     }
 
     @Test
-    void findsNoneWhereTheFeatureIsOffOrMissing() throws IOException {
-        handler("qemu-aarch64", "enabled", "F", ARM64);
+    void findsNoneIfBinfmtIsDisabledOrMissing() throws IOException {
+        writeHandler("qemu-aarch64", "enabled", "F", ARM64);
         Files.writeString(directory.resolve("status"), "disabled\n");
         assertThat(new Emulators(directory).architectures()).isEmpty();
         assertThat(new Emulators(directory.resolve("missing")).architectures()).isEmpty();

@@ -14,7 +14,7 @@ class PullProgressTest {
 
     /** With the containerd image store, an engine repeats the same offset ten times a second. */
     @Test
-    void onlyAnOffsetThatMovedIsProgress() {
+    void onlyAChangedOffsetCountsAsProgress() {
         PullProgress progress = new PullProgress();
         assertThat(Stream.of("{'status':'Pulling from web','id':'1'}",
                 "{'status':'Downloading','progressDetail':{'current':10,'total':99},'id':'a'}",

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.io.TempDir;
 class PulledImagesTest {
 
     @Test
-    void whatTheFirstBuildWroteIsOpenedWhole(@TempDir Path directory) throws IOException {
+    void readsTheFileFormatOfTheFirstRelease(@TempDir Path directory) throws IOException {
         String first = "127.0.0.1:5000/app:1@sha256:" + "a".repeat(64);
         String second = "127.0.0.1:5000/app:2@sha256:" + "b".repeat(64);
         Path file = directory.resolve("pulled-images");

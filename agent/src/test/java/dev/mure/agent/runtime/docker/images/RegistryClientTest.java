@@ -34,7 +34,7 @@ class RegistryClientTest {
             {"architecture":"arm64","os":"linux","config":{"Volumes":{"/data":{}}}}""";
 
     /** The Authorization header and the body of the last request, by path. */
-    private final Map<String, String> seen = new ConcurrentHashMap<>();
+    private final Map<String, String> lastRequests = new ConcurrentHashMap<>();
     private HttpServer registry;
     private HttpServer storage;
     private String manifest;
@@ -43,20 +43,20 @@ class RegistryClientTest {
     @BeforeEach
     void start() throws Exception {
         manifest = "{\"config\":{\"digest\":\"" + digest(CONFIG) + "\"}}";
-        storage = server();
-        storage.createContext("/blob", exchange -> answer(exchange, 200, blob));
-        registry = server();
-        registry.createContext("/token", exchange -> answer(exchange, 200, "{\"access_token\":\"granted\"}"));
+        storage = startServer();
+        storage.createContext("/blob", exchange -> respond(exchange, 200, blob));
+        registry = startServer();
+        registry.createContext("/token", exchange -> respond(exchange, 200, "{\"access_token\":\"granted\"}"));
         registry.createContext("/v2/team/web/", exchange -> {
             if (!"Bearer granted".equals(exchange.getRequestHeaders().getFirst("Authorization"))) {
                 exchange.getResponseHeaders().add("WWW-Authenticate",
                         "Bearer realm=\"" + url(registry) + "token\",service=\"test\"");
-                answer(exchange, 401, "{}");
+                respond(exchange, 401, "{}");
             } else if (exchange.getRequestURI().getPath().contains("/blobs/")) {
                 exchange.getResponseHeaders().add("Location", url(storage) + "blob");
-                answer(exchange, 307, "{}");
+                respond(exchange, 307, "{}");
             } else {
-                answer(exchange, 200, manifest);
+                respond(exchange, 200, manifest);
             }
         });
     }
@@ -68,21 +68,21 @@ class RegistryClientTest {
     }
 
     @Test
-    void getsATokenAndKeepsItFromTheStorage() throws Exception {
-        assertThat(details(new StoredLogin("me", "secret", "")).getVolumesList()).containsExactly("/data");
-        assertThat(seen).containsEntry("/token", "Basic bWU6c2VjcmV0").containsEntry("/blob", "");
+    void getsATokenAndDoesNotSendItToTheBlobStorage() throws Exception {
+        assertThat(fetchDetails(new StoredLogin("me", "secret", "")).getVolumesList()).containsExactly("/data");
+        assertThat(lastRequests).containsEntry("/token", "Basic bWU6c2VjcmV0").containsEntry("/blob", "");
     }
 
     @Test
     void exchangesAnIdentityToken() throws Exception {
-        assertThat(details(new StoredLogin("", "", "identity")).getPlatforms(0).getArchitecture()).isEqualTo("arm64");
-        assertThat(seen.get("/token")).contains("scope=repository%3Ateam%2Fweb%3Apull", "refresh_token=identity");
+        assertThat(fetchDetails(new StoredLogin("", "", "identity")).getPlatforms(0).getArchitecture()).isEqualTo("arm64");
+        assertThat(lastRequests.get("/token")).contains("scope=repository%3Ateam%2Fweb%3Apull", "refresh_token=identity");
     }
 
     @Test
-    void rejectsContentWithAnotherDigest() {
+    void rejectsContentWithTheWrongDigest() {
         blob = CONFIG.replace("/data", "/other");
-        assertThatIOException().isThrownBy(() -> details(new StoredLogin("me", "secret", "")))
+        assertThatIOException().isThrownBy(() -> fetchDetails(new StoredLogin("me", "secret", "")))
                 .withMessageContaining("does not match its digest");
     }
 
@@ -107,15 +107,15 @@ class RegistryClientTest {
         return RegistryEndpoints.of(registry, ImageJson.parse(('{' + info + '}').getBytes(UTF_8)));
     }
 
-    private ImageDetails details(StoredLogin login) throws Exception {
+    private ImageDetails fetchDetails(StoredLogin login) throws Exception {
         return new RegistryClient(url(registry), ImageName.parse("localhost:1/team/web:1@" + digest(manifest)),
                 Optional.of(login), HttpsURLConnection.getDefaultSSLSocketFactory(), Duration.ofMinutes(1))
                 .fetchDetails();
     }
 
-    private void answer(HttpExchange exchange, int status, String body) throws IOException {
+    private void respond(HttpExchange exchange, int status, String body) throws IOException {
         try (exchange) {
-            seen.put(exchange.getRequestURI().getPath(),
+            lastRequests.put(exchange.getRequestURI().getPath(),
                     Objects.requireNonNullElse(exchange.getRequestHeaders().getFirst("Authorization"), "")
                             + new String(exchange.getRequestBody().readAllBytes(), UTF_8));
             exchange.sendResponseHeaders(status, body.length());
@@ -123,7 +123,7 @@ class RegistryClientTest {
         }
     }
 
-    private static HttpServer server() throws IOException {
+    private static HttpServer startServer() throws IOException {
         HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         server.start();
         return server;

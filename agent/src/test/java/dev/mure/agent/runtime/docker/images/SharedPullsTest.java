@@ -28,32 +28,32 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(60)
 class SharedPullsTest {
 
-    private static final Duration SOON = Duration.ofSeconds(20);
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
     private static final Duration NEVER = Duration.ofHours(1);
     private final ContainerRuntimeException busy = new ContainerRuntimeException(Kind.REGISTRY, "registry r is busy");
 
-    private final ExecutorService tasks = Executors.newVirtualThreadPerTaskExecutor();
-    private final AtomicInteger asked = new AtomicInteger();
+    private final ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
+    private final AtomicInteger attempts = new AtomicInteger();
     /** Each permit lets one pull attempt finish. */
-    private final Semaphore answers = new Semaphore(0);
-    private final AtomicReference<Optional<ContainerRuntimeException>> answer = new AtomicReference<>(Optional.empty());
-    private final List<String> told = new CopyOnWriteArrayList<>();
+    private final Semaphore permits = new Semaphore(0);
+    private final AtomicReference<Optional<ContainerRuntimeException>> failure = new AtomicReference<>(Optional.empty());
+    private final List<String> progressMessages = new CopyOnWriteArrayList<>();
 
     @AfterEach
-    void end() {
-        tasks.shutdownNow();
+    void shutdown() {
+        executor.shutdownNow();
     }
 
-    private SharedPulls pulls(Duration firstPause, Duration longestPause, Duration limit) {
-        return new SharedPulls(this::ask, new RetryPolicy(firstPause, longestPause, limit));
+    private SharedPulls pulls(Duration initialBackoff, Duration maxBackoff, Duration timeout) {
+        return new SharedPulls(this::attemptPull, new RetryPolicy(initialBackoff, maxBackoff, timeout));
     }
 
-    private void ask(RegistryAccess access, Consumer<String> silence)
+    private void attemptPull(RegistryAccess access, Consumer<String> onStall)
             throws ContainerRuntimeException, InterruptedException {
-        asked.incrementAndGet();
-        answers.acquire();
-        if (answer.get().isPresent()) {
-            throw answer.get().get();
+        attempts.incrementAndGet();
+        permits.acquire();
+        if (failure.get().isPresent()) {
+            throw failure.get().get();
         }
     }
 
@@ -62,87 +62,87 @@ class SharedPullsTest {
                 true, "");
     }
 
-    private Future<?> task(SharedPulls pulls, String login) {
-        return tasks.submit(() -> {
-            pulls.pull(access(login), told::add);
+    private Future<?> startPull(SharedPulls pulls, String login) {
+        return executor.submit(() -> {
+            pulls.pull(access(login), progressMessages::add);
             return true;
         });
     }
 
     @Test
-    void anImageIsPulledOnceForAllThatWaitForIt() {
+    void pullsAnImageOnceForAllWaitingTasks() {
         SharedPulls pulls = pulls(NEVER, NEVER, NEVER);
-        List<Future<?>> waiting = List.of(task(pulls, "ann"), task(pulls, "ann"), task(pulls, "ann"));
-        await().atMost(SOON).until(() -> told.size() == 3);
-        answers.release();
-        assertThat(waiting).allSatisfy(task -> assertThat(task).succeedsWithin(SOON));
-        assertThat(asked).hasValue(1);
+        List<Future<?>> waiting = List.of(startPull(pulls, "ann"), startPull(pulls, "ann"), startPull(pulls, "ann"));
+        await().atMost(TIMEOUT).until(() -> progressMessages.size() == 3);
+        permits.release();
+        assertThat(waiting).allSatisfy(task -> assertThat(task).succeedsWithin(TIMEOUT));
+        assertThat(attempts).hasValue(1);
     }
 
     @Test
-    void whenARegistryAnswersAgainAllGoOnWithOneRequest() {
+    void oneSuccessfulRetryReleasesAllWaitingTasks() {
         SharedPulls pulls = pulls(Duration.ofMillis(50), Duration.ofMillis(50), NEVER);
-        answer.set(Optional.of(busy));
-        answers.release(3);
-        List<Future<?>> waiting = List.of(task(pulls, "ann"), task(pulls, "ann"));
-        await().atMost(SOON).until(() -> asked.get() == 4);
-        assertThat(told).contains("registry r is busy; retrying within a minute");
-        answer.set(Optional.empty());
-        answers.release();
-        assertThat(waiting).allSatisfy(task -> assertThat(task).succeedsWithin(SOON));
-        assertThat(asked).hasValue(4);
+        failure.set(Optional.of(busy));
+        permits.release(3);
+        List<Future<?>> waiting = List.of(startPull(pulls, "ann"), startPull(pulls, "ann"));
+        await().atMost(TIMEOUT).until(() -> attempts.get() == 4);
+        assertThat(progressMessages).contains("registry r is busy; retrying within a minute");
+        failure.set(Optional.empty());
+        permits.release();
+        assertThat(waiting).allSatisfy(task -> assertThat(task).succeedsWithin(TIMEOUT));
+        assertThat(attempts).hasValue(4);
     }
 
     @Test
-    void aTaskThatComesLaterSharesThePauseAndAnotherLoginDoesNot() {
+    void aLaterTaskSharesTheBackoffUnlessItsLoginDiffers() {
         SharedPulls pulls = pulls(NEVER, NEVER, NEVER);
-        answer.set(Optional.of(busy));
-        answers.release();
-        Future<?> first = task(pulls, "ann");
-        await().atMost(SOON).until(() -> told.contains("registry r is busy; retrying within a minute"));
-        told.clear();
-        Future<?> second = task(pulls, "ann");
-        await().atMost(SOON).until(() -> told.contains("registry r is busy; retrying within a minute"));
-        assertThat(asked).hasValue(1);
-        answer.set(Optional.empty());
-        answers.release();
-        assertThat(task(pulls, "bob")).succeedsWithin(SOON);
+        failure.set(Optional.of(busy));
+        permits.release();
+        Future<?> first = startPull(pulls, "ann");
+        await().atMost(TIMEOUT).until(() -> progressMessages.contains("registry r is busy; retrying within a minute"));
+        progressMessages.clear();
+        Future<?> second = startPull(pulls, "ann");
+        await().atMost(TIMEOUT).until(() -> progressMessages.contains("registry r is busy; retrying within a minute"));
+        assertThat(attempts).hasValue(1);
+        failure.set(Optional.empty());
+        permits.release();
+        assertThat(startPull(pulls, "bob")).succeedsWithin(TIMEOUT);
         assertThat(first).isNotDone();
         assertThat(second).isNotDone();
     }
 
     @Test
-    void whoIsBrokenOffLeavesThePullToTheOthers() {
+    void anotherTaskTakesOverAnInterruptedPull() {
         SharedPulls pulls = pulls(NEVER, NEVER, NEVER);
-        Future<?> first = task(pulls, "ann");
-        await().atMost(SOON).until(() -> asked.get() == 1);
-        Future<?> second = task(pulls, "ann");
-        await().atMost(SOON).until(() -> told.size() == 2);
+        Future<?> first = startPull(pulls, "ann");
+        await().atMost(TIMEOUT).until(() -> attempts.get() == 1);
+        Future<?> second = startPull(pulls, "ann");
+        await().atMost(TIMEOUT).until(() -> progressMessages.size() == 2);
         first.cancel(true);
-        await().atMost(SOON).until(() -> asked.get() == 2);
-        answers.release();
-        assertThat(second).succeedsWithin(SOON);
+        await().atMost(TIMEOUT).until(() -> attempts.get() == 2);
+        permits.release();
+        assertThat(second).succeedsWithin(TIMEOUT);
     }
 
     @Test
-    void whatOnlyAnotherImageMendsIsToldToAllAtOnce() {
+    void anImageFailureFailsAllWaitingTasksImmediately() {
         SharedPulls pulls = pulls(NEVER, NEVER, NEVER);
-        answer.set(Optional.of(new ContainerRuntimeException(Kind.IMAGE, "No such image")));
-        List<Future<?>> waiting = List.of(task(pulls, "ann"), task(pulls, "ann"));
-        await().atMost(SOON).until(() -> told.size() == 2);
-        answers.release();
-        assertThat(waiting).allSatisfy(task -> assertThat(task).failsWithin(SOON).withThrowableThat()
+        failure.set(Optional.of(new ContainerRuntimeException(Kind.IMAGE, "No such image")));
+        List<Future<?>> waiting = List.of(startPull(pulls, "ann"), startPull(pulls, "ann"));
+        await().atMost(TIMEOUT).until(() -> progressMessages.size() == 2);
+        permits.release();
+        assertThat(waiting).allSatisfy(task -> assertThat(task).failsWithin(TIMEOUT).withThrowableThat()
                 .withMessageContaining("No such image"));
     }
 
     @Test
-    void afterAWhileAnotherNodeIsToTry() {
+    void givesUpWithARegistryFailureAfterTheTimeout() {
         SharedPulls pulls = pulls(Duration.ofMillis(1), Duration.ofMillis(2), Duration.ofMillis(20));
-        answer.set(Optional.of(busy));
-        answers.release(100_000);
+        failure.set(Optional.of(busy));
+        permits.release(100_000);
         assertThatExceptionOfType(ContainerRuntimeException.class)
-                .isThrownBy(() -> pulls.pull(access("ann"), told::add))
+                .isThrownBy(() -> pulls.pull(access("ann"), progressMessages::add))
                 .withMessage("registry r is busy").extracting(ContainerRuntimeException::kind).isEqualTo(Kind.REGISTRY);
-        assertThat(asked).hasValueGreaterThan(1);
+        assertThat(attempts).hasValueGreaterThan(1);
     }
 }

@@ -38,31 +38,31 @@ final class ImportFixture {
     final Map<String, SwarmNetwork> networks = new HashMap<>();
     final Map<String, CreateFileRequest> files = new HashMap<>();
     final List<SwarmNode> swarmNodes = new ArrayList<>();
-    final List<Node.Builder> nodes = new ArrayList<>();
-    final Map<String, Network> ownNetworks = new HashMap<>();
-    final Map<String, ByteString> ownConfigs = new HashMap<>();
+    final List<Node.Builder> mureNodes = new ArrayList<>();
+    final Map<String, Network> mureNetworks = new HashMap<>();
+    final Map<String, ByteString> mureConfigs = new HashMap<>();
     private final List<UnreadableService> unreadable = new ArrayList<>();
     private final Map<String, JsonObject> services = new HashMap<>();
     private final Map<String, List<SwarmTask>> tasks = new HashMap<>();
     private final Map<String, ImportView> imports = new HashMap<>();
     /** The service to which the following builder calls apply. */
-    private String name = "";
+    private String currentService = "";
 
     ImportFixture() {
         for (int i = 1; i <= 3; i++) {
             swarmNodes.add(new SwarmNode("s" + i, "h" + i, true, "active", List.of(), List.of()));
-            nodes.add(Node.newBuilder().setId("m" + i).setName("h" + i).setState(NodeState.NODE_STATE_READY)
+            mureNodes.add(Node.newBuilder().setId("m" + i).setName("h" + i).setState(NodeState.NODE_STATE_READY)
                     .setAvailability(Node.Availability.ACTIVE)
                     .setDescription(NodeDescription.newBuilder().setSwarmNodeId("s" + i)));
         }
         service("db", "s2");
     }
 
-    ImportFixture service(String next, String... nodeIds) {
-        name = next;
-        services.put(name, new JsonObject());
-        return set("ID", name)
-                .set("Spec", "{Name: " + name + ", Labels: {}, EndpointSpec: {}, TaskTemplate: {Placement: {}}}")
+    ImportFixture service(String serviceName, String... nodeIds) {
+        currentService = serviceName;
+        services.put(currentService, new JsonObject());
+        return set("ID", currentService)
+                .set("Spec", "{Name: " + currentService + ", Labels: {}, EndpointSpec: {}, TaskTemplate: {Placement: {}}}")
                 .container("Image", "'redis:7'").set("Spec.Mode.Replicated.Replicas", "" + nodeIds.length)
                 .tasks("running", nodeIds);
     }
@@ -74,11 +74,11 @@ final class ImportFixture {
      */
     ImportFixture set(String path, String json) {
         List<String> keys = List.of(path.split("\\."));
-        JsonObject part = json();
+        JsonObject parent = json();
         for (String key : keys.subList(0, keys.size() - 1)) {
-            part = part.asMap().computeIfAbsent(key, _ -> new JsonObject()).getAsJsonObject();
+            parent = parent.asMap().computeIfAbsent(key, _ -> new JsonObject()).getAsJsonObject();
         }
-        part.add(keys.getLast(), JsonParser.parseString(json));
+        parent.add(keys.getLast(), JsonParser.parseString(json));
         return this;
     }
 
@@ -90,7 +90,7 @@ final class ImportFixture {
         return container("Mounts", "[{Type: volume, Source: '" + source + "', Target: '/data'}]");
     }
 
-    ImportFixture in(String driver, String... names) {
+    ImportFixture inNetworks(String driver, String... names) {
         for (String network : names) {
             networks.put("id-" + network, new SwarmNetwork(network, driver, List.of(),
                     Network.newBuilder().setSubnet("10.0.1.0/24").build(), false));
@@ -116,23 +116,23 @@ final class ImportFixture {
      * @param nodeIds the nodes of slots 1, 2 …; an empty string for a slot that does not exist
      */
     ImportFixture tasks(String state, String... nodeIds) {
-        tasks.put(name, IntStream.range(0, nodeIds.length).filter(i -> !nodeIds[i].isEmpty())
-                .mapToObj(i -> new SwarmTask(name, i + 1L, nodeIds[i], state, "running", "")).toList());
+        tasks.put(currentService, IntStream.range(0, nodeIds.length).filter(i -> !nodeIds[i].isEmpty())
+                .mapToObj(i -> new SwarmTask(currentService, i + 1L, nodeIds[i], state, "running", "")).toList());
         return this;
     }
 
-    ImportFixture parked(boolean back, String... nodeIds) {
-        return set("Spec", service().stoppedSpec(List.of(nodeIds), back)).tasks("running");
+    ImportFixture parked(boolean returning, String... nodeIds) {
+        return set("Spec", service().stoppedSpec(List.of(nodeIds), returning)).tasks("running");
     }
 
     ImportFixture imported(Arrival.Phase phase, String... nodeIds) {
-        imports.put(name, ImportView.newBuilder()
+        imports.put(currentService, ImportView.newBuilder()
                 .setArrival(Arrival.newBuilder().setPhase(phase).addAllNodeIds(List.of(nodeIds))).build());
         return this;
     }
 
     ImportFixture updated() {
-        imports.computeIfPresent(name, (_, view) -> view.toBuilder().setUpdated(true).build());
+        imports.computeIfPresent(currentService, (_, view) -> view.toBuilder().setUpdated(true).build());
         return this;
     }
 
@@ -142,12 +142,12 @@ final class ImportFixture {
                 new JsonObjectReader(set("Spec.EndpointSpec.Ports", "[{Protocol: sctp, TargetPort: 1}]").json());
         unreadable.add(UnreadableService.of(json,
                 catchThrowableOfType(InvalidFieldException.class, () -> new SwarmService(json))));
-        services.remove(name);
+        services.remove(currentService);
         return this;
     }
 
     JsonObject json() {
-        return Objects.requireNonNull(services.get(name));
+        return Objects.requireNonNull(services.get(currentService));
     }
 
     SwarmService service() {
@@ -169,11 +169,11 @@ final class ImportFixture {
     }
 
     MureInventory mure() {
-        return new MureInventory(nodes.stream().map(Node.Builder::build).toList(), imports, ownNetworks, ownConfigs,
+        return new MureInventory(mureNodes.stream().map(Node.Builder::build).toList(), imports, mureNetworks, mureConfigs,
                 Set.of());
     }
 
-    ImportPlan plan(String... wanted) {
-        return new ImportPlan(swarm(), mure(), List.of(wanted));
+    ImportPlan plan(String... selected) {
+        return new ImportPlan(swarm(), mure(), List.of(selected));
     }
 }

@@ -29,49 +29,49 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Tests which services an import plan moves to Mure, and the blockers and risks that it reports. */
 class ImportPlanTest {
 
-    private final ImportFixture sides = new ImportFixture();
+    private final ImportFixture fixture = new ImportFixture();
 
-    private static Arguments row(String line, Consumer<ImportFixture> given) {
-        return arguments(line, given);
+    private static Arguments row(String line, Consumer<ImportFixture> setup) {
+        return arguments(line, setup);
     }
 
-    static Stream<Arguments> obstacles() {
+    static Stream<Arguments> blockers() {
         return Stream.of(
-                row("mure secret create --label 'of=the shop' key FILE", sides -> sides.file("Secret")),
-                row("node h2 has tasks, but no Mure agent", sides -> sides.nodes.remove(1)),
-                row("node h2 has tasks, but no Mure agent", sides -> sides.nodes.get(1).clearDescription()),
-                row("node h2 has tasks, but no Mure agent", sides -> sides.nodes.get(1).setState(NodeState.NODE_STATE_DOWN)),
+                row("mure secret create --label 'of=the shop' key FILE", fixture -> fixture.file("Secret")),
+                row("node h2 has tasks, but no Mure agent", fixture -> fixture.mureNodes.remove(1)),
+                row("node h2 has tasks, but no Mure agent", fixture -> fixture.mureNodes.get(1).clearDescription()),
+                row("node h2 has tasks, but no Mure agent", fixture -> fixture.mureNodes.get(1).setState(NodeState.NODE_STATE_DOWN)),
                 row("mure node update --availability active h2",
-                        sides -> sides.nodes.get(1).setAvailability(Node.Availability.PAUSE)),
+                        fixture -> fixture.mureNodes.get(1).setAvailability(Node.Availability.PAUSE)),
                 row("node h2 is down in the swarm",
-                        sides -> sides.swarmNodes.set(1,
+                        fixture -> fixture.swarmNodes.set(1,
                                 new SwarmNode("s2", "h2", false, "active", List.of(), List.of()))),
-                row("db: 0 of 1 tasks run", sides -> sides.tasks("failed", "s2")),
-                row("db: its update in the swarm is still in progress", sides -> sides.set("UpdateStatus.State", "paused")),
-                row("db: this job is running", sides -> sides.set("Spec.Mode", "{ReplicatedJob: {}}")),
-                row("network lan has the driver macvlan", sides -> sides.in("macvlan", "lan")),
+                row("db: 0 of 1 tasks run", fixture -> fixture.tasks("failed", "s2")),
+                row("db: its update in the swarm is still in progress", fixture -> fixture.set("UpdateStatus.State", "paused")),
+                row("db: this job is running", fixture -> fixture.set("Spec.Mode", "{ReplicatedJob: {}}")),
+                row("network lan has the driver macvlan", fixture -> fixture.inNetworks("macvlan", "lan")),
                 row("only one of the two is internal",
-                        sides -> sides.in("overlay", "shop").ownNetworks.put("shop",
+                        fixture -> fixture.inNetworks("overlay", "shop").mureNetworks.put("shop",
                                 Network.newBuilder().setInternal(true).build())),
-                row("db: was moved, but is running in the swarm again", sides -> sides.imported(Arrival.Phase.DONE, "m2")));
+                row("db: was moved, but is running in the swarm again", fixture -> fixture.imported(Arrival.Phase.DONE, "m2")));
     }
 
     @ParameterizedTest(name = "{0}")
     @MethodSource
-    void obstacles(String line, Consumer<ImportFixture> given) {
-        given.accept(sides);
-        assertThat(sides.plan().findings().blockers(true)).singleElement().asString().contains(line);
+    void blockers(String line, Consumer<ImportFixture> setup) {
+        setup.accept(fixture);
+        assertThat(fixture.plan().findings().blockers(true)).singleElement().asString().contains(line);
     }
 
     @Test
-    void servicesThatMureCannotRunDoNotBlockTheRest() throws Exception {
-        sides.service("phone", "s1").in("overlay", "voice").unreadable();
-        sides.service("portal", "s1").in("overlay", "voice");
-        sides.service("camera", "s1").in("macvlan", "lan");
-        sides.service("odd", "s1").container("Healthcheck", "{Test: [curl]}");
-        sides.service("plain", "s1").in("bridge", "bridge");
+    void unsupportedServicesDoNotBlockTheRest() throws Exception {
+        fixture.service("phone", "s1").inNetworks("overlay", "voice").unreadable();
+        fixture.service("portal", "s1").inNetworks("overlay", "voice");
+        fixture.service("camera", "s1").inNetworks("macvlan", "lan");
+        fixture.service("odd", "s1").container("Healthcheck", "{Test: [curl]}");
+        fixture.service("plain", "s1").inNetworks("bridge", "bridge");
 
-        ImportPlan plan = sides.plan();
+        ImportPlan plan = fixture.plan();
 
         assertThat(plan.findings().blockers(false)).isEmpty();
         assertThat(plan.steps()).flatMap(ImportStep::services).map(request -> request.getSpec().getName())
@@ -82,36 +82,36 @@ class ImportPlanTest {
                 note -> assertThat(note).contains("not a kind of check").endsWith("staying in the swarm: odd"),
                 note -> assertThat(note).contains("shared with phone").endsWith("staying in the swarm: portal"),
                 note -> assertThat(note).startsWith("phone: Mure cannot read its spec: "));
-        assertThat(sides.plan("db").findings().blockers(false)).isEmpty();
-        assertThat(sides.plan("db", "phone").findings().blockers(true)).singleElement().asString()
+        assertThat(fixture.plan("db").findings().blockers(false)).isEmpty();
+        assertThat(fixture.plan("db", "phone").findings().blockers(true)).singleElement().asString()
                 .startsWith("phone: Mure cannot read its spec: ");
     }
 
     static Stream<Arguments> risks() {
         return Stream.of(
-                row("node h1 has no Mure agent", sides -> sides.nodes.removeFirst()),
+                row("node h1 has no Mure agent", fixture -> fixture.mureNodes.removeFirst()),
                 row("mure node update --availability drain h1",
-                        sides -> sides.swarmNodes.set(0,
+                        fixture -> fixture.swarmNodes.set(0,
                                 new SwarmNode("s1", "h1", true, "drain", List.of(), List.of()))),
                 row("does not support TaskTemplate.ContainerSpec.Privileges",
-                        sides -> sides.container("Privileges", "{NoNewPrivileges: true}")),
-                row("its volume at /data is anonymous", sides -> sides.volume("")),
-                row("it is unknown which node has volume data", sides -> sides.service("db").volume("data")),
-                row("expands differently", sides -> sides.volume("data-{{.Node.ID}}")),
-                row("expands differently", sides -> sides.volume("data-{{.Task.Slot}}").tasks("running", "", "s2")),
+                        fixture -> fixture.container("Privileges", "{NoNewPrivileges: true}")),
+                row("its volume at /data is anonymous", fixture -> fixture.volume("")),
+                row("it is unknown which node has volume data", fixture -> fixture.service("db").volume("data")),
+                row("expands differently", fixture -> fixture.volume("data-{{.Node.ID}}")),
+                row("expands differently", fixture -> fixture.volume("data-{{.Task.Slot}}").tasks("running", "", "s2")),
                 row("expands differently",
-                        sides -> sides.volume("data-{{.Node.Hostname}}").nodes.get(1).setName("other")),
+                        fixture -> fixture.volume("data-{{.Node.Hostname}}").mureNodes.get(1).setName("other")),
                 row("several slots share a node",
-                        sides -> sides.service("db", "s1", "s2", "s1").volume("data-{{.Task.Slot}}")),
+                        fixture -> fixture.service("db", "s1", "s2", "s1").volume("data-{{.Task.Slot}}")),
                 row("config key already exists in Mure",
-                        sides -> sides.file("Config").ownConfigs.put("key", ByteString.copyFromUtf8("other"))));
+                        fixture -> fixture.file("Config").mureConfigs.put("key", ByteString.copyFromUtf8("other"))));
     }
 
     @ParameterizedTest(name = "{0}")
     @MethodSource
-    void risks(String line, Consumer<ImportFixture> given) {
-        given.accept(sides);
-        PlanFindings findings = sides.plan().findings();
+    void risks(String line, Consumer<ImportFixture> setup) {
+        setup.accept(fixture);
+        PlanFindings findings = fixture.plan().findings();
         assertThat(findings.blockers(false)).singleElement().asString().contains(line, "--force");
         assertThat(findings.blockers(true)).isEmpty();
         assertThat(findings.notes(true)).anyMatch(note -> note.contains(line));
@@ -120,83 +120,83 @@ class ImportPlanTest {
     @ParameterizedTest
     @CsvSource({"node.id == s2, node.id==m2", "node.id!=gone, node.id!=gone", "node.hostname==H1, node.hostname==first",
         "node.hostname == h2, node.hostname == h2", "engine.labels.disk==ssd, node.labels.engine.disk==ssd"})
-    void constraintsMeanTheSameMachines(String there, String here) {
-        sides.set("Spec.TaskTemplate.Placement.Constraints", "['" + there + "']").nodes.getFirst().setName("first");
-        assertThat(creation().getSpec().getTask().getPlacement().getConstraintsList()).containsExactly(here);
+    void translatesConstraintsToTheSameHosts(String inSwarm, String inMure) {
+        fixture.set("Spec.TaskTemplate.Placement.Constraints", "['" + inSwarm + "']").mureNodes.getFirst().setName("first");
+        assertThat(createRequest().getSpec().getTask().getPlacement().getConstraintsList()).containsExactly(inMure);
     }
 
     @Test
-    void nodesGetTheLabelsThatTheyLack() {
+    void addsMissingNodeLabels() {
         Label zone = Label.newBuilder().setKey("zone").setValue("east").build();
-        sides.swarmNodes.set(0, new SwarmNode("s1", "h1", true, "active", List.of(zone), List.of(zone)));
-        sides.nodes.getFirst().addLabels(zone.toBuilder().setValue("west"));
-        assertThat(sides.plan().labelUpdates()).containsExactly(
+        fixture.swarmNodes.set(0, new SwarmNode("s1", "h1", true, "active", List.of(zone), List.of(zone)));
+        fixture.mureNodes.getFirst().addLabels(zone.toBuilder().setValue("west"));
+        assertThat(fixture.plan().labelUpdates()).containsExactly(
                 UpdateNodeRequest.newBuilder().setNode("m1").addAddLabels(zone.toBuilder().setKey("engine.zone"))
                         .build());
     }
 
     @Test
-    void aServiceKeepsItsNodesItsImageAndThePortsThatSwarmChose() {
-        sides.service("db", "s3", "s1").container("Image", "'redis:7@sha256:abc'").in("overlay", "shop").file("Config")
+    void aServiceKeepsItsNodesImageAndAssignedPorts() {
+        fixture.service("db", "s3", "s1").container("Image", "'redis:7@sha256:abc'").inNetworks("overlay", "shop").file("Config")
                 .set("Spec.EndpointSpec.Ports", "[{TargetPort: 80}, {TargetPort: 80, PublishedPort: 8080}]")
                 .set("Endpoint.Ports",
                         "[{TargetPort: 80, PublishedPort: 8080}, {TargetPort: 80, PublishedPort: 30007}]");
-        CreateServiceRequest creation = creation();
-        TaskSpec task = creation.getSpec().getTask();
-        assertThat(creation.getArrival().getNodeIdsList()).containsExactly("m3", "m1");
-        assertThat(List.of(task.getContainer().getImage(), creation.getImageDigest())).containsExactly("redis:7",
+        CreateServiceRequest createRequest = createRequest();
+        TaskSpec task = createRequest.getSpec().getTask();
+        assertThat(createRequest.getArrival().getNodeIdsList()).containsExactly("m3", "m1");
+        assertThat(List.of(task.getContainer().getImage(), createRequest.getImageDigest())).containsExactly("redis:7",
                 "sha256:abc");
         assertThat(task.getNetworks(0).getTarget()).isEqualTo("shop");
         assertThat(task.getContainer().getConfigs(0).getConfigId()).isEmpty();
-        assertThat(creation.getSpec().getEndpoint().getPortsList()).extracting(IngressPort::getPublishedPort)
+        assertThat(createRequest.getSpec().getEndpoint().getPortsList()).extracting(IngressPort::getPublishedPort)
                 .containsExactly(30007, 8080);
     }
 
     @Test
-    void whatHasDoneItsWorkDoesNotRunAgain() {
-        sides.tasks("complete", "s2").set("Spec.TaskTemplate.RestartPolicy.Condition", "none");
-        assertThat(creation().getSpec().getReplicated()).isEqualTo(ReplicatedMode.newBuilder().setReplicas(0).build());
-        sides.set("Spec.Mode", "{ReplicatedJob: {TotalCompletions: 1}}");
-        assertThat(creation().getSpec().getReplicatedJob())
+    void completedTasksAndJobsDoNotRunAgain() {
+        fixture.tasks("complete", "s2").set("Spec.TaskTemplate.RestartPolicy.Condition", "none");
+        assertThat(createRequest().getSpec().getReplicated()).isEqualTo(ReplicatedMode.newBuilder().setReplicas(0).build());
+        fixture.set("Spec.Mode", "{ReplicatedJob: {TotalCompletions: 1}}");
+        assertThat(createRequest().getSpec().getReplicatedJob())
                 .isEqualTo(ReplicatedJobMode.newBuilder().setTotalCompletions(0).build());
-        assertThat(sides.set("Spec.Mode", "{GlobalJob: {}}").plan().steps()).isEmpty();
+        assertThat(fixture.set("Spec.Mode", "{GlobalJob: {}}").plan().steps()).isEmpty();
     }
 
     @Test
-    void overlayNetworksTieServicesIntoSteps() {
-        sides.in("overlay", "back").service("web", "s1").in("overlay", "back", "front").service("proxy", "s1")
-                .in("overlay", "front")
+    void groupsServicesThatShareAnOverlayNetworkIntoOneStep() {
+        fixture.inNetworks("overlay", "back").service("web", "s1").inNetworks("overlay", "back", "front").service("proxy", "s1")
+                .inNetworks("overlay", "front")
                 .set("Spec.Labels", "{'com.docker.stack.namespace': edge}")
-                .service("logs", "s1").in("host", "host").file("Config").service("metrics", "s1").in("host", "host")
+                .service("logs", "s1").inNetworks("host", "host").file("Config").service("metrics", "s1").inNetworks("host", "host")
                 .file("Config");
-        assertThat(steps(sides.plan())).containsExactly("db proxy web", "logs", "metrics");
-        assertThat(sides.plan().steps()).extracting(step -> step.configs().size()).containsExactly(0, 1, 0);
-        assertThat(steps(sides.plan("edge", "logs"))).containsExactly("db proxy web", "logs");
-        assertThat(sides.plan("egde").findings().blockers(true)).singleElement().asString()
+        assertThat(steps(fixture.plan())).containsExactly("db proxy web", "logs", "metrics");
+        assertThat(fixture.plan().steps()).extracting(step -> step.configs().size()).containsExactly(0, 1, 0);
+        assertThat(steps(fixture.plan("edge", "logs"))).containsExactly("db proxy web", "logs");
+        assertThat(fixture.plan("egde").findings().blockers(true)).singleElement().asString()
                 .contains("no service or stack egde");
     }
 
     @Test
-    void goesOnWhereAnEarlierRunWasCutOff() {
-        sides.service("web", "s1").imported(Arrival.Phase.HELD, "m3");
-        assertThat(sides.plan("web").steps().getFirst().services()).as("only prepared, so made anew").hasSize(1);
+    void resumesAnInterruptedImport() {
+        fixture.service("web", "s1").imported(Arrival.Phase.HELD, "m3");
+        assertThat(fixture.plan("web").steps().getFirst().services()).as("only prepared, so made anew").hasSize(1);
         for (Arrival.Phase phase : List.of(Arrival.Phase.HELD, Arrival.Phase.STARTED)) {
-            ImportPlan plan = sides.parked(false, "s1").imported(phase, "m1").plan();
+            ImportPlan plan = fixture.parked(false, "s1").imported(phase, "m1").plan();
             assertThat(steps(plan)).containsExactly("web", "db");
             assertThat(plan.steps().getFirst().services()).isEmpty();
             assertThat(plan.findings().blockers(false)).isEmpty();
         }
-        assertThat(steps(sides.imported(Arrival.Phase.DONE, "m1").plan())).containsExactly("db");
+        assertThat(steps(fixture.imported(Arrival.Phase.DONE, "m1").plan())).containsExactly("db");
     }
 
     @Test
-    void whatWasRemovedFromMureDoesNotComeAgain() {
-        assertThat(sides.parked(false, "s2").plan().steps()).isEmpty();
+    void doesNotReimportAServiceRemovedFromMure() {
+        assertThat(fixture.parked(false, "s2").plan().steps()).isEmpty();
     }
 
-    private CreateServiceRequest creation() {
-        assertThat(sides.plan().findings().blockers(false)).isEmpty();
-        return sides.plan().steps().getFirst().services().getFirst();
+    private CreateServiceRequest createRequest() {
+        assertThat(fixture.plan().findings().blockers(false)).isEmpty();
+        return fixture.plan().steps().getFirst().services().getFirst();
     }
 
     private static List<String> steps(ImportPlan plan) {

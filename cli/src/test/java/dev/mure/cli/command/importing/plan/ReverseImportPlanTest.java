@@ -18,34 +18,34 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Tests the plan that moves services back to the swarm. */
 class ReverseImportPlanTest {
 
-    private final ImportFixture sides = new ImportFixture();
+    private final ImportFixture fixture = new ImportFixture();
 
     private ReverseImportPlan plan() {
-        return new ReverseImportPlan(sides.swarm(), sides.mure(), List.of());
+        return new ReverseImportPlan(fixture.swarm(), fixture.mure(), List.of());
     }
 
     private PlacementRestorer.Action next() {
-        return PlacementRestorer.nextAction(sides.swarm(), sides.service(), sides.swarm().tasksOf(sides.service()));
+        return PlacementRestorer.nextAction(fixture.swarm(), fixture.service(), fixture.swarm().tasksOf(fixture.service()));
     }
 
     @Test
-    void leadsToWhereTheDataIsNow() {
+    void targetsTheNodesThatNowHaveTheData() {
         assertThat(plan().steps()).isEmpty();
-        sides.volume("data").parked(false, "s2");
+        fixture.volume("data").parked(false, "s2");
         assertThat(plan().steps().getFirst().getFirst().nodeIds()).containsExactly("s2");
-        sides.imported(Arrival.Phase.DONE, "m3");
+        fixture.imported(Arrival.Phase.DONE, "m3");
         assertThat(plan().steps().getFirst().getFirst().nodeIds()).containsExactly("s3");
         assertThat(plan().findings().blockers(false)).isEmpty();
-        assertThat(ReverseImportPlan.unfinishedRollbacks(sides.swarm(), List.of())).isEmpty();
-        assertThat(ReverseImportPlan.unfinishedRollbacks(sides.parked(true, "s3").swarm(), List.of()))
+        assertThat(ReverseImportPlan.unfinishedRollbacks(fixture.swarm(), List.of())).isEmpty();
+        assertThat(ReverseImportPlan.unfinishedRollbacks(fixture.parked(true, "s3").swarm(), List.of()))
                 .containsExactly("db");
     }
 
     @Test
-    void namesAllThatIsInTheWay() {
-        sides.volume("data").parked(false, "s2").imported(Arrival.Phase.DONE, "m2", "m3").updated();
-        sides.nodes.get(1).setState(NodeState.NODE_STATE_DOWN);
-        sides.swarmNodes.removeLast();
+    void listsAllBlockers() {
+        fixture.volume("data").parked(false, "s2").imported(Arrival.Phase.DONE, "m2", "m3").updated();
+        fixture.mureNodes.get(1).setState(NodeState.NODE_STATE_DOWN);
+        fixture.swarmNodes.removeLast();
         assertThat(plan().findings().blockers(false)).satisfiesExactly(
                 line -> assertThat(line).startsWith("node h2 is down in Mure"),
                 line -> assertThat(line).startsWith("db: has to stay on h3"),
@@ -60,30 +60,30 @@ class ReverseImportPlanTest {
             s2 s2 s1 | data | 2 node.id==s2, 3 node.id!=s3, 3
             s3 s1    | ''   | 2, 2
             """)
-    void allowsNodesOneByOneAndEndsWithTheSpecOfBefore(String homes, String volume, String updates)
+    void allowsNodesOneByOneAndEndsWithTheOriginalSpec(String nodeIds, String volume, String updates)
             throws InvalidFieldException {
-        String[] nodes = homes.split(" ");
-        JsonObject before = sides.service("db", nodes).volume(volume).container("OfANewerDocker", "1")
+        String[] nodes = nodeIds.split(" ");
+        JsonObject before = fixture.service("db", nodes).volume(volume).container("OfANewerDocker", "1")
                 .set("Spec.TaskTemplate.Placement.Preferences", "[{Spread: {SpreadDescriptor: 'node.labels.zone'}}]")
                 .set("Spec.EndpointSpec.Ports", "[{TargetPort: 80, PublishedPort: 8080}]").json().deepCopy();
-        sides.parked(false, nodes).parked(true, nodes);
+        fixture.parked(false, nodes).parked(true, nodes);
         for (String expected : updates.split(", ", -1)) {
-            sides.set("Spec", ((PlacementRestorer.Update) next()).spec());
-            ServiceSpec spec = SpecReader.readService(sides.json().getAsJsonObject("Spec")).spec();
+            fixture.set("Spec", ((PlacementRestorer.Update) next()).spec());
+            ServiceSpec spec = SpecReader.readService(fixture.json().getAsJsonObject("Spec")).spec();
             int replicas = spec.getReplicated().getReplicas();
             assertThat((replicas + " " + String.join(" ", spec.getTask().getPlacement().getConstraintsList())).strip())
                     .isEqualTo(expected);
-            sides.tasks("pending", Arrays.copyOf(nodes, replicas));
+            fixture.tasks("pending", Arrays.copyOf(nodes, replicas));
             assertThat(next()).isInstanceOf(PlacementRestorer.Wait.class);
-            sides.tasks("running", Arrays.copyOf(nodes, replicas));
+            fixture.tasks("running", Arrays.copyOf(nodes, replicas));
         }
-        assertThat(sides.json()).isEqualTo(before);
+        assertThat(fixture.json()).isEqualTo(before);
     }
 
     /** The format must stay readable, because the label remains in the swarm while Mure is upgraded. */
     @Test
-    void readsTheLabelAsItWasFirstWritten() {
-        SwarmService parked = sides.service("db").set("Spec.Labels", """
+    void readsTheOriginalLabelFormat() {
+        SwarmService parked = fixture.service("db").set("Spec.Labels", """
                 {"mure.parked": '{"Mode":{"Replicated":{"Replicas":2}},\
                 "EndpointSpec":{"Ports":[{"TargetPort":80,"PublishedPort":8080}]},\
                 "Placement":{"Constraints":["node.role==worker"]},"Nodes":"s3,s1","Returning":true}'}""").service();
@@ -94,8 +94,8 @@ class ReverseImportPlanTest {
     }
 
     @Test
-    void startsNoTaskBesideOneThatStillWrites() {
-        sides.volume("data").parked(true, "s2").tasks("running", "s2");
+    void startsNoTaskWhileAnEarlierOneStillRuns() {
+        fixture.volume("data").parked(true, "s2").tasks("running", "s2");
         assertThat(next()).isEqualTo(new PlacementRestorer.Wait("db: its earlier tasks in the swarm have not stopped"));
     }
 }

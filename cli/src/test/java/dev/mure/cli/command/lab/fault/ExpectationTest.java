@@ -21,60 +21,60 @@ class ExpectationTest {
             Map.of("m1", ReportedStatus.UNREACHABLE, "m2", ReportedStatus.REACHABLE, "m3", ReportedStatus.REACHABLE,
                     "a1", ReportedStatus.READY, "a2", ReportedStatus.DOWN);
 
-    private final WriteLedger tally = new WriteLedger();
+    private final WriteLedger ledger = new WriteLedger();
 
     @Test
-    void theMajorityGoesOnWithTheAgentsThatReachIt() {
+    void theMajorityContinuesWithTheAgentsThatReachIt() {
         assertThat(Expectation.of(SPLIT)).extracting(Expectation::text).containsExactly(
                 "one of m2,m3 leads and writes are acknowledged", "m2,m3 are reachable", "m1 is unreachable",
                 "a1 is ready",
                 "a2 is down", NOTHING_LOST);
-        assertThat(unseen(SPLIT, "m2")).isEmpty();
-        assertThat(unseen(SPLIT, "m1")).containsExactly("one of m2,m3 leads and writes are acknowledged");
+        assertThat(unmet(SPLIT, "m2")).isEmpty();
+        assertThat(unmet(SPLIT, "m1")).containsExactly("one of m2,m3 leads and writes are acknowledged");
     }
 
     @Test
-    void nothingIsExpectedThatDependsOnAnElection() {
+    void expectsNothingThatDependsOnAnElection() {
         assertThat(Expectation.of(List.of(node("m1", "m2"), node("m2", "m1"), node("m3"))))
                 .extracting(Expectation::text)
                 .containsExactly("one of m1,m2,m3 leads and writes are acknowledged", "m3 is reachable", NOTHING_LOST);
     }
 
     @Test
-    void halfIsNoMajorityAndACrashIsNeverExpected() {
+    void halfIsNotAQuorumAndACrashIsNeverExpected() {
         NodeCondition crashed = new NodeCondition("m2", true, RunState.CRASHED, Set.of(), Duration.ZERO, false);
 
-        assertThat(unseen(List.of(node("m1"), crashed), "m1")).containsExactly(
+        assertThat(unmet(List.of(node("m1"), crashed), "m1")).containsExactly(
                 "there is no leader and no write is acknowledged: quorum is 2 of 2 managers", "m2 does not exit unexpectedly");
     }
 
     @Test
-    void aFullDiskEndsOnlyAManagerThatGetsEntries() {
+    void aFullDiskTerminatesOnlyAManagerThatReceivesEntries() {
         NodeCondition full = new NodeCondition("m1", true, RunState.RUNNING, Set.of(), Duration.ZERO, true);
         NodeCondition alsoCutOff =
                 new NodeCondition("m1", true, RunState.RUNNING, Set.of("m2", "m3"), Duration.ZERO, true);
 
-        assertThat(unseen(List.of(full, node("m2"), node("m3")), "m2"))
+        assertThat(unmet(List.of(full, node("m2"), node("m3")), "m2"))
                 .containsExactly("m1 exits as soon as its log has to grow");
-        assertThat(unseen(List.of(alsoCutOff, node("m2", "m1"), node("m3", "m1")), "m2")).isEmpty();
+        assertThat(unmet(List.of(alsoCutOff, node("m2", "m1"), node("m3", "m1")), "m2")).isEmpty();
     }
 
     @Test
-    void aLostWriteIsToldButNotALostAnswer() {
-        tally.recordAcknowledgement(1);
-        tally.recordRead(2);
-        assertThat(unseen(SPLIT, "m2")).isEmpty();
+    void detectsALostWriteButToleratesALostResponse() {
+        ledger.recordAcknowledgement(1);
+        ledger.recordRead(2);
+        assertThat(unmet(SPLIT, "m2")).isEmpty();
 
-        tally.recordAcknowledgement(3);
-        tally.recordRead(2);
-        tally.recordAcknowledgement(3);
-        assertThat(unseen(SPLIT, "m2")).containsExactly(NOTHING_LOST);
+        ledger.recordAcknowledgement(3);
+        ledger.recordRead(2);
+        ledger.recordAcknowledgement(3);
+        assertThat(unmet(SPLIT, "m2")).containsExactly(NOTHING_LOST);
     }
 
-    private List<String> unseen(List<NodeCondition> nodes, String leader) {
-        LabSnapshot sight = new LabSnapshot(Optional.of(new LabSnapshot.Leader(leader, 2, Instant.EPOCH)), SHOWN, true,
-                tally.writes(Duration.ZERO));
-        return Expectation.of(nodes).stream().filter(one -> !one.condition().test(sight)).map(Expectation::text)
+    private List<String> unmet(List<NodeCondition> nodes, String leader) {
+        LabSnapshot snapshot = new LabSnapshot(Optional.of(new LabSnapshot.Leader(leader, 2, Instant.EPOCH)), SHOWN, true,
+                ledger.writes(Duration.ZERO));
+        return Expectation.of(nodes).stream().filter(expectation -> !expectation.condition().test(snapshot)).map(Expectation::text)
                 .toList();
     }
 

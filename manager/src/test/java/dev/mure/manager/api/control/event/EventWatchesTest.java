@@ -35,7 +35,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class EventWatchesTest {
 
     /** Wall time of the first transactions of a {@link FakeState}. */
-    private static final long BEGIN = 1_700_000_000L;
+    private static final long START_EPOCH_SECONDS = 1_700_000_000L;
 
     private InMemoryManager manager;
     private ManagedChannel channel;
@@ -69,15 +69,15 @@ class EventWatchesTest {
                 .map(Label::getValue).findFirst().orElse("");
     }
 
-    private List<String> past(WatchEventsRequest.Builder request) {
+    private List<String> pastEventNames(WatchEventsRequest.Builder request) {
         List<String> names = new ArrayList<>();
-        control.watchEvents(request.setUntil(at(BEGIN + 100)).build())
-                .forEachRemaining(answer -> answer.getEventsList().forEach(event -> names.add(name(event))));
+        control.watchEvents(request.setUntil(at(START_EPOCH_SECONDS + 100)).build())
+                .forEachRemaining(response -> response.getEventsList().forEach(event -> names.add(name(event))));
         return names;
     }
 
     @Test
-    void tellsWhatHappensFromNowOn() {
+    void streamsNewEvents() {
         create("before");
         Iterator<WatchEventsResponse> events = control.watchEvents(WatchEventsRequest.getDefaultInstance());
         assertThat(events.next().getEventsList()).as("the first answer comes at once").isEmpty();
@@ -94,25 +94,25 @@ class EventWatchesTest {
     }
 
     @Test
-    void goesOnAfterTheLastIndex() {
+    void resumesAfterTheGivenIndex() {
         create("a");
-        long known = manager.state.current().index();
+        long lastIndex = manager.state.current().index();
         create("b");
         Iterator<WatchEventsResponse> events =
-                control.watchEvents(WatchEventsRequest.newBuilder().setAfterIndex(known).setSince(at(1)).build());
-        assertThat(events.next().getIndex()).isEqualTo(known);
+                control.watchEvents(WatchEventsRequest.newBuilder().setAfterIndex(lastIndex).setSince(at(1)).build());
+        assertThat(events.next().getIndex()).isEqualTo(lastIndex);
         assertThat(events.next().getEventsList()).extracting(EventWatchesTest::name).containsExactly("b");
     }
 
     @Test
-    void tellsOfThePastAndEnds() {
+    void replaysATimeRangeAndCompletes() {
         create("a");
         manager.state.advance(Duration.ofSeconds(50));
         create("b");
         manager.state.advance(Duration.ofSeconds(150));
         create("c");
-        assertThat(past(WatchEventsRequest.newBuilder())).containsExactly("host-m1", "a", "b");
-        assertThat(past(WatchEventsRequest.newBuilder().setSince(at(BEGIN + 50)))).containsExactly("b");
+        assertThat(pastEventNames(WatchEventsRequest.newBuilder())).containsExactly("host-m1", "a", "b");
+        assertThat(pastEventNames(WatchEventsRequest.newBuilder().setSince(at(START_EPOCH_SECONDS + 50)))).containsExactly("b");
     }
 
     @ParameterizedTest
@@ -128,35 +128,35 @@ class EventWatchesTest {
             request.addFilters(
                     Label.newBuilder().setKey(filter.substring(0, equals)).setValue(filter.substring(equals + 1)));
         }
-        assertThat(String.join(" ", past(request))).isEqualTo(names);
+        assertThat(String.join(" ", pastEventNames(request))).isEqualTo(names);
     }
 
     @Test
     void worksWithoutALeader() {
         create("a");
         manager.decisions.leading(false);
-        assertThat(past(WatchEventsRequest.newBuilder())).containsExactly("host-m1", "a");
+        assertThat(pastEventNames(WatchEventsRequest.newBuilder())).containsExactly("host-m1", "a");
     }
 
     @Test
-    void refusesWhatItCannotTell() {
-        assertThatThrownBy(() -> past(WatchEventsRequest.newBuilder().addFilters(Label.newBuilder().setKey("colour"))))
+    void rejectsInvalidOrUnsupportedRequests() {
+        assertThatThrownBy(() -> pastEventNames(WatchEventsRequest.newBuilder().addFilters(Label.newBuilder().setKey("colour"))))
                 .hasMessageStartingWith("INVALID_ARGUMENT: filters: \"colour\" is not a valid filter: use one of type, event,");
-        assertThatThrownBy(() -> past(WatchEventsRequest.newBuilder().setSince(at(Long.MAX_VALUE))))
+        assertThatThrownBy(() -> pastEventNames(WatchEventsRequest.newBuilder().setSince(at(Long.MAX_VALUE))))
                 .hasMessageStartingWith("INVALID_ARGUMENT: since: no time");
         manager.state.apply(Mutation.newBuilder().setSetManagerRole(SetManagerRole.newBuilder().setNodeId("m1")
                 .setRole(ManagerRole.newBuilder().setFeatureLevel(6))).build());
-        assertThatThrownBy(() -> past(WatchEventsRequest.newBuilder()))
+        assertThatThrownBy(() -> pastEventNames(WatchEventsRequest.newBuilder()))
                 .hasMessage("FAILED_PRECONDITION: events: needs a newer version on host-m1");
     }
 
     @Test
-    void endsWithItsClientAndWithItsManager() {
+    void endsOnClientCancellationOrManagerShutdown() {
         Context.CancellableContext context = Context.current().withCancellation();
         context.run(() -> control.watchEvents(WatchEventsRequest.getDefaultInstance()).next());
-        assertThat(manager.state.isFollowed("events")).isTrue();
+        assertThat(manager.state.hasSubscriber("events")).isTrue();
         context.cancel(null);
-        await().until(() -> !manager.state.isFollowed("events"));
+        await().until(() -> !manager.state.hasSubscriber("events"));
 
         Iterator<WatchEventsResponse> events = control.watchEvents(WatchEventsRequest.getDefaultInstance());
         events.next();

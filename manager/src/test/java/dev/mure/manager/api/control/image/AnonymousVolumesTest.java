@@ -15,7 +15,7 @@ class AnonymousVolumesTest {
 
     private static final ImageDetails IMAGE = ImageDetails.newBuilder().addVolumes("/lib/data/").build();
 
-    private static ServiceSpec.Builder mounting(Mount.Type type, String source, String target) {
+    private static ServiceSpec.Builder specWithMount(Mount.Type type, String source, String target) {
         ServiceSpec.Builder spec = ServiceSpec.newBuilder().setName("db");
         spec.getTaskBuilder().getContainerBuilder().addMountsBuilder().setType(type).setSource(source)
                 .setTarget(target);
@@ -24,8 +24,8 @@ class AnonymousVolumesTest {
 
     @ParameterizedTest
     @CsvSource({"VOLUME, pg, /lib/data", "VOLUME, pg, /lib//data/", "BIND, /srv, /lib/data", "TMPFS, '', /lib/data"})
-    void aMountAtThePathIsEnough(Mount.Type type, String source, String target) {
-        assertThat(AnonymousVolumes.onCreate(mounting(type, source, target).build(), IMAGE)).isEmpty();
+    void doesNotWarnWhenThePathHasAMount(Mount.Type type, String source, String target) {
+        assertThat(AnonymousVolumes.onCreate(specWithMount(type, source, target).build(), IMAGE)).isEmpty();
     }
 
     @ParameterizedTest
@@ -36,21 +36,21 @@ class AnonymousVolumesTest {
             pg | /backup       | To keep the data, use --mount-add type=volume,source=db-data,target=/lib/data
             '' | /lib/data     | the volume at /lib/data has no name
             """)
-    void namesThePathAndTheFix(String source, String target, String text) {
-        assertThat(AnonymousVolumes.onUpdate(mounting(Mount.Type.VOLUME, source, target).build(), IMAGE))
+    void warningNamesThePathAndTheFix(String source, String target, String text) {
+        assertThat(AnonymousVolumes.onUpdate(specWithMount(Mount.Type.VOLUME, source, target).build(), IMAGE))
                 .singleElement().asString().contains(text, "deleted with the task");
     }
 
     @Test
-    void anAnonymousVolumeOfTheSpecNeedsNoImage() {
-        assertThat(AnonymousVolumes.onCreate(mounting(Mount.Type.TYPE_UNSPECIFIED, "", "/cache").build(),
+    void warnsAboutAnAnonymousVolumeInTheSpecWithoutImageDetails() {
+        assertThat(AnonymousVolumes.onCreate(specWithMount(Mount.Type.TYPE_UNSPECIFIED, "", "/cache").build(),
                 ImageDetails.getDefaultInstance())).singleElement().asString()
                 .endsWith("use --mount type=volume,source=db-cache,target=/cache");
     }
 
     @Test
-    void replicasAreAdvisedAVolumeEach() {
-        ServiceSpec.Builder spec = mounting(Mount.Type.VOLUME, "", "/lib/data");
+    void suggestsOneVolumePerReplica() {
+        ServiceSpec.Builder spec = specWithMount(Mount.Type.VOLUME, "", "/lib/data");
         spec.getReplicatedBuilder().setReplicas(2);
         assertThat(AnonymousVolumes.onUpdate(spec.build(), IMAGE).getFirst())
                 .endsWith("--mount-add 'type=volume,source=db-data-{{.Task.Slot}},target=/lib/data'");

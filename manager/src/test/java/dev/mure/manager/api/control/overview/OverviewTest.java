@@ -36,26 +36,26 @@ import org.junit.jupiter.api.Test;
  */
 class OverviewTest {
 
-    private static Overview at(Overview known, Scenario cluster) {
-        return known.advanceTo(cluster.state(), cluster.now(),
+    private static Overview refresh(Overview previous, Scenario cluster) {
+        return previous.advanceTo(cluster.state(), cluster.now(),
                 new Overview.ManagerView("m1", "m1", ManagerObservations.HEALTHY));
     }
 
-    private static Overview of(Scenario cluster) {
-        return at(Overview.NONE, cluster);
+    private static Overview overview(Scenario cluster) {
+        return refresh(Overview.NONE, cluster);
     }
 
     private static ServiceSummary web(Scenario cluster) {
-        return of(cluster).services().getLast();
+        return overview(cluster).services().getLast();
     }
 
     private static String row(Scenario cluster) {
         ServiceSummary web = web(cluster);
         return web.getGroup().name().substring("GROUP_".length()) + ' ' + web.getRunning() + '/' + web.getDesired()
-                + ' ' + words(web.getCells());
+                + ' ' + formatCells(web.getCells());
     }
 
-    private static String words(Cells cells) {
+    private static String formatCells(Cells cells) {
         return cells.getEachList()
                 .stream()
                 .map(cell -> cell.name().substring("CELL_".length()).toLowerCase(Locale.ROOT))
@@ -66,7 +66,7 @@ class OverviewTest {
         return Scenario.nodes(2).create("v1", replicas).settleFor(10_000);
     }
 
-    private static Scenario withOther(Scenario cluster, String name) {
+    private static Scenario withService(Scenario cluster, String name) {
         return cluster.commit(
                 Mutation.newBuilder().setPutRevision(Revision.newBuilder().setServiceId(name).setNumber(1)),
                 Mutation.newBuilder().setPutService(Service.newBuilder().setId(name).setName(name).setRevision(1)
@@ -75,35 +75,35 @@ class OverviewTest {
     }
 
     @Test
-    void aServiceStartsAndRuns() {
+    void serviceGoesFromStartingToRunning() {
         Scenario cluster = Scenario.nodes(2).create("v1", 2).publish(8080);
         assertThat(row(cluster)).isEqualTo("ROLLING_OUT 0/2 starting starting");
 
-        assertThat(row(withOther(cluster, "db").settle())).isEqualTo("RUNS 2/2 runs runs");
+        assertThat(row(withService(cluster, "db").settle())).isEqualTo("RUNS 2/2 runs runs");
         assertThat(web(cluster).getImage()).isEqualTo("v1");
         assertThat(web(cluster).getPorts(0).getPublishedPort()).isEqualTo(8080);
         assertThat(web(cluster).hasExplanation()).isFalse();
-        assertThat(of(cluster).services()).extracting(ServiceSummary::getStack).containsExactly("shop", "");
+        assertThat(overview(cluster).services()).extracting(ServiceSummary::getStack).containsExactly("shop", "");
     }
 
     @Test
-    void whatFailsOrFindsNoNodeIsBroken() {
+    void failingOrUnschedulableServiceIsBroken() {
         assertThat(row(Scenario.nodes(1).create("crash", 1).settle())).isEqualTo("BROKEN 0/1 failed");
         assertThat(row(Scenario.nodes(0).create("v1", 2))).isEqualTo("BROKEN 0/2 waiting waiting");
         assertThat(row(running(3).update("crash").settle())).isEqualTo("BROKEN 2/3 failed older older");
     }
 
     @Test
-    void aFailureIsOverWhenAnotherTaskRuns() {
+    void failureClearsWhenTheReplacementRuns() {
         Scenario cluster = running(2).observe(1, TaskState.TASK_STATE_FAILED);
         assertThat(row(cluster)).isEqualTo("BROKEN 1/2 failed runs");
         assertThat(row(cluster.settleFor(6_000))).isEqualTo("RUNS 2/2 runs runs");
     }
 
     @Test
-    void aNewTaskIsNotGreenBeforeItIsGoodNorCountedTwice() {
+    void newTaskIsStartingUntilHealthyAndIsNotCountedTwice() {
         Scenario cluster = running(2)
-                .policy(policy -> policy.setOrder(UpdateConfig.Order.START_FIRST)
+                .updatePolicy(policy -> policy.setOrder(UpdateConfig.Order.START_FIRST)
                         .setMinHealthy(Durations.fromSeconds(10)))
                 .update("v2")
                 .settleFor(1_000);
@@ -117,8 +117,8 @@ class OverviewTest {
     }
 
     @Test
-    void aCanaryWaitsForSomebody() {
-        Scenario cluster = running(3).policy(policy -> policy.setCanary(Share.newBuilder().setCount(1))).update("v2")
+    void canaryWaitsForTheOperator() {
+        Scenario cluster = running(3).updatePolicy(policy -> policy.setCanary(Share.newBuilder().setCount(1))).update("v2")
                 .settleFor(10_000);
         assertThat(row(cluster)).isEqualTo("WAITS 3/3 runs older older");
         assertThat(web(cluster).getExplanation().getAction().getKind()).isEqualTo(Action.Kind.PROMOTE);
@@ -127,12 +127,12 @@ class OverviewTest {
     }
 
     @Test
-    void aNodeThatIsDownIsBrokenAndNotTheGlobalServiceOnIt() {
+    void downNodeIsBrokenButItsGlobalServiceIsNot() {
         Scenario cluster = Scenario.nodes(2).createGlobal("v1").settle().nodeDown("n2");
         assertThat(row(cluster)).isEqualTo("RUNS 1/2 runs lost");
-        assertThat(of(cluster).nodes()).extracting(node -> node.getGroup() + " " + words(node.getCells()))
+        assertThat(overview(cluster).nodes()).extracting(node -> node.getGroup() + " " + formatCells(node.getCells()))
                 .containsExactly("GROUP_RUNS runs", "GROUP_BROKEN lost");
-        assertThat(of(cluster).cluster()).extracting(ClusterSummary::getBroken, ClusterSummary::getNodes,
+        assertThat(overview(cluster).cluster()).extracting(ClusterSummary::getBroken, ClusterSummary::getNodes,
                 ClusterSummary::getNodesInUse, ClusterSummary::getNodesWithTasks, ClusterSummary::getRunningTasks)
                 .containsExactly(1, 2, 1, 1, 1);
 
@@ -140,24 +140,24 @@ class OverviewTest {
     }
 
     @Test
-    void aDrainThatIsHeldUpWaitsForSomebody() {
+    void blockedDrainWaitsForTheOperator() {
         Scenario cluster = Scenario.nodes(1).create("v1", 1).settle().availability("n1", Node.Availability.DRAIN);
-        NodeSummary node = of(cluster).nodes().getFirst();
+        NodeSummary node = overview(cluster).nodes().getFirst();
         assertThat(node.getGroup()).isEqualTo(Group.GROUP_WAITS);
         assertThat(node.getExplanation().getAction().getKind()).isEqualTo(Action.Kind.ACTIVATE_NODE);
         assertThat(row(cluster)).isEqualTo("WAITS 1/1 runs");
     }
 
     @Test
-    void aJobThatIsDoneNeedsNobody() {
+    void completedJobNeedsNoAttention() {
         Scenario cluster = Scenario.nodes(1).createJob("v1", 1, 1, RestartPolicy.Condition.ON_FAILURE).settle()
                 .observe(1, TaskState.TASK_STATE_COMPLETE);
         assertThat(row(cluster)).isEqualTo("RUNS 0/1 completed");
-        assertThat(of(cluster).cluster().getDesiredTasks()).isZero();
+        assertThat(overview(cluster).cluster().getDesiredTasks()).isZero();
     }
 
     @Test
-    void manyCellsAreOnlyCountedAndNodesSayWhatIsSetAside() {
+    void summarizesManyCellsAsCountsAndReportsReservations() {
         Scenario cluster = Scenario.nodes(2);
         for (Node node : cluster.state().nodes()) {
             cluster.commit(Mutation.newBuilder().setOpenSession(OpenSession.newBuilder().setNodeId(node.getId())
@@ -169,57 +169,57 @@ class OverviewTest {
             return spec;
         }).scale(26).settle();
         assertThat(web(cluster).getCells()).isEqualTo(Cells.newBuilder().setRuns(26).build());
-        assertThat(of(cluster).nodes()).allSatisfy(node -> {
+        assertThat(overview(cluster).nodes()).allSatisfy(node -> {
             assertThat(node.getCells().getEachList()).hasSize(13).containsOnly(Cell.CELL_RUNS);
             assertThat(node.getReserved().getMemoryBytes()).isEqualTo(13 << 20);
         });
-        assertThat(of(cluster).cluster().getReserved().getMemoryBytes()).isEqualTo(26 << 20);
+        assertThat(overview(cluster).cluster().getReserved().getMemoryBytes()).isEqualTo(26 << 20);
     }
 
     @Test
-    void oneThatIsMadeOfTheLastIsWhatAFreshOneIs() {
-        Scenario cluster = withOther(Scenario.nodes(3).create("v1", 4), "db");
-        Overview known = of(cluster);
+    void incrementalOverviewEqualsAFreshOne() {
+        Scenario cluster = withService(Scenario.nodes(3).create("v1", 4), "db");
+        Overview previous = overview(cluster);
         for (UnaryOperator<Scenario> step : List.<UnaryOperator<Scenario>>of(Scenario::settle,
-                next -> next.pass(6_000), next -> next.update("v2"), next -> next.agents(3),
+                next -> next.advance(6_000), next -> next.update("v2"), next -> next.runAgentSteps(3),
                 next -> next.nodeDown("n1"), Scenario::settle, next -> next.update("hang").settle(),
-                next -> next.pass(20_000), next -> next.availability("n2", Node.Availability.DRAIN), Scenario::settle,
-                next -> next.scale(1), next -> next.nodeBack("n1"), Scenario::remove, next -> next.pass(60_000),
+                next -> next.advance(20_000), next -> next.availability("n2", Node.Availability.DRAIN), Scenario::settle,
+                next -> next.scale(1), next -> next.nodeUp("n1"), Scenario::remove, next -> next.advance(60_000),
                 Scenario::settle)) {
-            known = at(known, step.apply(cluster));
-            Overview fresh = of(cluster);
-            assertThat(known.services()).isEqualTo(fresh.services());
-            assertThat(known.nodes()).isEqualTo(fresh.nodes());
-            assertThat(known.cluster()).isEqualTo(fresh.cluster());
+            previous = refresh(previous, step.apply(cluster));
+            Overview fresh = overview(cluster);
+            assertThat(previous.services()).isEqualTo(fresh.services());
+            assertThat(previous.nodes()).isEqualTo(fresh.nodes());
+            assertThat(previous.cluster()).isEqualTo(fresh.cluster());
         }
-        assertThat(known.services()).extracting(ServiceSummary::getName).containsExactly("db");
+        assertThat(previous.services()).extracting(ServiceSummary::getName).containsExactly("db");
     }
 
     @Test
-    void onlyWhatChangedIsLookedAtAndSent() {
-        Scenario cluster = withOther(running(1), "db").settle();
-        Overview known = of(cluster);
-        Overview next = at(known, cluster.update("v2"));
+    void recomputesAndSendsOnlyChanges() {
+        Scenario cluster = withService(running(1), "db").settle();
+        Overview previous = overview(cluster);
+        Overview next = refresh(previous, cluster.update("v2"));
 
-        assertThat(next.services().getFirst()).isSameAs(known.services().getFirst());
-        assertThat(OverviewChanges.between(known, next)).singleElement().satisfies(changes -> {
+        assertThat(next.services().getFirst()).isSameAs(previous.services().getFirst());
+        assertThat(OverviewChanges.between(previous, next)).singleElement().satisfies(changes -> {
             assertThat(changes.getWhole()).isFalse();
             assertThat(changes.getServicesList()).extracting(ServiceSummary::getName).containsExactly("web");
             assertThat(changes.getNodesCount()).isEqualTo(1);
         });
-        assertThat(OverviewChanges.between(next, at(next, cluster)))
+        assertThat(OverviewChanges.between(next, refresh(next, cluster)))
                 .containsExactly(WatchClusterResponse.getDefaultInstance());
-        assertThat(OverviewChanges.between(next, at(next, cluster.remove())).getFirst().getRemovedServiceIdsList())
+        assertThat(OverviewChanges.between(next, refresh(next, cluster.remove())).getFirst().getRemovedServiceIdsList())
                 .containsExactly("web");
     }
 
     @Test
-    void whatIsTooLargeComesInParts() {
+    void splitsALargeOverviewIntoSeveralMessages() {
         Scenario cluster = Scenario.nodes(1);
         for (char name = 'a'; name < 'f'; name++) {
-            withOther(cluster, String.valueOf(name).repeat(400_000));
+            withService(cluster, String.valueOf(name).repeat(400_000));
         }
-        List<WatchClusterResponse> parts = OverviewChanges.between(Overview.NONE, of(cluster));
+        List<WatchClusterResponse> parts = OverviewChanges.between(Overview.NONE, overview(cluster));
         assertThat(parts).extracting(WatchClusterResponse::getWhole).containsExactly(true, false, false);
         assertThat(parts).extracting(WatchClusterResponse::getMore).containsExactly(true, true, false);
         assertThat(parts).flatExtracting(WatchClusterResponse::getServicesList).hasSize(5);

@@ -35,14 +35,14 @@ class IngressPortsTest {
     private final FakeState state = new FakeState();
 
     @BeforeEach
-    void make() {
+    void setUp() {
         state.apply(Mutation.newBuilder().setPutCluster(Cluster.newBuilder().setId("c")).build());
     }
 
     private <R> R decide(Decision<R> decision) throws RejectedException {
-        var decided = decision.decide(state.current(), state.current().clockMillis());
-        state.apply(decided.mutations().toArray(Mutation[]::new));
-        return decided.response();
+        var result = decision.decide(state.current(), state.current().clockMillis());
+        state.apply(result.mutations().toArray(Mutation[]::new));
+        return result.response();
     }
 
     /**
@@ -82,39 +82,39 @@ class IngressPortsTest {
                 ResolvedImage.NONE));
     }
 
-    private List<Integer> ports(String name) {
+    private List<Integer> publishedPorts(String name) {
         return state.current().serviceByName(name).orElseThrow().getEndpoint().getPortsList().stream()
                 .map(IngressPort::getPublishedPort).toList();
     }
 
     @Test
-    void aPortThatNobodyChoseIsAFreeOneAndStays() throws Exception {
+    void allocatesAFreePortAndKeepsItAcrossUpdates() throws Exception {
         create("a", "0:80", "30001:81");
         create("b", "0:80", "0:80", "30003:90h");
-        assertThat(ports("a")).containsExactly(30_000, 30_001);
-        assertThat(ports("b")).containsExactly(30_002, 30_004);
+        assertThat(publishedPorts("a")).containsExactly(30_000, 30_001);
+        assertThat(publishedPorts("b")).containsExactly(30_002, 30_004);
 
         assertThat(update("a", "0:80", "30001:81").getEffect()).isEqualTo(Effect.UNCHANGED);
         decide(new RemoveService("a"));
         assertThat(update("b", "0:90", "0:80", "0:80", "30003:90h").getEffect()).isEqualTo(Effect.SPEC_CHANGED);
-        assertThat(ports("b")).as("the new one is free since a is gone").containsExactly(30_000, 30_002, 30_004);
+        assertThat(publishedPorts("b")).as("the new one is free since a is gone").containsExactly(30_000, 30_002, 30_004);
     }
 
     @Test
-    void aPortHasOneService() throws Exception {
+    void rejectsAPortUsedByAnotherService() throws Exception {
         create("web", "8080:80", "9090:90h");
-        refused("8080:80",
+        assertRejected("8080:80",
                 "publish: port 8080 is already in use by service web as an ingress port: choose another one");
-        refused("8080:80h",
+        assertRejected("8080:80h",
                 "publish: port 8080 is already in use by service web as an ingress port: choose another one");
-        refused("9090:80",
+        assertRejected("9090:80",
                 "publish: port 9090 is already in use by service web as a host-published port: choose another one");
         create("side", "9090:80h");
         assertThat(update("web", "8080:81", "9090:90h").getEffect()).isEqualTo(Effect.SPEC_CHANGED);
     }
 
     @Test
-    void whatManagersAndAgentsListenOnIsNobodyElses() throws Exception {
+    void reservesThePortsOfManagersAndAgents() throws Exception {
         state.apply(Mutation.newBuilder().setEnrolNode(EnrolNode.newBuilder().setNodeId("n1").setName("n1")).build(),
                 Mutation.newBuilder()
                         .setSetManagerRole(SetManagerRole.newBuilder()
@@ -127,32 +127,32 @@ class IngressPortsTest {
                                 .setSessionId("s")
                                 .setDescription(NodeDescription.newBuilder().setTrafficAddress("10.0.0.1:30000")))
                         .build());
-        refused("7373:80", "publish: port 7373 is reserved by Mure on every node: choose another one");
-        refused("7370:80h", "publish: port 7370 is reserved by Mure on every node: choose another one");
-        refused("8443:80", "publish: port 8443 is reserved by Mure on n1: choose another one");
-        refused("30000:80", "publish: port 30000 is reserved by Mure on n1: choose another one");
+        assertRejected("7373:80", "publish: port 7373 is reserved by Mure on every node: choose another one");
+        assertRejected("7370:80h", "publish: port 7370 is reserved by Mure on every node: choose another one");
+        assertRejected("8443:80", "publish: port 8443 is reserved by Mure on n1: choose another one");
+        assertRejected("30000:80", "publish: port 30000 is reserved by Mure on n1: choose another one");
         create("web", "0:80");
-        assertThat(ports("web")).containsExactly(30_001);
+        assertThat(publishedPorts("web")).containsExactly(30_001);
     }
 
     /**
      * A plain process receives its ports at startup, and a rootless engine opens ports only when the container starts.
      */
     @Test
-    void whereATaskCantBeReachedAtANewPortItIsReplaced() throws Exception {
+    void replacesTasksThatCannotGetANewPortWhileRunning() throws Exception {
         create("web", "8080:80");
-        runOn("n1", NodeDescription.newBuilder().setRuntime("docker"));
+        runTaskOn("n1", NodeDescription.newBuilder().setRuntime("docker"));
         assertThat(update("web", "8080:80", "8081:81").getEffect()).isEqualTo(Effect.SPEC_CHANGED);
-        runOn("n2", NodeDescription.newBuilder().setRuntime("docker").setPortsAtStart(true));
+        runTaskOn("n2", NodeDescription.newBuilder().setRuntime("docker").setPortsAtStart(true));
         assertThat(update("web", "8082:80", "8081:81").getEffect()).as("it is reached already")
                 .isEqualTo(Effect.SPEC_CHANGED);
-        UpdateServiceResponse late = update("web", "8082:80", "8081:81", "8083:83");
-        assertThat(late.getEffect()).isEqualTo(Effect.NEW_REVISION);
-        assertThat(late.getWarningsList()).containsExactly(
+        UpdateServiceResponse response = update("web", "8082:80", "8081:81", "8083:83");
+        assertThat(response.getEffect()).isEqualTo(Effect.NEW_REVISION);
+        assertThat(response.getWarningsList()).containsExactly(
                 "publish: its tasks are replaced, since those on n2 can't be given another port while they run");
     }
 
-    private void runOn(String node, NodeDescription.Builder description) {
+    private void runTaskOn(String node, NodeDescription.Builder description) {
         state.apply(Mutation.newBuilder().setEnrolNode(EnrolNode.newBuilder().setNodeId(node).setName(node)).build(),
                 Mutation.newBuilder()
                         .setOpenSession(OpenSession.newBuilder()
@@ -171,21 +171,21 @@ class IngressPortsTest {
     }
 
     @Test
-    void eachProtocolHasItsOwnNumbers() throws Exception {
+    void allocatesPortsPerProtocol() throws Exception {
         create("dns", "53:53u", "53:53", "0:80u", "0:80", "514:514uh");
-        assertThat(ports("dns")).containsExactly(53, 53, 30_000, 30_000);
+        assertThat(publishedPorts("dns")).containsExactly(53, 53, 30_000, 30_000);
         assertThat(update("dns", "0:80", "0:80u", "514:514uh").getEffect()).isEqualTo(Effect.SPEC_CHANGED);
-        assertThat(ports("dns")).containsExactly(30_000, 30_000);
+        assertThat(publishedPorts("dns")).containsExactly(30_000, 30_000);
         create("names", "53:53u");
         create("web", "53:80", "514:80");
-        refused("53:53u", "publish: port 53/udp is already in use by service names as an ingress port:"
+        assertRejected("53:53u", "publish: port 53/udp is already in use by service names as an ingress port:"
                 + " choose another one");
-        refused("53:53uh", "publish: port 53/udp is already in use by service names as an ingress port:"
+        assertRejected("53:53uh", "publish: port 53/udp is already in use by service names as an ingress port:"
                 + " choose another one");
     }
 
     @Test
-    void aRollbackNeedsItsPortsToo() throws Exception {
+    void rejectsARollbackWhosePortIsInUse() throws Exception {
         create("web", "8080:80h");
         update("web", "8081:80h");
         create("other", "8080:80");
@@ -197,7 +197,7 @@ class IngressPortsTest {
                         + " port 8080 is already in use by service other as an ingress port");
     }
 
-    private void refused(String port, String why) {
-        assertThatExceptionOfType(RejectedException.class).isThrownBy(() -> create("other", port)).withMessage(why);
+    private void assertRejected(String port, String message) {
+        assertThatExceptionOfType(RejectedException.class).isThrownBy(() -> create("other", port)).withMessage(message);
     }
 }

@@ -35,73 +35,73 @@ class ServiceWatchTest {
     private InMemoryManager manager;
     private ManagedChannel channel;
     private ControlGrpc.ControlBlockingStub control;
-    private String id;
+    private String serviceId;
 
     @BeforeEach
-    void open() throws IOException {
+    void setUp() throws IOException {
         manager = new InMemoryManager("m1", new FakeState(), Duration.ofMillis(200));
         manager.initialise();
         channel = manager.connect();
         control = ControlGrpc.newBlockingStub(channel);
-        id = control
+        serviceId = control
                 .createService(CreateServiceRequest.newBuilder().setSpec(SpecSamples.redis("web", "redis:3")).build())
                 .getId();
     }
 
     @AfterEach
-    void close() {
+    void tearDown() {
         channel.shutdownNow();
         manager.close();
     }
 
     @Test
-    void sendsTheServiceAtOnceAndAfterEachChange() {
+    void sendsTheServiceImmediatelyAndAfterEachChange() {
         Iterator<ServiceProgress> watch = watch(0);
         ServiceProgress first = watch.next();
-        assertThat(first.getService().getId()).isEqualTo(id);
+        assertThat(first.getService().getId()).isEqualTo(serviceId);
         assertThat(first.getIndex()).isEqualTo(manager.state.current().index());
-        task("t1", 1, TaskState.TASK_STATE_RUNNING, TaskState.TASK_STATE_RUNNING);
+        createTask("t1", 1, TaskState.TASK_STATE_RUNNING, TaskState.TASK_STATE_RUNNING);
         ServiceProgress second = watch.next();
         assertThat(second.getService().getRunningTasks()).isEqualTo(1);
         assertThat(second.getTasksList()).extracting(view -> view.getTask().getId()).containsExactly("t1");
     }
 
     @Test
-    void showsTheTaskThatStandsForEachSlot() {
-        task("old", 1, TaskState.TASK_STATE_SHUTDOWN, TaskState.TASK_STATE_RUNNING);
-        task("new", 1, TaskState.TASK_STATE_READY, TaskState.TASK_STATE_PREPARING);
-        task("runs", 2, TaskState.TASK_STATE_RUNNING, TaskState.TASK_STATE_RUNNING);
-        task("next", 2, TaskState.TASK_STATE_READY, TaskState.TASK_STATE_PREPARING);
-        task("failed1", 3, TaskState.TASK_STATE_SHUTDOWN, TaskState.TASK_STATE_FAILED);
-        task("failed2", 3, TaskState.TASK_STATE_SHUTDOWN, TaskState.TASK_STATE_FAILED);
-        task("leaving", 4, TaskState.TASK_STATE_REMOVE, TaskState.TASK_STATE_RUNNING);
+    void showsTheRepresentativeTaskOfEachSlot() {
+        createTask("old", 1, TaskState.TASK_STATE_SHUTDOWN, TaskState.TASK_STATE_RUNNING);
+        createTask("new", 1, TaskState.TASK_STATE_READY, TaskState.TASK_STATE_PREPARING);
+        createTask("runs", 2, TaskState.TASK_STATE_RUNNING, TaskState.TASK_STATE_RUNNING);
+        createTask("next", 2, TaskState.TASK_STATE_READY, TaskState.TASK_STATE_PREPARING);
+        createTask("failed1", 3, TaskState.TASK_STATE_SHUTDOWN, TaskState.TASK_STATE_FAILED);
+        createTask("failed2", 3, TaskState.TASK_STATE_SHUTDOWN, TaskState.TASK_STATE_FAILED);
+        createTask("leaving", 4, TaskState.TASK_STATE_REMOVE, TaskState.TASK_STATE_RUNNING);
         assertThat(watch(0).next().getTasksList()).extracting(TaskView::getTask)
                 .extracting(Task::getId)
                 .containsExactly("new", "runs", "failed2");
     }
 
     @Test
-    void sendsManyTasksInPartsWhenAsked() {
+    void paginatesTasksOnRequest() {
         for (int slot = 1; slot <= 5; slot++) {
-            task("t" + slot, slot, TaskState.TASK_STATE_RUNNING, TaskState.TASK_STATE_RUNNING);
+            createTask("t" + slot, slot, TaskState.TASK_STATE_RUNNING, TaskState.TASK_STATE_RUNNING);
         }
         Iterator<ServiceProgress> watch =
                 control.watchService(WatchServiceRequest.newBuilder().setService("web").setPageSize(2).build());
-        List<ServiceProgress> parts = Stream.generate(watch::next).limit(3).toList();
-        assertThat(parts).extracting(ServiceProgress::getMore).containsExactly(true, true, false);
-        assertThat(parts).extracting(ServiceProgress::hasService).containsExactly(true, false, false);
-        assertThat(parts).extracting(ServiceProgress::getIndex).containsOnly(manager.state.current().index());
-        assertThat(parts).flatExtracting(ServiceProgress::getTasksList)
+        List<ServiceProgress> pages = Stream.generate(watch::next).limit(3).toList();
+        assertThat(pages).extracting(ServiceProgress::getMore).containsExactly(true, true, false);
+        assertThat(pages).extracting(ServiceProgress::hasService).containsExactly(true, false, false);
+        assertThat(pages).extracting(ServiceProgress::getIndex).containsOnly(manager.state.current().index());
+        assertThat(pages).flatExtracting(ServiceProgress::getTasksList)
                 .extracting(view -> view.getTask().getId())
                 .containsExactly("t1", "t2", "t3", "t4", "t5");
     }
 
     @Test
-    void startsOnlyFromTheWantedIndex() {
-        long next = manager.state.current().index() + 1;
-        Iterator<ServiceProgress> watch = watch(next);
-        task("t1", 1, TaskState.TASK_STATE_RUNNING, TaskState.TASK_STATE_NEW);
-        assertThat(watch.next().getIndex()).isEqualTo(next);
+    void startsAtTheRequestedMinIndex() {
+        long nextIndex = manager.state.current().index() + 1;
+        Iterator<ServiceProgress> watch = watch(nextIndex);
+        createTask("t1", 1, TaskState.TASK_STATE_RUNNING, TaskState.TASK_STATE_NEW);
+        assertThat(watch.next().getIndex()).isEqualTo(nextIndex);
     }
 
     @Test
@@ -114,7 +114,7 @@ class ServiceWatchTest {
     }
 
     @Test
-    void isBoundedInNumberAndFreedByCancelling() {
+    void limitsConcurrentWatchesAndReleasesCancelledOnes() {
         Context.CancellableContext context = Context.current().withCancellation();
         context.run(() -> {
             for (int i = 0; i < 3; i++) {
@@ -140,11 +140,11 @@ class ServiceWatchTest {
         return control.watchService(WatchServiceRequest.newBuilder().setService("web").setMinIndex(minIndex).build());
     }
 
-    private void task(String taskId, int slot, TaskState desired, TaskState observed) {
+    private void createTask(String taskId, int slot, TaskState desired, TaskState observed) {
         manager.state.apply(Mutation.newBuilder()
                 .setCreateTask(Task.newBuilder()
                         .setId(taskId)
-                        .setServiceId(id)
+                        .setServiceId(serviceId)
                         .setRevision(1)
                         .setSlot(slot)
                         .setDesired(DesiredState.newBuilder().setState(desired))

@@ -29,13 +29,13 @@ public final class StackDecisions {
     }
 
     /** Returns true if any stack is being deployed, rolled back or removed. */
-    public static boolean isAnyUnderWay(ClusterState state) {
+    public static boolean isAnyInProgress(ClusterState state) {
         return state.objects(KindCase.STACK).stream().map(NamedObject::getStack)
                 .anyMatch(stack -> stack.getRemoved() || StackStates.isInProgress(stack.getRollout()));
     }
 
     /** Returns the next mutations of the first stack that can make progress; empty if none can. */
-    public static List<Mutation> progress(ClusterState state, IdSource ids, long nowMillis) {
+    public static List<Mutation> reconcileNext(ClusterState state, IdSource ids, long nowMillis) {
         return state.objects(KindCase.STACK)
                 .stream()
                 .map(stack -> new ReconcileStack(stack.getId(), ids).decide(state, nowMillis).mutations())

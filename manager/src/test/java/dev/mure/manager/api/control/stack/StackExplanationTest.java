@@ -28,18 +28,18 @@ class StackExplanationTest {
 
     @Test
     void aHealthyStackHasNothingToExplain() throws Exception {
-        shop.service("web", "web:1").deployed();
+        shop.service("web", "web:1").deploySuccessfully();
         create(SpecSamples.redis("other", "crash:1").toBuilder());
-        shop.pass(20);
+        shop.advance(20);
 
         assertThat(explain("shop")).isEmpty();
         assertThatThrownBy(() -> explain("shoq")).hasMessage("no such service, stack, node or task: shoq");
     }
 
     @Test
-    void aRunningDeploymentNamesTheServicesThatAreNotDone() throws Exception {
+    void aRunningDeploymentListsItsUnfinishedServices() throws Exception {
         shop.service("db", "hang:1").service("web", "web:1", "db").deploy();
-        shop.pass(20);
+        shop.advance(20);
 
         assertThat(explain("shop")).extracting(Explanation::getName, Explanation::getCause)
                 .containsExactly(tuple("shop", "deployment-running"), tuple("shop_db.1", "start-slow"));
@@ -48,9 +48,9 @@ class StackExplanationTest {
     }
 
     @Test
-    void aDeploymentThatWaitsForARunningJobSaysSo() throws Exception {
+    void explainsThatADeploymentWaitsForARunningJob() throws Exception {
         shop.service("migrate", "job:1", StackScenario.job()).deploy();
-        shop.pass(2).service("migrate", "job:2", StackScenario.job()).deploy();
+        shop.advance(2).service("migrate", "job:2", StackScenario.job()).deploy();
 
         assertThat(explain("shop").getFirst().getDetailsList())
                 .containsExactly("shop_migrate: waiting for its run to finish");
@@ -59,40 +59,40 @@ class StackExplanationTest {
     @Test
     void aFailedFirstDeploymentIsExplainedAfterItsServicesAreGone() throws Exception {
         shop.service("web", "crash:1").deploy();
-        shop.end();
+        shop.runToEnd();
 
-        assertThat(explain("shop")).singleElement().satisfies(found -> {
-            assertThat(found.getSubject()).isEqualTo(Explanation.Subject.STACK);
-            assertThat(found.getSummary()).startsWith("was rolled back: shop_web");
-            assertThat(found.getStep()).isEqualTo("fix shop_web, then deploy again");
+        assertThat(explain("shop")).singleElement().satisfies(explanation -> {
+            assertThat(explanation.getSubject()).isEqualTo(Explanation.Subject.STACK);
+            assertThat(explanation.getSummary()).startsWith("was rolled back: shop_web");
+            assertThat(explanation.getStep()).isEqualTo("fix shop_web, then deploy again");
         });
     }
 
     @Test
     void aRequestedRollbackIsExplainedOnlyWhileItIsBlocked() throws Exception {
-        shop.service("web", "web:1", port(80)).deployed();
-        shop.service("web", "web:2").deployed();
+        shop.service("web", "web:1", port(80)).deploySuccessfully();
+        shop.service("web", "web:2").deploySuccessfully();
         create(port(80).apply(SpecSamples.redis("other", "other:1").toBuilder()));
         shop.rollBack();
-        shop.end();
+        shop.runToEnd();
 
         assertThat(explain("shop")).extracting(Explanation::getCause, Explanation::getCommand)
                 .containsExactly(tuple("deployment-rollback-failed", "mure stack rollback shop"));
 
         shop.decide(new RemoveService("other"));
         shop.rollBack();
-        shop.end();
+        shop.runToEnd();
 
         assertThat(explain("shop")).isEmpty();
     }
 
     @Test
-    void aStackFromDockersClientIsFoundByItsLabel() throws Exception {
+    void findsAStackDeployedByTheDockerCliByItsLabel() throws Exception {
         create(SpecSamples.redis("blog_web", "crash:1").toBuilder()
                 .addAllLabels(StackLabel.withStack(List.of(), "blog")));
-        shop.pass(20);
+        shop.advance(20);
 
-        assertThat(explain("blog")).isNotEmpty().allMatch(found -> found.getName().startsWith("blog_web."));
+        assertThat(explain("blog")).isNotEmpty().allMatch(explanation -> explanation.getName().startsWith("blog_web."));
     }
 
     private void create(ServiceSpec.Builder spec) throws RejectedException {

@@ -32,11 +32,11 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Tests deployments over services that were scaled or changed manually. */
 class StackManualChangesTest {
 
-    private static final String OVERWRITES = "service shop_web: the deployment overwrites what was changed by hand: ";
+    private static final String OVERWRITE_WARNING = "service shop_web: the deployment overwrites what was changed by hand: ";
 
     private final StackScenario shop = new StackScenario();
 
-    private static UnaryOperator<ServiceSpec.Builder> named(@Nullable Integer replicas) {
+    private static UnaryOperator<ServiceSpec.Builder> declaredReplicas(@Nullable Integer replicas) {
         return replicas == null ? spec -> spec : replicas(replicas);
     }
 
@@ -47,8 +47,8 @@ class StackManualChangesTest {
         };
     }
 
-    private int count() {
-        return shop.stored("web").getReplicated().getReplicas();
+    private int replicaCount() {
+        return shop.storedService("web").getReplicated().getReplicas();
     }
 
     @ParameterizedTest
@@ -64,61 +64,61 @@ class StackManualChangesTest {
         "1, 5,  , 1, true",
         "3, 3,  , 1, false",
         "3, 3, 4, 4, false"})
-    void replicasAreLeftAloneUnlessAFileNamedThem(@Nullable Integer previous, int scaled, @Nullable Integer now,
-            int result, boolean warned) throws Exception {
-        shop.service("web", "web:1", named(previous)).deployed().byHand("web", replicas(scaled)).pass(1);
+    void keepsManuallyScaledReplicasUnlessAFileDeclaredThem(@Nullable Integer previous, int scaled, @Nullable Integer current,
+            int expectedReplicas, boolean expectWarning) throws Exception {
+        shop.service("web", "web:1", declaredReplicas(previous)).deploySuccessfully().updateManually("web", replicas(scaled)).advance(1);
 
-        List<String> warnings = shop.service("web", "web:2", named(now)).deploy().getWarningsList();
+        List<String> warnings = shop.service("web", "web:2", declaredReplicas(current)).deploy().getWarningsList();
 
-        assertThat(shop.end()).isEqualTo(ROLLOUT_STATE_COMPLETED);
-        assertThat(count()).isEqualTo(result);
+        assertThat(shop.runToEnd()).isEqualTo(ROLLOUT_STATE_COMPLETED);
+        assertThat(replicaCount()).isEqualTo(expectedReplicas);
         assertThat(warnings)
                 .isEqualTo(
-                        warned ? List.of(OVERWRITES + "replicated.replicas: " + scaled + " -> " + result) : List.of());
+                        expectWarning ? List.of(OVERWRITE_WARNING + "replicated.replicas: " + scaled + " -> " + expectedReplicas) : List.of());
     }
 
     @Test
-    void aDeploymentThatChangesNothingElseCountsAsThePreviousOne() throws Exception {
-        shop.service("web", "web:1", replicas(1)).deployed().service("web", "web:1").deployed();
+    void anOtherwiseUnchangedDeploymentBecomesTheBaseline() throws Exception {
+        shop.service("web", "web:1", replicas(1)).deploySuccessfully().service("web", "web:1").deploySuccessfully();
 
-        shop.byHand("web", replicas(5)).deployed();
+        shop.updateManually("web", replicas(5)).deploySuccessfully();
 
-        assertThat(count()).isEqualTo(5);
+        assertThat(replicaCount()).isEqualTo(5);
     }
 
     @Test
-    void aDeploymentThatWasRolledBackDoesNot() throws Exception {
-        shop.service("web", "web:1").deployed().byHand("web", replicas(5));
+    void aRolledBackDeploymentDoesNotBecomeTheBaseline() throws Exception {
+        shop.service("web", "web:1").deploySuccessfully().updateManually("web", replicas(5));
         shop.service("web", "crash:2", replicas(2)).deploy();
-        assertThat(shop.end()).isEqualTo(ROLLOUT_STATE_ROLLBACK_COMPLETED);
+        assertThat(shop.runToEnd()).isEqualTo(ROLLOUT_STATE_ROLLBACK_COMPLETED);
 
-        shop.service("web", "web:3").deployed();
+        shop.service("web", "web:3").deploySuccessfully();
 
-        assertThat(count()).isEqualTo(5);
+        assertThat(replicaCount()).isEqualTo(5);
     }
 
     @Test
-    void aDeploymentOfAnOlderReleaseNamedNoReplicas() throws Exception {
-        shop.service("web", "web:1", replicas(3)).deployed();
+    void aDeploymentByAnOlderReleaseCountsAsDeclaringNoReplicas() throws Exception {
+        shop.service("web", "web:1", replicas(3)).deploySuccessfully();
         NamedObject.Builder stored = shop.state().objectNamed(KindCase.STACK, "shop").orElseThrow().toBuilder();
         stored.getStackBuilder().getRolloutBuilder().getStepsBuilderList().forEach(StackStep.Builder::clearDeployed);
         shop.cluster.put(stored.clearMeta().build());
 
         assertThat(shop.service("web", "web:2").deploy().getWarningsList()).isEmpty();
-        assertThat(count()).isEqualTo(3);
+        assertThat(replicaCount()).isEqualTo(3);
     }
 
     @Test
-    void scalingDuringADeploymentSurvivesItAndItsRollback() throws Exception {
-        shop.service("db", "db:1").service("web", "web:1", "db").deployed();
+    void manualScalingSurvivesADeploymentAndItsRollback() throws Exception {
+        shop.service("db", "db:1").service("web", "web:1", "db").deploySuccessfully();
         shop.service("db", "db:2").service("web", "web:2", "db").deploy();
 
-        shop.byHand("web", replicas(2)).end();
-        assertThat(shop.running()).isEqualTo("db=db:2 web=web:2,web:2");
+        shop.updateManually("web", replicas(2)).runToEnd();
+        assertThat(shop.runningImages()).isEqualTo("db=db:2 web=web:2,web:2");
 
-        shop.byHand("web", replicas(3)).pass(1).rollBack();
-        assertThat(shop.end()).isEqualTo(ROLLOUT_STATE_ROLLBACK_COMPLETED);
-        assertThat(shop.running()).isEqualTo("db=db:1 web=web:1,web:1,web:1");
+        shop.updateManually("web", replicas(3)).advance(1).rollBack();
+        assertThat(shop.runToEnd()).isEqualTo(ROLLOUT_STATE_ROLLBACK_COMPLETED);
+        assertThat(shop.runningImages()).isEqualTo("db=db:1 web=web:1,web:1,web:1");
     }
 
     static Stream<Arguments> manualChanges() {
@@ -143,49 +143,49 @@ class StackManualChangesTest {
 
     @ParameterizedTest
     @MethodSource("manualChanges")
-    void namesExactlyTheManualChangesThatItOverwrites(UnaryOperator<ServiceSpec.Builder> change, String named)
+    void warnsOfExactlyTheManualChangesThatAreOverwritten(UnaryOperator<ServiceSpec.Builder> change, String expectedChange)
             throws Exception {
-        shop.service("web", "web:1", env("A=1")).deployed().byHand("web", change).pass(10);
+        shop.service("web", "web:1", env("A=1")).deploySuccessfully().updateManually("web", change).advance(10);
 
         assertThat(shop.service("web", "web:2", env("A=1", "B=2")).deploy().getWarningsList())
-                .containsExactly(OVERWRITES + named);
-        assertThat(shop.pass(10).service("web", "web:3").deploy().getWarningsList()).isEmpty();
+                .containsExactly(OVERWRITE_WARNING + expectedChange);
+        assertThat(shop.advance(10).service("web", "web:3").deploy().getWarningsList()).isEmpty();
     }
 
     @Test
-    void namesOverwrittenContentAndARemovedService() throws Exception {
-        shop.service("db", "db:1").service("web", "web:1").config("site", "one", "web").deployed();
+    void warnsOfOverwrittenConfigContentAndOfARecreatedService() throws Exception {
+        shop.service("db", "db:1").service("web", "web:1").config("site", "one", "web").deploySuccessfully();
         shop.decide(new RemoveService("shop_db"));
         shop.decide(new UpdateFile("version", UpdateFileRequest.newBuilder().setKind(FileKind.FILE_KIND_CONFIG)
                 .setFile("shop_site").setData(ByteString.copyFromUtf8("two")).build()));
 
-        assertThat(shop.pass(10).deploy().getWarningsList()).containsExactly(
+        assertThat(shop.advance(10).deploy().getWarningsList()).containsExactly(
                 "service shop_db: was removed by hand, and the deployment creates it again",
-                OVERWRITES + "the content of config shop_site");
+                OVERWRITE_WARNING + "the content of config shop_site");
     }
 
     @Test
-    void aRollbackIsNoManualChange() throws Exception {
-        shop.service("web", "web:1").config("site", "one", "web").deployed();
-        shop.service("web", "web:2", replicas(2)).config("site", "two", "web").deployed().rollBack();
-        shop.end();
+    void aRollbackIsNotAManualChange() throws Exception {
+        shop.service("web", "web:1").config("site", "one", "web").deploySuccessfully();
+        shop.service("web", "web:2", replicas(2)).config("site", "two", "web").deploySuccessfully().rollBack();
+        shop.runToEnd();
 
         assertThat(shop.deploy().getWarningsList()).isEmpty();
     }
 
     @Test
-    void theRunOfAnExternalSchedulerIsNotCutShort() throws Exception {
+    void doesNotInterruptARunStartedByAnExternalScheduler() throws Exception {
         shop.service("api", "api:1").service("web", "cron:1", spec -> {
             spec.getTaskBuilder().getRestartBuilder().setCondition(RestartPolicy.Condition.NONE);
             return replicas(0).apply(spec);
-        }).deployed().byHand("web", replicas(1)).pass(2);
+        }).deploySuccessfully().updateManually("web", replicas(1)).advance(2);
 
         assertThat(shop.service("api", "api:2").deploy().getWarningsList()).singleElement().asString()
                 .contains("shop_web", "run in progress");
-        assertThat(shop.pass(10).running()).isEqualTo("api=api:2 web=cron:1");
+        assertThat(shop.advance(10).runningImages()).isEqualTo("api=api:2 web=cron:1");
 
-        assertThat(shop.finish("web").deploy().getWarningsList())
-                .containsExactly(OVERWRITES + "replicated.replicas: 1 -> 0");
-        assertThat(count()).isZero();
+        assertThat(shop.completeJob("web").deploy().getWarningsList())
+                .containsExactly(OVERWRITE_WARNING + "replicated.replicas: 1 -> 0");
+        assertThat(replicaCount()).isZero();
     }
 }

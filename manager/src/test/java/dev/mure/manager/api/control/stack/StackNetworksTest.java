@@ -28,8 +28,8 @@ class StackNetworksTest {
     private final StackScenario shop = new StackScenario();
 
     @BeforeEach
-    void joinNetworks() {
-        shop.cluster.joinsNetworks("n1").joinsNetworks("n2");
+    void joinNodesToMesh() {
+        shop.cluster.joinMesh("n1").joinMesh("n2");
     }
 
     private static StackSpec stack(int services, Network.Builder network) {
@@ -49,7 +49,7 @@ class StackNetworksTest {
 
     private void deploy(int services, Network.Builder network) throws RejectedException {
         assertThat(shop.deploy(false, stack(services, network)).getWarningsList()).isEmpty();
-        assertThat(shop.end()).isEqualTo(RolloutState.ROLLOUT_STATE_COMPLETED);
+        assertThat(shop.runToEnd()).isEqualTo(RolloutState.ROLLOUT_STATE_COMPLETED);
     }
 
     @Test
@@ -61,39 +61,39 @@ class StackNetworksTest {
 
         assertThat(shop.deploy(false, stack.build()).getWarningsList()).isEmpty();
 
-        assertThat(shop.end()).isEqualTo(RolloutState.ROLLOUT_STATE_COMPLETED);
+        assertThat(shop.runToEnd()).isEqualTo(RolloutState.ROLLOUT_STATE_COMPLETED);
         assertThat(shop.state().services().stream().flatMap(service -> service.getVirtualIpsList().stream()))
                 .hasSize(300).doesNotHaveDuplicates();
     }
 
     @Test
-    void anAttachableNetworkCarries250TasksOnANode() throws RejectedException {
+    void anAttachableNetworkSupports250TasksPerNode() throws RejectedException {
         StackSpec.Builder stack = stack(1, Network.newBuilder().setAttachable(true)).toBuilder();
         stack.getServicesBuilder(0).getSpecBuilder().getReplicatedBuilder().setReplicas(500);
 
         shop.deploy(false, stack.build());
 
-        assertThat(shop.end()).isEqualTo(RolloutState.ROLLOUT_STATE_COMPLETED);
-        assertThat(shop.state().tasksOfService(shop.stored("s1").getId()).stream()
+        assertThat(shop.runToEnd()).isEqualTo(RolloutState.ROLLOUT_STATE_COMPLETED);
+        assertThat(shop.state().tasksOfService(shop.storedService("s1").getId()).stream()
                 .flatMap(task -> task.getAddressesList().stream())).hasSize(500).doesNotHaveDuplicates();
     }
 
     @Test
-    void withAnOlderAgentANetworkStoresNoLayoutAndSaysSo() throws RejectedException {
-        shop.cluster.agentOfLevel("n2", 9);
+    void storesNoLayoutAndWarnsIfAnAgentIsOlder() throws RejectedException {
+        shop.cluster.agentFeatureLevel("n2", 9);
 
         assertThat(shop.deploy(false, stack(2, Network.newBuilder())).getWarningsList()).containsExactly(
                 "network shop_default has virtual IPs for 126 services only, because the agent of n2 is older:"
                         + " for more, create it again when all nodes run this release");
 
-        assertThat(shop.end()).isEqualTo(RolloutState.ROLLOUT_STATE_COMPLETED);
+        assertThat(shop.runToEnd()).isEqualTo(RolloutState.ROLLOUT_STATE_COMPLETED);
         assertThat(network().getNetwork().hasLayout()).isFalse();
     }
 
     @Test
-    void anOlderAgentThatComesLaterGetsNeitherTheNetworkNorItsTasks() throws RejectedException {
+    void anAgentDowngradedLaterGetsNeitherTheNetworkNorItsTasks() throws RejectedException {
         deploy(1, Network.newBuilder());
-        shop.cluster.agentOfLevel("n2", 9);
+        shop.cluster.agentFeatureLevel("n2", 9);
 
         deploy(4, Network.newBuilder());
 
@@ -105,7 +105,7 @@ class StackNetworksTest {
      * Removes the service and then the network while the tasks are still stopping, as the Docker CLI does. Returns the
      * network's id.
      */
-    private String removeOneByOne() throws RejectedException {
+    private String removeServiceThenNetwork() throws RejectedException {
         String id = network().getId();
         shop.decide(new RemoveService("shop_s1"));
         shop.decide(new RemoveNetwork(NETWORK));
@@ -115,36 +115,36 @@ class StackNetworksTest {
     }
 
     @Test
-    void aRemovedNetworkGoesWithItsLastTask() throws RejectedException {
+    void aRemovedNetworkIsDeletedAfterItsLastTaskStops() throws RejectedException {
         deploy(1, Network.newBuilder());
 
-        String id = removeOneByOne();
+        String id = removeServiceThenNetwork();
 
-        assertThat(shop.pass(10).state().object(id)).isEmpty();
+        assertThat(shop.advance(10).state().object(id)).isEmpty();
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"", "10.80.0.0/20"})
-    void anImmediateRedeployGetsTheSameNetworkBack(String subnet) throws RejectedException {
+    void anImmediateRedeployReusesTheNetwork(String subnet) throws RejectedException {
         deploy(1, Network.newBuilder().setSubnet(subnet));
-        String id = removeOneByOne();
+        String id = removeServiceThenNetwork();
 
         deploy(1, Network.newBuilder().setSubnet(subnet));
 
-        assertThat(shop.pass(10).state().objects(KindCase.NETWORK)).containsExactly(network());
+        assertThat(shop.advance(10).state().objects(KindCase.NETWORK)).containsExactly(network());
         assertThat(network().getId()).isEqualTo(id);
     }
 
     @Test
-    void aRedeployWithOtherSettingsGetsANewNetwork() throws RejectedException {
+    void aRedeployWithDifferentSettingsCreatesANewNetwork() throws RejectedException {
         deploy(1, Network.newBuilder());
-        String id = removeOneByOne();
+        String id = removeServiceThenNetwork();
         assertThatThrownBy(() -> deploy(1, Network.newBuilder().setInternal(true).setSubnet("10.64.0.0/20")))
                 .hasMessageEndingWith("of network shop_default, which is removed once its last task has stopped");
 
         deploy(1, Network.newBuilder().setInternal(true));
 
-        assertThat(shop.pass(10).state().objects(KindCase.NETWORK)).containsExactly(network());
+        assertThat(shop.advance(10).state().objects(KindCase.NETWORK)).containsExactly(network());
         assertThat(network().getId()).isNotEqualTo(id);
     }
 }

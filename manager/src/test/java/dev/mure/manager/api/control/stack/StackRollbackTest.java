@@ -30,9 +30,9 @@ class StackRollbackTest {
     private final StackScenario shop = new StackScenario();
 
     @Test
-    void ifOneFailsAllThatChangedGoBackWheneverTheLeaderIsLost() throws Exception {
+    void aFailureRollsBackAllChangedServicesDespiteAFailoverAtAnyStep() throws Exception {
         int steps = 0;
-        while (losesItsLeaderAfter(steps)) {
+        while (runWithFailoverAfter(steps)) {
             steps++;
         }
         assertThat(steps).isGreaterThan(20);
@@ -42,132 +42,132 @@ class StackRollbackTest {
      * Runs a failing deployment with a leader failover after the given number of steps. Returns false if the rollback
      * had finished by then.
      */
-    private static boolean losesItsLeaderAfter(int steps) throws RejectedException {
+    private static boolean runWithFailoverAfter(int steps) throws RejectedException {
         StackScenario shop = new StackScenario().service("db", "db:1").service("web", "web:1", replicas(2), "db")
-                .service("worker", "worker:1").config("site", "one", "web").deployed();
+                .service("worker", "worker:1").config("site", "one", "web").deploySuccessfully();
         shop.service("db", "db:2").service("web", "crash:2", replicas(3), "db").service("cache", "cache:1")
                 .config("site", "two", "web").config("size", "1", "cache").without("worker").deploy(true);
         for (int i = 0; i < steps; i++) {
-            shop.cluster.pass(500).agents(1);
-            shop.look();
+            shop.cluster.advance(500).runAgentSteps(1);
+            shop.reconcile();
         }
-        boolean underWay = shop.isUnderWay();
-        shop.cluster.passWithoutLeader(3_000).leaderChange();
+        boolean inProgress = shop.isInProgress();
+        shop.cluster.advanceWithoutLeader(3_000).leaderChange();
 
-        assertThat(shop.end()).as("after %s steps", steps).isEqualTo(ROLLOUT_STATE_ROLLBACK_COMPLETED);
-        assertThat(shop.running()).isEqualTo("db=db:1 web=web:1,web:1 worker=worker:1");
+        assertThat(shop.runToEnd()).as("after %s steps", steps).isEqualTo(ROLLOUT_STATE_ROLLBACK_COMPLETED);
+        assertThat(shop.runningImages()).isEqualTo("db=db:1 web=web:1,web:1 worker=worker:1");
         assertThat(shop.view().getMessage()).matches("shop_web.\\d on n\\d: .*");
-        assertThat(shop.content("site")).isEqualTo("one");
+        assertThat(shop.configContent("site")).isEqualTo("one");
         assertThat(shop.state().objectNamed(KindCase.CONFIG, "shop_size")).isEmpty();
-        return underWay;
+        return inProgress;
     }
 
     @ParameterizedTest
     @CsvSource({"crash:1, 60, 100", "hang:1, 600, 620"})
-    void aNewOneThatDoesNotRunFails(String image, int earliest, int latest) throws Exception {
-        long begun = shop.cluster.now();
+    void aNewServiceThatNeverRunsFailsTheDeployment(String image, int minSeconds, int maxSeconds) throws Exception {
+        long startMillis = shop.cluster.now();
         shop.service("db", "db:1").service("web", image, "db").deploy();
 
-        assertThat(shop.end()).isEqualTo(ROLLOUT_STATE_ROLLBACK_COMPLETED);
-        assertThat((int) (shop.cluster.now() - begun) / 1000).isBetween(earliest, latest);
+        assertThat(shop.runToEnd()).isEqualTo(ROLLOUT_STATE_ROLLBACK_COMPLETED);
+        assertThat((int) (shop.cluster.now() - startMillis) / 1000).isBetween(minSeconds, maxSeconds);
         assertThat(shop.view().getFailedService()).isEqualTo("shop_web");
-        assertThat(shop.running()).isEmpty();
+        assertThat(shop.runningImages()).isEmpty();
     }
 
     @Test
-    void oneThatGoesBackByItsOwnPolicyTakesTheOthersAlong() throws Exception {
-        shop.service("db", "db:1").service("web", "web:1").deployed();
+    void aServiceRolledBackByItsOwnPolicyRollsBackTheStack() throws Exception {
+        shop.service("db", "db:1").service("web", "web:1").deploySuccessfully();
         shop.service("db", "db:2").service("web", "crash:2",
                 spec -> spec.setUpdate(UpdateConfig.newBuilder().setFailureAction(UpdateConfig.FailureAction.ROLLBACK)))
                 .deploy();
 
-        assertThat(shop.end()).isEqualTo(ROLLOUT_STATE_ROLLBACK_COMPLETED);
-        assertThat(shop.running()).isEqualTo("db=db:1 web=web:1");
+        assertThat(shop.runToEnd()).isEqualTo(ROLLOUT_STATE_ROLLBACK_COMPLETED);
+        assertThat(shop.runningImages()).isEqualTo("db=db:1 web=web:1");
     }
 
     @Test
-    void aPrunedServiceComesBackWithItsConfigAndLogin() throws Exception {
+    void restoresAPrunedServiceWithItsConfigAndLogin() throws Exception {
         shop.service("web", "web:1").service("old", "old:1").config("site", "one", "old").login("old", "word")
-                .deployed();
+                .deploySuccessfully();
         shop.service("web", "web:2").config("site", "two", "web").without("old").deploy(true);
-        assertThat(shop.pass(20).running()).isEqualTo("web=web:2");
+        assertThat(shop.advance(20).runningImages()).isEqualTo("web=web:2");
 
         shop.rollBack();
 
-        assertThat(shop.end()).isEqualTo(ROLLOUT_STATE_ROLLBACK_COMPLETED);
-        assertThat(shop.running()).isEqualTo("old=old:1 web=web:1");
-        assertThat(shop.content("site")).isEqualTo("one");
-        assertThat(ServiceLogins.find(shop.state(), shop.stored("old").getId(), "old:1")).isPresent();
+        assertThat(shop.runToEnd()).isEqualTo(ROLLOUT_STATE_ROLLBACK_COMPLETED);
+        assertThat(shop.runningImages()).isEqualTo("old=old:1 web=web:1");
+        assertThat(shop.configContent("site")).isEqualTo("one");
+        assertThat(ServiceLogins.find(shop.state(), shop.storedService("old").getId(), "old:1")).isPresent();
     }
 
     @Test
-    void neitherAFailedDeploymentNorAnEmptyOneIsInTheWayAndTheFirstStays() throws Exception {
-        shop.service("web", "web:1").deployed().service("web", "web:2").deployed();
+    void skipsFailedAndNoOpDeploymentsAndStopsAtTheFirst() throws Exception {
+        shop.service("web", "web:1").deploySuccessfully().service("web", "web:2").deploySuccessfully();
         shop.service("web", "crash:3").deploy();
-        shop.end();
-        shop.service("web", "web:2").deployed();
+        shop.runToEnd();
+        shop.service("web", "web:2").deploySuccessfully();
 
         shop.rollBack();
 
-        assertThat(shop.pass(20).running()).isEqualTo("web=web:1");
+        assertThat(shop.advance(20).runningImages()).isEqualTo("web=web:1");
         assertThatThrownBy(shop::rollBack).hasMessageContaining("has no earlier deployment");
     }
 
     @Test
-    void oneThatTakesThePlaceOfOthersGoesBackToWhereTheFirstBegan() throws Exception {
-        shop.service("db", "db:1").service("web", "web:1").config("site", "one", "web").deployed();
+    void aSupersedingDeploymentRollsBackToTheLastCompletedOne() throws Exception {
+        shop.service("db", "db:1").service("web", "web:1").config("site", "one", "web").deploySuccessfully();
         shop.service("web", "web:2").config("site", "two", "web").deploy();
-        shop.pass(1).service("db", "crash:3").service("web", "web:3", "db").config("site", "three", "web").deploy();
+        shop.advance(1).service("db", "crash:3").service("web", "web:3", "db").config("site", "three", "web").deploy();
 
-        assertThat(shop.end()).isEqualTo(ROLLOUT_STATE_ROLLBACK_COMPLETED);
-        assertThat(shop.running()).isEqualTo("db=db:1 web=web:1");
-        assertThat(shop.content("site")).isEqualTo("one");
+        assertThat(shop.runToEnd()).isEqualTo(ROLLOUT_STATE_ROLLBACK_COMPLETED);
+        assertThat(shop.runningImages()).isEqualTo("db=db:1 web=web:1");
+        assertThat(shop.configContent("site")).isEqualTo("one");
     }
 
     @Test
     void aFinishedJobIsNotUndone() throws Exception {
-        migrated();
+        deployWithMigration();
         shop.service("migrate", "job:2", job()).service("web", "crash:2", "migrate").deploy();
 
-        assertThat(shop.pass(2).finish("migrate").end()).isEqualTo(ROLLOUT_STATE_ROLLBACK_COMPLETED);
-        assertThat(shop.running()).isEqualTo("migrate= web=web:1");
+        assertThat(shop.advance(2).completeJob("migrate").runToEnd()).isEqualTo(ROLLOUT_STATE_ROLLBACK_COMPLETED);
+        assertThat(shop.runningImages()).isEqualTo("migrate= web=web:1");
         assertThat(effects(shop.service("web", "web:2", "migrate").deploy())).contains("shop_migrate UNCHANGED");
     }
 
     @Test
-    void aFailedJobStopsTryingAndIsNotTakenForDone() throws Exception {
-        migrated();
+    void aFailedJobStopsRetryingAndDoesNotCountAsDone() throws Exception {
+        deployWithMigration();
         shop.service("migrate", "crash:2", job()).service("web", "web:2", "migrate");
 
         for (int i = 0; i < 2; i++) {
             shop.deploy();
-            assertThat(shop.end()).isEqualTo(ROLLOUT_STATE_ROLLBACK_COMPLETED);
-            assertThat(shop.running()).isEqualTo("migrate= web=web:1");
+            assertThat(shop.runToEnd()).isEqualTo(ROLLOUT_STATE_ROLLBACK_COMPLETED);
+            assertThat(shop.runningImages()).isEqualTo("migrate= web=web:1");
             assertThat(shop.view().getFailedService()).isEqualTo("shop_migrate");
         }
     }
 
-    private void migrated() throws RejectedException {
+    private void deployWithMigration() throws RejectedException {
         shop.service("migrate", "job:1", job()).service("web", "web:1", "migrate").deploy();
-        assertThat(shop.pass(2).finish("migrate").end()).isEqualTo(ROLLOUT_STATE_COMPLETED);
+        assertThat(shop.advance(2).completeJob("migrate").runToEnd()).isEqualTo(ROLLOUT_STATE_COMPLETED);
     }
 
     @Test
-    void whereOneCannotGoBackTheOthersDoAndItCanBeTriedAgain() throws Exception {
-        shop.service("db", "db:1").service("web", "web:1", port(80)).deployed();
-        shop.service("db", "db:2").service("web", "web:2").deployed();
+    void aBlockedServiceDoesNotStopTheOthersAndTheRollbackCanBeRetried() throws Exception {
+        shop.service("db", "db:1").service("web", "web:1", port(80)).deploySuccessfully();
+        shop.service("db", "db:2").service("web", "web:2").deploySuccessfully();
         shop.decide(
                 new CreateService("other", port(80).apply(SpecSamples.redis("other", "other:1").toBuilder()).build(),
                         new RequestLogin(Optional.empty()), ResolvedImage.NONE));
 
         shop.rollBack();
-        assertThat(shop.end()).isEqualTo(ROLLOUT_STATE_ROLLBACK_PAUSED);
+        assertThat(shop.runToEnd()).isEqualTo(ROLLOUT_STATE_ROLLBACK_PAUSED);
         assertThat(shop.view().getMessage()).contains("shop_web: publish: port 80 is already in use by service other");
-        assertThat(shop.running()).contains("db=db:1 web=web:2");
+        assertThat(shop.runningImages()).contains("db=db:1 web=web:2");
 
         shop.decide(new RemoveService("other"));
         shop.rollBack();
-        assertThat(shop.end()).isEqualTo(ROLLOUT_STATE_ROLLBACK_COMPLETED);
-        assertThat(shop.running()).isEqualTo("db=db:1 web=web:1");
+        assertThat(shop.runToEnd()).isEqualTo(ROLLOUT_STATE_ROLLBACK_COMPLETED);
+        assertThat(shop.runningImages()).isEqualTo("db=db:1 web=web:1");
     }
 }

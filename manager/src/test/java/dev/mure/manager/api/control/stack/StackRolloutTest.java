@@ -40,32 +40,32 @@ class StackRolloutTest {
     private final StackScenario shop = new StackScenario();
 
     @Test
-    void eachServiceStartsWhenThoseBeforeItAreGood() throws Exception {
+    void eachServiceStartsOnceItsDependenciesAreHealthy() throws Exception {
         shop.service("db", "db:1").service("web", "web:1", replicas(2), "db").service("proxy", "proxy:1", "web");
 
         assertThat(effects(shop.deploy())).containsExactly("shop_db CREATED", "shop_web CREATED", "shop_proxy CREATED");
 
-        assertThat(shop.pass(4).running()).isEqualTo("db=db:1");
+        assertThat(shop.advance(4).runningImages()).isEqualTo("db=db:1");
         assertThat(shop.view().getServicesList()).extracting(StackServiceView::getMessage)
                 .containsExactly("being watched", "waits for shop_db", "waits for shop_web");
-        assertThat(shop.pass(4).running()).isEqualTo("db=db:1 web=web:1,web:1");
-        assertThat(shop.end()).isEqualTo(ROLLOUT_STATE_COMPLETED);
-        assertThat(shop.running()).isEqualTo("db=db:1 proxy=proxy:1 web=web:1,web:1");
+        assertThat(shop.advance(4).runningImages()).isEqualTo("db=db:1 web=web:1,web:1");
+        assertThat(shop.runToEnd()).isEqualTo(ROLLOUT_STATE_COMPLETED);
+        assertThat(shop.runningImages()).isEqualTo("db=db:1 proxy=proxy:1 web=web:1,web:1");
         assertThat(shop.view().getAuthor()).isEqualTo("admin alice");
     }
 
     @Test
-    void theOrderHoldsThroughServicesThatDoNotChange() throws Exception {
-        shop.service("db", "db:1").service("web", "web:1", "db").service("proxy", "proxy:1", "web").deployed();
+    void dependencyOrderIsTransitiveThroughUnchangedServices() throws Exception {
+        shop.service("db", "db:1").service("web", "web:1", "db").service("proxy", "proxy:1", "web").deploySuccessfully();
 
         shop.service("db", "db:2").service("proxy", "proxy:2", "web").deploy();
 
-        assertThat(shop.pass(3).running()).isEqualTo("db=db:2 proxy=proxy:1 web=web:1");
+        assertThat(shop.advance(3).runningImages()).isEqualTo("db=db:2 proxy=proxy:1 web=web:1");
     }
 
     @Test
-    void whatIsUnchangedIsLeftAlone() throws Exception {
-        shop.service("db", "db:1").service("web", "web:1", "db").config("site", "one", "web").deployed();
+    void skipsUnchangedServices() throws Exception {
+        shop.service("db", "db:1").service("web", "web:1", "db").config("site", "one", "web").deploySuccessfully();
         long index = shop.state().index();
 
         assertThat(shop.deploy().getRolloutIndex()).isZero();
@@ -73,143 +73,143 @@ class StackRolloutTest {
 
         assertThat(effects(shop.config("site", "two", "web").deploy()))
                 .containsExactly("shop_site CHANGED", "shop_db UNCHANGED", "shop_web CHANGED");
-        assertThat(shop.end()).isEqualTo(ROLLOUT_STATE_COMPLETED);
-        assertThat(shop.stored("db").getRevision()).isEqualTo(1);
-        assertThat(shop.stored("web").getRevision()).isEqualTo(2);
+        assertThat(shop.runToEnd()).isEqualTo(ROLLOUT_STATE_COMPLETED);
+        assertThat(shop.storedService("db").getRevision()).isEqualTo(1);
+        assertThat(shop.storedService("web").getRevision()).isEqualTo(2);
     }
 
     @Test
-    void aFreshLoginOrAForcedRestartIsNoChange() throws Exception {
-        shop.service("web", "web:1").login("web", "monday").deployed();
+    void aNewLoginOrAForcedRestartIsNotAChange() throws Exception {
+        shop.service("web", "web:1").login("web", "monday").deploySuccessfully();
         UpdateServiceRequest.Builder force = UpdateServiceRequest.newBuilder().setService("shop_web")
-                .setSpecVersion(shop.stored("web").getSpecVersion())
-                .setSpec(new ServiceViews(shop.state()).spec(shop.stored("web")));
+                .setSpecVersion(shop.storedService("web").getSpecVersion())
+                .setSpec(new ServiceViews(shop.state()).spec(shop.storedService("web")));
         force.getSpecBuilder().getTaskBuilder().setForceUpdate(1);
         shop.decide(new UpdateService(force.build(), ResolvedImage.NONE));
 
-        assertThat(effects(shop.pass(10).login("web", "tuesday").deploy())).containsExactly("shop_web UNCHANGED");
-        assertThat(ServiceLogins.find(shop.state(), shop.stored("web").getId(), "web:1"))
+        assertThat(effects(shop.advance(10).login("web", "tuesday").deploy())).containsExactly("shop_web UNCHANGED");
+        assertThat(ServiceLogins.find(shop.state(), shop.storedService("web").getId(), "web:1"))
                 .map(RegistryLogin::getPassword).contains("tuesday");
     }
 
     @Test
-    void aChangeThatStopsTasksNamesTheShutdownDelay() throws Exception {
+    void aChangeThatStopsTasksReportsTheShutdownDelay() throws Exception {
         Label traefik = Label.newBuilder().setKey("traefik.enable").setValue("true").build();
-        shop.service("web", "web:1").deployed();
+        shop.service("web", "web:1").deploySuccessfully();
 
         assertThat(shop.service("web", "web:1", spec -> spec.addLabels(traefik)).deploy().getChanges(0)
                 .hasShutdownDelay()).isFalse();
-        shop.end();
+        shop.runToEnd();
         assertThat(shop.service("web", "web:2", spec -> spec.addLabels(traefik)).deploy().getChanges(0)
                 .getShutdownDelay().getSeconds()).isEqualTo(20);
     }
 
     @Test
-    void aTagThatWasPushedAnewIsAChangeThatCanBeTakenBack() throws Exception {
-        shop.service("web", "web:latest").pushed("web", "sha256:1").deployed();
+    void aRepushedTagIsAChangeThatCanBeRolledBack() throws Exception {
+        shop.service("web", "web:latest").pushImage("web", "sha256:1").deploySuccessfully();
 
-        assertThat(shop.pushed("web", "sha256:2").deploy().getChanges(0).getDifferencesList())
+        assertThat(shop.pushImage("web", "sha256:2").deploy().getChanges(0).getDifferencesList())
                 .containsExactly("task.container.image: web:latest was pushed again: sha256:1 -> sha256:2");
 
-        shop.end();
+        shop.runToEnd();
         shop.rollBack();
-        assertThat(shop.state().currentRevision(shop.stored("web"))).map(Revision::getImageDigest).contains("sha256:1");
+        assertThat(shop.state().currentRevision(shop.storedService("web"))).map(Revision::getImageDigest).contains("sha256:1");
     }
 
     @Test
-    void aJobHasAsLongAsItNeeds() throws Exception {
+    void aRunningJobHasNoDeadline() throws Exception {
         shop.service("migrate", "job:1", job()).service("web", "web:1", "migrate").deploy();
 
-        assertThat(shop.pass(900).running()).isEqualTo("migrate=job:1");
-        assertThat(shop.finish("migrate").end()).isEqualTo(ROLLOUT_STATE_COMPLETED);
-        assertThat(shop.running()).isEqualTo("migrate= web=web:1");
+        assertThat(shop.advance(900).runningImages()).isEqualTo("migrate=job:1");
+        assertThat(shop.completeJob("migrate").runToEnd()).isEqualTo(ROLLOUT_STATE_COMPLETED);
+        assertThat(shop.runningImages()).isEqualTo("migrate= web=web:1");
     }
 
     @Test
-    void aCrashLoopIsNoFailureWhileOthersAreStillComing() throws Exception {
+    void aCrashLoopIsNotAFailureWhileOtherServicesAreStillDeploying() throws Exception {
         shop.service("migrate", "job:1", job()).service("web", "crash:1").deploy();
 
-        assertThat(shop.pass(200).view().getState()).isEqualTo(ROLLOUT_STATE_UPDATING);
-        assertThat(shop.finish("migrate").pass(5).view().getState()).as("until it has had another try")
+        assertThat(shop.advance(200).view().getState()).isEqualTo(ROLLOUT_STATE_UPDATING);
+        assertThat(shop.completeJob("migrate").advance(5).view().getState()).as("until it has had another try")
                 .isEqualTo(ROLLOUT_STATE_UPDATING);
-        assertThat(shop.pass(200).view().getState()).isEqualTo(ROLLOUT_STATE_ROLLBACK_COMPLETED);
+        assertThat(shop.advance(200).view().getState()).isEqualTo(ROLLOUT_STATE_ROLLBACK_COMPLETED);
     }
 
     @Test
-    void aCanaryHoldsUpWhatDependsOnIt() throws Exception {
-        atACanary();
+    void aCanaryBlocksDependentServices() throws Exception {
+        deployUntilCanaryPause();
         assertThat(shop.view().getMessage()).startsWith("shop_web: ").contains("canary");
-        assertThat(shop.running()).contains("proxy=proxy:1");
+        assertThat(shop.runningImages()).contains("proxy=proxy:1");
 
-        shop.cluster.steer(RolloutControl.promote(shop.state(), shop.stored("web"), shop.cluster.now()));
+        shop.cluster.control(RolloutControl.promote(shop.state(), shop.storedService("web"), shop.cluster.now()));
 
-        assertThat(shop.end()).isEqualTo(ROLLOUT_STATE_COMPLETED);
-        assertThat(shop.running()).isEqualTo("db=db:2 proxy=proxy:2 web=web:2,web:2");
+        assertThat(shop.runToEnd()).isEqualTo(ROLLOUT_STATE_COMPLETED);
+        assertThat(shop.runningImages()).isEqualTo("db=db:2 proxy=proxy:2 web=web:2,web:2");
     }
 
     @Test
-    void aCanaryThatIsAbortedTakesAllBack() throws Exception {
-        atACanary();
+    void anAbortedCanaryRollsBackTheStack() throws Exception {
+        deployUntilCanaryPause();
 
-        shop.cluster.steer(RolloutControl.abort(shop.state(), shop.stored("web"), shop.cluster.now()));
+        shop.cluster.control(RolloutControl.abort(shop.state(), shop.storedService("web"), shop.cluster.now()));
 
-        assertThat(shop.end()).isEqualTo(ROLLOUT_STATE_ROLLBACK_COMPLETED);
-        assertThat(shop.running()).isEqualTo("db=db:1 proxy=proxy:1 web=web:1,web:1");
+        assertThat(shop.runToEnd()).isEqualTo(ROLLOUT_STATE_ROLLBACK_COMPLETED);
+        assertThat(shop.runningImages()).isEqualTo("db=db:1 proxy=proxy:1 web=web:1,web:1");
     }
 
-    private void atACanary() throws RejectedException {
+    private void deployUntilCanaryPause() throws RejectedException {
         UnaryOperator<ServiceSpec.Builder> canary = spec -> replicas(2).apply(spec)
                 .setUpdate(UpdateConfig.newBuilder().setCanary(Share.newBuilder().setCount(1)));
-        shop.service("db", "db:1").service("web", "web:1", canary, "db").service("proxy", "proxy:1", "web").deployed();
+        shop.service("db", "db:1").service("web", "web:1", canary, "db").service("proxy", "proxy:1", "web").deploySuccessfully();
         shop.service("db", "db:2").service("web", "web:2", canary, "db").service("proxy", "proxy:2", "web").deploy();
-        assertThat(shop.end()).isEqualTo(ROLLOUT_STATE_PAUSED);
+        assertThat(shop.runToEnd()).isEqualTo(ROLLOUT_STATE_PAUSED);
     }
 
     @Test
-    void whatGoesServesUntilTheOthersAreDone() throws Exception {
-        shop.service("cache", "cache:1").service("web", "web:1").deployed();
+    void aPrunedServiceKeepsRunningUntilTheOthersAreUpdated() throws Exception {
+        shop.service("cache", "cache:1").service("web", "web:1").deploySuccessfully();
         assertThat(effects(shop.without("cache").deploy())).contains("shop_cache LEFT");
 
         shop.service("web", "web:2").deploy(true);
 
-        assertThat(shop.pass(3).running()).isEqualTo("cache=cache:1 web=web:2");
-        assertThat(shop.pass(5).running()).isEqualTo("web=web:2");
+        assertThat(shop.advance(3).runningImages()).isEqualTo("cache=cache:1 web=web:2");
+        assertThat(shop.advance(5).runningImages()).isEqualTo("web=web:2");
     }
 
     @Test
-    void aPortGoesToAnotherServiceAndBack() throws Exception {
-        shop.service("web", "web:1", port(80)).deployed();
+    void movesAPortToAnotherServiceAndBackOnRollback() throws Exception {
+        shop.service("web", "web:1", port(80)).deploySuccessfully();
 
-        shop.service("web", "web:1").service("proxy", "proxy:1", port(80)).deployed();
-        assertThat(shop.stored("proxy").getEndpoint().getPortsCount()).isOne();
+        shop.service("web", "web:1").service("proxy", "proxy:1", port(80)).deploySuccessfully();
+        assertThat(shop.storedService("proxy").getEndpoint().getPortsCount()).isOne();
 
         shop.rollBack();
-        assertThat(shop.end()).isEqualTo(ROLLOUT_STATE_ROLLBACK_COMPLETED);
-        assertThat(shop.stored("web").getEndpoint().getPortsCount()).isOne();
+        assertThat(shop.runToEnd()).isEqualTo(ROLLOUT_STATE_ROLLBACK_COMPLETED);
+        assertThat(shop.storedService("web").getEndpoint().getPortsCount()).isOne();
     }
 
     @Test
-    void aRenamedDatabaseIsMadeOnlyWhenTheOldOneHasStopped() throws Exception {
+    void aRenamedDatabaseIsCreatedOnlyAfterTheOldOneHasStopped() throws Exception {
         UnaryOperator<ServiceSpec.Builder> data = spec -> {
             spec.getTaskBuilder().getContainerBuilder().addMountsBuilder().setSource("shop_data").setTarget("/data");
             return spec;
         };
-        shop.service("db", "db:1", data).deployed();
+        shop.service("db", "db:1", data).deploySuccessfully();
 
         shop.without("db").service("store", "db:1", data).deploy(true);
-        shop.look();
-        assertThat(shop.running()).isEmpty();
-        assertThat(shop.pass(10).running()).isEqualTo("store=db:1");
+        shop.reconcile();
+        assertThat(shop.runningImages()).isEmpty();
+        assertThat(shop.advance(10).runningImages()).isEqualTo("store=db:1");
 
         shop.rollBack();
-        shop.look();
-        assertThat(shop.running()).isEmpty();
-        assertThat(shop.pass(10).running()).isEqualTo("db=db:1");
+        shop.reconcile();
+        assertThat(shop.runningImages()).isEmpty();
+        assertThat(shop.advance(10).runningImages()).isEqualTo("db=db:1");
     }
 
     @Test
-    void whatIsExportedChangesNothing() throws Exception {
-        shop.service("db", "db:1").service("web", "web:1", port(0), "db").config("site", "one", "web").deployed();
+    void deployingAnExportedStackIsANoOp() throws Exception {
+        shop.service("db", "db:1").service("web", "web:1", port(0), "db").config("site", "one", "web").deploySuccessfully();
         long index = shop.state().index();
 
         StackSpec exported = new ExportedStack(shop.state(), "shop").export().getStack();
@@ -220,24 +220,24 @@ class StackRolloutTest {
     }
 
     @Test
-    void removingItLeavesNothing() throws Exception {
-        shop.service("db", "db:1").config("site", "one", "db").deployed().remove();
+    void removingAStackDeletesAllItsObjects() throws Exception {
+        shop.service("db", "db:1").config("site", "one", "db").deploySuccessfully().remove();
 
-        assertThat(shop.pass(1).running()).isEmpty();
+        assertThat(shop.advance(1).runningImages()).isEmpty();
         assertThat(shop.state().objects(KindCase.STACK)).isEmpty();
         assertThat(shop.state().objects(KindCase.CONFIG)).isEmpty();
     }
 
     @Test
-    void oneThatDockersClientRemovedIsForgotten() throws Exception {
-        shop.service("db", "db:1").deployed().decide(new RemoveService("shop_db"));
+    void prunesTheRecordOfAStackRemovedByTheDockerCli() throws Exception {
+        shop.service("db", "db:1").deploySuccessfully().decide(new RemoveService("shop_db"));
 
         assertThat(new StackViews(shop.state(), shop.cluster.now()).names()).isEmpty();
-        assertThat(shop.pass(601).state().objects(KindCase.STACK)).isEmpty();
+        assertThat(shop.advance(601).state().objects(KindCase.STACK)).isEmpty();
     }
 
     @Test
-    void nothingIsBegunIfSomethingIsWrong() {
+    void rejectsAnInvalidStackBeforeChangingAnything() {
         assertThatThrownBy(shop.service("db", "db:1", "web").service("web", "web:1", "db")::deploy)
                 .hasMessage("depends_on: these services wait for each other: shop_db, shop_web, shop_db");
         assertThatThrownBy(shop.service("db", "DB:1")::deploy)
@@ -250,8 +250,8 @@ class StackRolloutTest {
     }
 
     @Test
-    void whatBelongsToOthersIsNotChanged() throws Exception {
-        shop.service("web", "web:1").config("site", "one", "web").deployed();
+    void rejectsChangesToObjectsOfAnotherStack() throws Exception {
+        shop.service("web", "web:1").config("site", "one", "web").deploySuccessfully();
         StackSpec.Builder blog =
                 new ExportedStack(shop.state(), "shop").export().getStack().toBuilder().setName("blog");
 
@@ -263,7 +263,7 @@ class StackRolloutTest {
     }
 
     @Test
-    void theLargestOneFitsIntoEntriesOfTheLog() throws Exception {
+    void theLargestAllowedStackFitsInLogEntries() throws Exception {
         for (int version = 1; version <= 3; version++) {
             for (int i = 0; i < 200; i++) {
                 shop.service("s" + i, "web:" + version, spec -> {
@@ -271,7 +271,7 @@ class StackRolloutTest {
                     return spec;
                 });
             }
-            shop.deployed();
+            shop.deploySuccessfully();
         }
 
         assertThat(shop.cluster.history()).extracting(Transaction::getSerializedSize)

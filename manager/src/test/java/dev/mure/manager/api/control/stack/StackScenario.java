@@ -52,11 +52,11 @@ import java.util.stream.Collectors;
 final class StackScenario {
 
     final Scenario cluster =
-            Scenario.nodes(2).agentOfLevel("n1", FeatureLevel.CURRENT).agentOfLevel("n2", FeatureLevel.CURRENT);
+            Scenario.nodes(2).agentFeatureLevel("n1", FeatureLevel.CURRENT).agentFeatureLevel("n2", FeatureLevel.CURRENT);
     private final Map<String, StackService.Builder> services = new TreeMap<>();
     private final Map<String, String> configs = new TreeMap<>();
-    private final Map<String, ResolvedImage> images = new TreeMap<>();
-    private final List<String> inactive = new ArrayList<>();
+    private final Map<String, ResolvedImage> resolvedImages = new TreeMap<>();
+    private final List<String> inactiveServices = new ArrayList<>();
     private int lastId;
 
     /**
@@ -81,27 +81,27 @@ final class StackScenario {
     }
 
     /** Moves the service to an inactive profile; it stays in the stack file. */
-    StackScenario inactive(String service) {
-        inactive.add("shop_" + service);
+    StackScenario deactivate(String service) {
+        inactiveServices.add("shop_" + service);
         return without(service);
     }
 
     /** Updates a service directly, as {@code service update} does. */
-    StackScenario byHand(String service, UnaryOperator<ServiceSpec.Builder> change) throws RejectedException {
+    StackScenario updateManually(String service, UnaryOperator<ServiceSpec.Builder> change) throws RejectedException {
         ServiceSpec spec = change.apply(spec(service).toBuilder()).build();
-        decide(new UpdateService(StepApplier.request(stored(service), spec).build(), ResolvedImage.NONE));
+        decide(new UpdateService(StepApplier.request(storedService(service), spec).build(), ResolvedImage.NONE));
         return this;
     }
 
     /** Creates a service that belongs to no stack. */
-    StackScenario plain(String name, String image, UnaryOperator<ServiceSpec.Builder> change) throws RejectedException {
+    StackScenario createStandalone(String name, String image, UnaryOperator<ServiceSpec.Builder> change) throws RejectedException {
         decide(new CreateService(nextId(), change.apply(SpecSamples.redis("shop_" + name, image).toBuilder()).build(),
                 new RequestLogin(Optional.empty()), ResolvedImage.NONE));
         return this;
     }
 
     ServiceSpec spec(String service) {
-        return new ServiceViews(state()).spec(stored(service));
+        return new ServiceViews(state()).spec(storedService(service));
     }
 
     /** Defines a config and makes it the only config of the service. */
@@ -126,8 +126,8 @@ final class StackScenario {
                 .addPorts(IngressPort.newBuilder().setPublishedPort(number).setTargetPort(80)));
     }
 
-    static List<String> effects(DeployStackResponse answer) {
-        return answer.getChangesList().stream().map(change -> change.getName() + " " + change.getEffect()).toList();
+    static List<String> effects(DeployStackResponse response) {
+        return response.getChangesList().stream().map(change -> change.getName() + " " + change.getEffect()).toList();
     }
 
     DeployStackResponse deploy() throws RejectedException {
@@ -149,21 +149,21 @@ final class StackScenario {
 
     DeployStackResponse deploy(boolean prune, StackSpec stack) throws RejectedException {
         return decide(new DeployStack(
-                DeployStackRequest.newBuilder().setPrune(prune).setStack(stack).addAllInactiveServices(inactive)
+                DeployStackRequest.newBuilder().setPrune(prune).setStack(stack).addAllInactiveServices(inactiveServices)
                         .build(),
-                images, this::nextId, "admin alice"));
+                resolvedImages, this::nextId, "admin alice"));
     }
 
     /** Deploys the stack and asserts that the rollout completes. */
-    StackScenario deployed() throws RejectedException {
+    StackScenario deploySuccessfully() throws RejectedException {
         deploy();
-        assertThat(end()).as(view().getMessage()).isEqualTo(RolloutState.ROLLOUT_STATE_COMPLETED);
+        assertThat(runToEnd()).as(view().getMessage()).isEqualTo(RolloutState.ROLLOUT_STATE_COMPLETED);
         return this;
     }
 
     /** Sets the digest to which the registry resolves the service's image tag. */
-    StackScenario pushed(String service, String digest) {
-        images.put("shop_" + service, new ResolvedImage(Optional.of(digest), List.of()));
+    StackScenario pushImage(String service, String digest) {
+        resolvedImages.put("shop_" + service, new ResolvedImage(Optional.of(digest), List.of()));
         return this;
     }
 
@@ -173,18 +173,18 @@ final class StackScenario {
         return this;
     }
 
-    Service stored(String service) {
+    Service storedService(String service) {
         return state().serviceByName("shop_" + service).orElseThrow();
     }
 
-    String content(String config) {
+    String configContent(String config) {
         return state().objectNamed(KindCase.CONFIG, "shop_" + config).orElseThrow().getConfig().getData()
                 .toStringUtf8();
     }
 
     /** Completes the running tasks of a job successfully. */
-    StackScenario finish(String job) {
-        state().tasksOfService(stored(job).getId()).stream().filter(TaskStates::isRunning).toList()
+    StackScenario completeJob(String job) {
+        state().tasksOfService(storedService(job).getId()).stream().filter(TaskStates::isRunning).toList()
                 .forEach(task -> cluster.observe(task, TaskState.TASK_STATE_COMPLETE));
         return this;
     }
@@ -202,9 +202,9 @@ final class StackScenario {
     }
 
     <R> R decide(Decision<R> decision) throws RejectedException {
-        DecisionResult<R> decided = decision.decide(state(), cluster.now());
-        commit(decided.mutations());
-        return decided.response();
+        DecisionResult<R> result = decision.decide(state(), cluster.now());
+        commit(result.mutations());
+        return result.response();
     }
 
     private void commit(List<Mutation> mutations) {
@@ -214,15 +214,15 @@ final class StackScenario {
     }
 
     /** Advances time. Agents act immediately, and the leader reconciles twice per second. */
-    StackScenario pass(int seconds) {
+    StackScenario advance(int seconds) {
         for (int i = 0; i < seconds * 2; i++) {
-            cluster.pass(500).settle();
-            look();
+            cluster.advance(500).settle();
+            reconcile();
         }
         return this;
     }
 
-    void look() {
+    void reconcile() {
         for (NamedObject stack : state().objects(KindCase.STACK)) {
             commit(new ReconcileStack(stack.getId(), this::nextId).decide(state(), cluster.now()).mutations());
         }
@@ -231,14 +231,14 @@ final class StackScenario {
     /**
      * Advances time until the rollout has finished or paused, for at most half an hour. Returns the rollout's state.
      */
-    RolloutState end() {
-        for (int i = 0; i < 1800 && isUnderWay(); i++) {
-            pass(1);
+    RolloutState runToEnd() {
+        for (int i = 0; i < 1800 && isInProgress(); i++) {
+            advance(1);
         }
         return view().getState();
     }
 
-    boolean isUnderWay() {
+    boolean isInProgress() {
         return List.of(RolloutState.ROLLOUT_STATE_UPDATING, RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED)
                 .contains(view().getState());
     }
@@ -252,16 +252,16 @@ final class StackScenario {
     }
 
     /** Returns the services with the images of their running tasks, as {@code db=db:1 web=web:1,web:1}. */
-    String running() {
+    String runningImages() {
         return state().services()
                 .stream()
                 .filter(service -> !service.getRemoved())
-                .sorted((one, other) -> one.getName().compareTo(other.getName()))
-                .map(service -> service.getName().replace("shop_", "") + "=" + images(service))
+                .sorted((first, second) -> first.getName().compareTo(second.getName()))
+                .map(service -> service.getName().replace("shop_", "") + "=" + imagesOf(service))
                 .collect(Collectors.joining(" "));
     }
 
-    private String images(Service service) {
+    private String imagesOf(Service service) {
         return state().tasksOfService(service.getId())
                 .stream()
                 .filter(task -> EffectiveTaskState.isRunning(state(), task)

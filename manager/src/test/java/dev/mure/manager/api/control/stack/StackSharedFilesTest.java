@@ -26,19 +26,19 @@ class StackSharedFilesTest {
 
     private final StackScenario shop = new StackScenario();
 
-    private static ServiceSpec.Builder withSite(ServiceSpec.Builder spec) {
+    private static ServiceSpec.Builder withSiteConfig(ServiceSpec.Builder spec) {
         spec.getTaskBuilder().getContainerBuilder().addConfigs(ConfigReference.newBuilder().setConfigName("shop_site"));
         return spec;
     }
 
     @BeforeEach
-    void aStackWithAConfig() throws RejectedException {
-        shop.service("web", "web:1").config("site", "one", "web").deployed();
+    void deployStackWithConfig() throws RejectedException {
+        shop.service("web", "web:1").config("site", "one", "web").deploySuccessfully();
     }
 
     /** Returns the config content of each running task of a service. */
-    private List<String> contents(String service) {
-        String id = shop.stored(service).getId();
+    private List<String> configContents(String service) {
+        String id = shop.storedService(service).getId();
         return shop.state().tasksOfService(id).stream().filter(TaskStates::isRunning)
                 .map(task -> shop.state().revision(id, task.getRevision()).orElseThrow().getTask().getContainer())
                 .map(container -> shop.state().object(container.getConfigs(0).getConfigId()).orElseThrow())
@@ -48,103 +48,103 @@ class StackSharedFilesTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"plain", "other stack", "omitted", "inactive"})
-    void eachUserRollsAndRollsBack(String kind) throws Exception {
+    void updatesAndRollsBackEveryConsumerOfTheConfig(String kind) throws Exception {
         switch (kind) {
-            case "plain" -> shop.plain("user", "app:1", StackSharedFilesTest::withSite);
-            case "omitted" -> shop.service("user", "app:1", StackSharedFilesTest::withSite).deployed().without("user");
+            case "plain" -> shop.createStandalone("user", "app:1", StackSharedFilesTest::withSiteConfig);
+            case "omitted" -> shop.service("user", "app:1", StackSharedFilesTest::withSiteConfig).deploySuccessfully().without("user");
             case "inactive" ->
-                    shop.service("user", "app:1", StackSharedFilesTest::withSite).deployed().inactive("user");
+                    shop.service("user", "app:1", StackSharedFilesTest::withSiteConfig).deploySuccessfully().deactivate("user");
             default -> {
                 StackSpec.Builder other = StackSpec.newBuilder().setName("other");
-                other.addServicesBuilder().setSpec(withSite(SpecSamples.redis("shop_user", "app:1").toBuilder()));
+                other.addServicesBuilder().setSpec(withSiteConfig(SpecSamples.redis("shop_user", "app:1").toBuilder()));
                 shop.deploy(false, other.build());
             }
         }
 
-        StackChange change = shop.pass(10).config("site", "two", "web").deploy().getChanges(2);
+        StackChange change = shop.advance(10).config("site", "two", "web").deploy().getChanges(2);
 
         assertThat(change).returns("shop_user", StackChange::getName)
                 .returns(StackChange.Effect.CHANGED, StackChange::getEffect)
                 .returns("it uses config shop_site", StackChange::getReason);
         assertThat(change.getDifferencesList()).singleElement().asString().startsWith("task.container.configs: ");
-        assertThat(shop.end()).isEqualTo(ROLLOUT_STATE_COMPLETED);
-        assertThat(contents("user")).containsExactly("two");
+        assertThat(shop.runToEnd()).isEqualTo(ROLLOUT_STATE_COMPLETED);
+        assertThat(configContents("user")).containsExactly("two");
 
         shop.rollBack();
-        assertThat(shop.end()).isEqualTo(ROLLOUT_STATE_ROLLBACK_COMPLETED);
-        assertThat(contents("user")).containsExactly("one");
-        assertThat(shop.stored("user").getRevision()).isOne();
+        assertThat(shop.runToEnd()).isEqualTo(ROLLOUT_STATE_ROLLBACK_COMPLETED);
+        assertThat(configContents("user")).containsExactly("one");
+        assertThat(shop.storedService("user").getRevision()).isOne();
     }
 
     @Test
-    void aUserThatFailsRollsTheStackBack() throws Exception {
-        shop.plain("user", "app:1", StackSharedFilesTest::withSite).pass(10).config("site", "two", "web").deploy();
-        shop.pass(1).state().tasksOfService(shop.stored("user").getId()).stream().filter(TaskStates::isRunning)
+    void aFailingConsumerRollsBackTheStack() throws Exception {
+        shop.createStandalone("user", "app:1", StackSharedFilesTest::withSiteConfig).advance(10).config("site", "two", "web").deploy();
+        shop.advance(1).state().tasksOfService(shop.storedService("user").getId()).stream().filter(TaskStates::isRunning)
                 .forEach(task -> shop.cluster.observe(task, TaskState.TASK_STATE_FAILED));
 
-        assertThat(shop.end()).isEqualTo(ROLLOUT_STATE_ROLLBACK_COMPLETED);
+        assertThat(shop.runToEnd()).isEqualTo(ROLLOUT_STATE_ROLLBACK_COMPLETED);
         assertThat(shop.view().getFailedService()).isEqualTo("shop_user");
-        assertThat(List.of(contents("web"), contents("user"))).containsOnly(List.of("one"));
+        assertThat(List.of(configContents("web"), configContents("user"))).containsOnly(List.of("one"));
     }
 
     @Test
-    void aRollbackChangesNothingElseAndCoversLaterUsers() throws Exception {
-        shop.plain("user", "app:1", StackSharedFilesTest::withSite)
-                .plain("gone", "app:1", StackSharedFilesTest::withSite).config("site", "two", "web").deployed();
+    void aRollbackChangesOnlyTheConfigAndIncludesLaterConsumers() throws Exception {
+        shop.createStandalone("user", "app:1", StackSharedFilesTest::withSiteConfig)
+                .createStandalone("gone", "app:1", StackSharedFilesTest::withSiteConfig).config("site", "two", "web").deploySuccessfully();
         shop.decide(new RemoveService("shop_gone"));
-        shop.plain("late", "app:1", StackSharedFilesTest::withSite).byHand("user", spec -> {
+        shop.createStandalone("late", "app:1", StackSharedFilesTest::withSiteConfig).updateManually("user", spec -> {
             spec.getTaskBuilder().getContainerBuilder().setImage("app:2");
             return replicas(2).apply(spec);
-        }).pass(20).rollBack();
+        }).advance(20).rollBack();
 
-        assertThat(shop.end()).isEqualTo(ROLLOUT_STATE_ROLLBACK_COMPLETED);
-        assertThat(shop.running()).isEqualTo("late=app:1 user=app:2,app:2 web=web:1");
-        assertThat(contents("user")).containsExactly("one", "one");
-        assertThat(contents("late")).containsExactly("one");
+        assertThat(shop.runToEnd()).isEqualTo(ROLLOUT_STATE_ROLLBACK_COMPLETED);
+        assertThat(shop.runningImages()).isEqualTo("late=app:1 user=app:2,app:2 web=web:1");
+        assertThat(configContents("user")).containsExactly("one", "one");
+        assertThat(configContents("late")).containsExactly("one");
     }
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void aSecondDeploymentRollsBackToWhereTheFirstBegan(boolean namedAgain) throws Exception {
-        shop.service("user", "app:1", StackSharedFilesTest::withSite).deployed().without("user")
+    void aSupersedingDeploymentRollsBackToTheLastCompletedOne(boolean listedAgain) throws Exception {
+        shop.service("user", "app:1", StackSharedFilesTest::withSiteConfig).deploySuccessfully().without("user")
                 .config("site", "two", "web").deploy();
-        if (namedAgain) {
-            shop.service("user", "app:2", StackSharedFilesTest::withSite);
+        if (listedAgain) {
+            shop.service("user", "app:2", StackSharedFilesTest::withSiteConfig);
         }
-        shop.pass(1).service("web", "crash:2").config("site", "three", "web").deploy();
+        shop.advance(1).service("web", "crash:2").config("site", "three", "web").deploy();
 
-        assertThat(shop.end()).isEqualTo(ROLLOUT_STATE_ROLLBACK_COMPLETED);
-        assertThat(shop.running()).isEqualTo("user=app:1 web=web:1");
-        assertThat(contents("user")).containsExactly("one");
+        assertThat(shop.runToEnd()).isEqualTo(ROLLOUT_STATE_ROLLBACK_COMPLETED);
+        assertThat(shop.runningImages()).isEqualTo("user=app:1 web=web:1");
+        assertThat(configContents("user")).containsExactly("one");
     }
 
     @Test
     void aJobOutsideTheFilesGetsTheContentWithoutRunningAgain() throws Exception {
-        shop.plain("restore", "job:1", spec -> job().apply(withSite(spec))).pass(2).finish("restore");
+        shop.createStandalone("restore", "job:1", spec -> job().apply(withSiteConfig(spec))).advance(2).completeJob("restore");
 
         assertThat(shop.config("site", "two", "web").deploy().getChangesList()).extracting(StackChange::getReason)
                 .contains("it uses config shop_site; the job is not run again");
-        assertThat(shop.end()).isEqualTo(ROLLOUT_STATE_COMPLETED);
+        assertThat(shop.runToEnd()).isEqualTo(ROLLOUT_STATE_COMPLETED);
         assertThat(contentOfNextRun("restore")).isEqualTo("two");
 
         shop.rollBack();
-        assertThat(shop.end()).isEqualTo(ROLLOUT_STATE_ROLLBACK_COMPLETED);
+        assertThat(shop.runToEnd()).isEqualTo(ROLLOUT_STATE_ROLLBACK_COMPLETED);
         assertThat(contentOfNextRun("restore")).isEqualTo("one");
-        assertThat(shop.state().tasksOfService(shop.stored("restore").getId())).hasSize(1);
+        assertThat(shop.state().tasksOfService(shop.storedService("restore").getId())).hasSize(1);
     }
 
     @Test
-    void aRunningJobOutsideTheFilesIsNotDisturbed() throws Exception {
-        shop.plain("restore", "job:1", spec -> job().apply(withSite(spec))).pass(2);
+    void aRunningJobOutsideTheFilesIsNotInterrupted() throws Exception {
+        shop.createStandalone("restore", "job:1", spec -> job().apply(withSiteConfig(spec))).advance(2);
 
-        shop.config("site", "two", "web").deployed();
+        shop.config("site", "two", "web").deploySuccessfully();
 
-        assertThat(contents("restore")).containsExactly("one");
+        assertThat(configContents("restore")).containsExactly("one");
         assertThat(contentOfNextRun("restore")).isEqualTo("two");
     }
 
     private String contentOfNextRun(String job) {
-        String id = shop.state().currentRevision(shop.stored(job)).orElseThrow().getTask().getContainer().getConfigs(0)
+        String id = shop.state().currentRevision(shop.storedService(job)).orElseThrow().getTask().getContainer().getConfigs(0)
                 .getConfigId();
         return shop.state().object(id).orElseThrow().getConfig().getData().toStringUtf8();
     }

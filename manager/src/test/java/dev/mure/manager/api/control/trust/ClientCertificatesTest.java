@@ -40,9 +40,9 @@ class ClientCertificatesTest {
     private final FakeState state = new FakeState();
 
     @BeforeEach
-    void makeACluster() {
+    void createCluster() {
         state.apply(Mutation.newBuilder()
-                .setPutCluster(Cluster.newBuilder().setId(CLUSTER).setTrust(trust.inState()))
+                .setPutCluster(Cluster.newBuilder().setId(CLUSTER).setTrust(trust.toClusterTrust()))
                 .build());
     }
 
@@ -53,11 +53,11 @@ class ClientCertificatesTest {
     }
 
     private <R> R decide(Decision<R> decision, long nowMillis) throws RejectedException {
-        DecisionResult<R> decided = decision.decide(state.current(), nowMillis);
-        if (!decided.mutations().isEmpty()) {
-            state.apply(decided.mutations().toArray(Mutation[]::new));
+        DecisionResult<R> result = decision.decide(state.current(), nowMillis);
+        if (!result.mutations().isEmpty()) {
+            state.apply(result.mutations().toArray(Mutation[]::new));
         }
-        return decided.response();
+        return result.response();
     }
 
     private IssueClientCertificate.Granted issue(IssueClientCertificateRequest.Builder request, String key,
@@ -66,44 +66,44 @@ class ClientCertificatesTest {
                 NOW.plusMillis(nowMillis)), nowMillis);
     }
 
-    private List<ClientCertificate> noted() {
+    private List<ClientCertificate> recorded() {
         return state.current().cluster().orElseThrow().getClientCertificatesList();
     }
 
     @Test
-    void notesWhoGotOneFromWhomAndUntilWhen() throws Exception {
+    void recordsHolderIssuerAndExpiry() throws Exception {
         IssueClientCertificate.Granted granted = issue(bob(), "key of bob", 0);
         assertThat(granted.holder()).isEqualTo(new dev.mure.trust.OperatorIdentity("bob",
                 dev.mure.trust.OperatorRole.READ_ONLY, CLUSTER));
         assertThat(granted.validity()).isEqualTo(java.time.Duration.ofDays(1));
-        assertThat(noted()).singleElement().satisfies(one -> {
-            assertThat(one.getName()).isEqualTo("bob");
-            assertThat(one.getRole()).isEqualTo(OperatorRole.OPERATOR_ROLE_READ_ONLY);
-            assertThat(one.getGivenBy()).isEqualTo("alice");
-            assertThat(one.getNotAfter().getSeconds()).isEqualTo(NOW.plusMillis(DAY_MILLIS).getEpochSecond());
+        assertThat(recorded()).singleElement().satisfies(certificate -> {
+            assertThat(certificate.getName()).isEqualTo("bob");
+            assertThat(certificate.getRole()).isEqualTo(OperatorRole.OPERATOR_ROLE_READ_ONLY);
+            assertThat(certificate.getGivenBy()).isEqualTo("alice");
+            assertThat(certificate.getNotAfter().getSeconds()).isEqualTo(NOW.plusMillis(DAY_MILLIS).getEpochSecond());
         });
     }
 
     @Test
-    void answersARepeatedRequestWithTheRestOfTheTime() throws Exception {
+    void aRetryGetsTheRemainingValidity() throws Exception {
         issue(bob(), "key of bob", 0);
         assertThat(issue(bob(), "key of bob", DAY_MILLIS / 4).validity()).isEqualTo(java.time.Duration.ofHours(18));
-        assertThat(noted()).hasSize(1);
+        assertThat(recorded()).hasSize(1);
         assertThatThrownBy(() -> issue(bob().setRole(OperatorRole.OPERATOR_ROLE_ADMIN), "key of bob", 0))
                 .isInstanceOf(RejectedException.class).hasMessageContaining("already has a certificate");
     }
 
     @Test
-    void forgetsWhatIsGoodForNothing() throws Exception {
+    void prunesExpiredCertificates() throws Exception {
         issue(bob(), "key 1", 0);
         issue(bob(), "key 2", DAY_MILLIS);
-        assertThat(noted()).hasSize(2);
+        assertThat(recorded()).hasSize(2);
         issue(bob(), "key 3", 2 * DAY_MILLIS);
-        assertThat(noted()).extracting(one -> one.getKeyDigest().toStringUtf8()).containsExactly("key 2", "key 3");
+        assertThat(recorded()).extracting(certificate -> certificate.getKeyDigest().toStringUtf8()).containsExactly("key 2", "key 3");
     }
 
     @Test
-    void givesOutOnlySoManyAtATime() {
+    void limitsTheNumberOfCertificates() {
         Cluster cluster = state.current().cluster().orElseThrow();
         state.apply(Mutation.newBuilder()
                 .setPutCluster(cluster.toBuilder()
@@ -118,31 +118,31 @@ class ClientCertificatesTest {
                 .hasMessageStartingWith("there are 1000 client certificates already");
     }
 
-    static Stream<Arguments> faults() {
+    static Stream<Arguments> invalidRequests() {
         Duration tooShort = Durations.fromMinutes(59);
         Duration tooLong = Durations.fromDays(401);
-        String bounds = "valid: must be from 1h to 9600h (400 days)";
+        String boundsMessage = "valid: must be from 1h to 9600h (400 days)";
         return Stream.of(Arguments.of(bob().setName(""), "name \"\": must have 1 to 64 of the characters"),
                 Arguments.of(bob().setName("a,OU=mure-manager"), "name \"a,OU=mure-manager\": must have"),
                 Arguments.of(bob().setName("x".repeat(65)), "name \"xxx"),
                 Arguments.of(bob().clearRole(), "role: must be ADMIN or READ_ONLY"),
                 Arguments.of(bob().setRoleValue(99), "role: must be ADMIN or READ_ONLY"),
-                Arguments.of(bob().setValid(tooShort), bounds), Arguments.of(bob().setValid(tooLong), bounds),
-                Arguments.of(bob().setValid(Durations.fromSeconds(-1)), bounds),
+                Arguments.of(bob().setValid(tooShort), boundsMessage), Arguments.of(bob().setValid(tooLong), boundsMessage),
+                Arguments.of(bob().setValid(Durations.fromSeconds(-1)), boundsMessage),
                 Arguments.of(bob().setValid(Duration.newBuilder().setSeconds(Long.MAX_VALUE)),
                         "valid: invalid duration"));
     }
 
     @ParameterizedTest
-    @MethodSource("faults")
-    void saysWhatIsWrong(IssueClientCertificateRequest.Builder request, String line) {
+    @MethodSource("invalidRequests")
+    void rejectsAnInvalidRequest(IssueClientCertificateRequest.Builder request, String message) {
         assertThatThrownBy(() -> issue(request, "key", 0)).isInstanceOf(RejectedException.class)
-                .hasMessageStartingWith(line);
-        assertThat(noted()).isEmpty();
+                .hasMessageStartingWith(message);
+        assertThat(recorded()).isEmpty();
     }
 
     @Test
-    void revokesByAPrefixThatIsUnique() throws Exception {
+    void revokesByUniqueIdPrefix() throws Exception {
         issue(bob(), "ab", 0);
         issue(bob().setName("carol"), "ac", 0);
         assertThatThrownBy(() -> decide(new RevokeClientCertificate("61"), 0)).isInstanceOf(RejectedException.class)
@@ -151,7 +151,7 @@ class ClientCertificatesTest {
                 .hasMessageContaining("not found");
         assertThatThrownBy(() -> decide(new RevokeClientCertificate(""), 0)).isInstanceOf(RejectedException.class);
         assertThat(decide(new RevokeClientCertificate("6163"), 0).getName()).isEqualTo("carol");
-        assertThat(noted()).extracting(ClientCertificate::getRevoked).containsExactly(false, true);
+        assertThat(recorded()).extracting(ClientCertificate::getRevoked).containsExactly(false, true);
         long index = state.current().index();
         assertThat(decide(new RevokeClientCertificate("6163"), 0).getIndex()).isEqualTo(index);
         // The revocation is permanent: no new certificate is issued for the same key.
@@ -164,7 +164,7 @@ class ClientCertificatesTest {
     }
 
     @Test
-    void renewsOnceAThirdOfTheTimeIsOver() throws Exception {
+    void renewsAfterAThirdOfTheLifetime() throws Exception {
         IssueClientCertificate.Granted first = issue(bob().setRenewable(true), "key", 0);
 
         assertThat(renew("key", "bob", DAY_MILLIS / 4).validity()).hasHours(18);
@@ -174,11 +174,11 @@ class ClientCertificatesTest {
         assertThat(second.validity()).hasDays(1);
         assertThat(second.holder()).isEqualTo(first.holder());
         assertThat(renew("key", "bob", DAY_MILLIS / 3).index()).isEqualTo(second.index());
-        assertThat(noted()).hasSize(1);
+        assertThat(recorded()).hasSize(1);
     }
 
     @Test
-    void remembersARevocationAsLongAsTheLastRenewalLasts() throws Exception {
+    void retainsARevocationUntilTheLastRenewalExpires() throws Exception {
         issue(bob().setRenewable(true), "a", 0);
         renew("a", "bob", DAY_MILLIS - 1);
         decide(new RevokeClientCertificate("61"), DAY_MILLIS);
@@ -189,7 +189,7 @@ class ClientCertificatesTest {
     }
 
     @Test
-    void renewsOnlyOnesOwnThatIsRenewableAndGood() throws Exception {
+    void renewsOnlyTheCallersOwnValidRenewableCertificate() throws Exception {
         issue(bob().setRenewable(true), "good", 0);
         issue(bob(), "plain", 0);
         issue(bob().setRenewable(true).setRole(OperatorRole.OPERATOR_ROLE_ADMIN), "admin", 0);
@@ -208,7 +208,7 @@ class ClientCertificatesTest {
 
     /** A certificate that is missing from the state is accepted, because this manager's state may be stale. */
     @Test
-    void knowsARevokedOneByItsKey() throws Exception {
+    void recognizesARevokedCertificateByItsKey() throws Exception {
         TestOperator dave = trust.operator("dave", dev.mure.trust.OperatorRole.ADMIN);
         ByteString digest = ByteString.copyFrom(
                 dev.mure.trust.Certificates.sha256(dave.certificate().getPublicKey().getEncoded()));

@@ -29,7 +29,7 @@ class EncryptionKeysTest {
     private ClusterState state = ClusterState.empty();
 
     @BeforeEach
-    void begin() {
+    void setUp() {
         apply(List.of(Mutation.newBuilder()
                 .setPutCluster(Cluster.newBuilder()
                         .setId("c")
@@ -39,11 +39,11 @@ class EncryptionKeysTest {
     }
 
     @Test
-    void autolockIsTurnedOnWithANewUnlockKeyAndANewDataKey() throws RejectedException {
+    void enablingAutolockCreatesAnUnlockKeyAndANewDataKey() throws RejectedException {
         assertThat(keys.unlockKey(state).getUnlockKey()).isEmpty();
-        SetAutolockResponse answer = decide(keys.setAutolock(true));
-        assertThat(answer.getChanged()).isTrue();
-        assertThat(answer.getIndex()).isEqualTo(state.index());
+        SetAutolockResponse response = decide(keys.setAutolock(true));
+        assertThat(response.getChanged()).isTrue();
+        assertThat(response.getIndex()).isEqualTo(state.index());
         assertThat(encryption().getDataKeyId()).isEqualTo(2);
         assertThat(encryption().getSettledDataKeyId()).isEqualTo(1);
         assertThat(UnlockKey.parse(keys.unlockKey(state).getUnlockKey()))
@@ -57,7 +57,7 @@ class EncryptionKeysTest {
     }
 
     @Test
-    void autolockIsTurnedOff() throws RejectedException {
+    void disablingAutolockRemovesTheUnlockKey() throws RejectedException {
         decide(keys.setAutolock(true));
         assertThat(decide(keys.setAutolock(false)).getChanged()).isTrue();
         assertThat(EncryptionKeys.unlockKeyOf(state)).isEqualTo(Optional.empty());
@@ -65,22 +65,22 @@ class EncryptionKeysTest {
     }
 
     @Test
-    void theUnlockKeyIsExchangedIfThereIsOne() throws RejectedException {
+    void rotatesTheUnlockKeyOnlyIfOneIsSet() throws RejectedException {
         assertThatThrownBy(() -> decide(keys.rotateUnlockKey())).isInstanceOf(RejectedException.class)
                 .hasMessageContaining("no unlock key is set");
         decide(keys.setAutolock(true));
-        String before = keys.unlockKey(state).getUnlockKey();
+        String previousKey = keys.unlockKey(state).getUnlockKey();
         decide(keys.rotateUnlockKey());
-        assertThat(keys.unlockKey(state).getUnlockKey()).isNotEqualTo(before).startsWith("MUREKEY-1-");
+        assertThat(keys.unlockKey(state).getUnlockKey()).isNotEqualTo(previousKey).startsWith("MUREKEY-1-");
         assertThat(encryption().getDataKeyId()).isEqualTo(3);
     }
 
     @Test
-    void theDataKeyIsExchangedUnderAnIdThatNobodyHas() throws RejectedException {
+    void rotatesTheDataKeyToAnUnusedId() throws RejectedException {
         decide(keys.setAutolock(true));
         String unlockKey = keys.unlockKey(state).getUnlockKey();
-        RotateDataKeyResponse answer = decide(keys.rotateDataKey());
-        assertThat(answer.getDataKeyId()).isEqualTo(3);
+        RotateDataKeyResponse response = decide(keys.rotateDataKey());
+        assertThat(response.getDataKeyId()).isEqualTo(3);
         ring = KeyRing.generate("c", 9, new Random(3));
         assertThat(decide(keys.rotateDataKey()).getDataKeyId()).isEqualTo(10);
         assertThat(encryption().getDataKeyId()).isEqualTo(10);
@@ -88,10 +88,10 @@ class EncryptionKeysTest {
     }
 
     @Test
-    void noKeyIsInTheState() throws RejectedException {
-        DecisionResult<RotateDataKeyResponse> decided = keys.rotateDataKey().decide(state, 0);
-        var key = decided.mutations().getLast().getBeginDataKey().getKey();
-        apply(decided.mutations());
+    void theDataKeyIsNotStoredInTheState() throws RejectedException {
+        DecisionResult<RotateDataKeyResponse> result = keys.rotateDataKey().decide(state, 0);
+        var key = result.mutations().getLast().getBeginDataKey().getKey();
+        apply(result.mutations());
         assertThat(state.records().map(record -> record.toByteString()))
                 .noneMatch(record -> record.toString(java.nio.charset.StandardCharsets.ISO_8859_1)
                         .contains(key.toString(java.nio.charset.StandardCharsets.ISO_8859_1)));
@@ -102,9 +102,9 @@ class EncryptionKeysTest {
     }
 
     private <R> R decide(Decision<R> decision) throws RejectedException {
-        DecisionResult<R> decided = decision.decide(state, 0);
-        apply(decided.mutations());
-        return decided.response();
+        DecisionResult<R> result = decision.decide(state, 0);
+        apply(result.mutations());
+        return result.response();
     }
 
     private void apply(List<Mutation> mutations) {

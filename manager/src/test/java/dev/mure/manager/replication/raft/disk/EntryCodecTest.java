@@ -33,20 +33,20 @@ class EntryCodecTest {
     private final EntryCodec codec = codec(keys);
 
     @Test
-    void aBatchComesBackAsItWas() throws Exception {
+    void roundTripsABatch() throws Exception {
         assertThat(codec.decode(codec.encode(BATCH))).isEqualTo(BATCH);
         assertThat(codec.decode(codec.encode(Batch.getDefaultInstance()))).isEqualTo(Batch.getDefaultInstance());
     }
 
     @Test
-    void whatIsWrittenShowsNothing() {
+    void theEncodedEntryExposesNoPlaintext() {
         ByteString bytes = codec.encode(BATCH);
         assertThat(bytes.toString(StandardCharsets.ISO_8859_1)).doesNotContain("secret");
         assertThat(codec.encode(BATCH)).isNotEqualTo(bytes);
     }
 
     @Test
-    void whatIsNotOursIsToldApartFromWhatIsNewer() {
+    void distinguishesMalformedEntriesFromNewerFormats() {
         assertThatThrownBy(() -> codec.decode(ByteString.EMPTY)).isInstanceOf(InvalidProtocolBufferException.class);
         assertThatThrownBy(() -> codec.decode(ByteString.copyFromUtf8("something else")))
                 .isInstanceOf(InvalidProtocolBufferException.class);
@@ -55,7 +55,7 @@ class EntryCodecTest {
     }
 
     @Test
-    void aMissingKeyIsToldApartFromAnAlteredPayload() throws Exception {
+    void distinguishesAMissingKeyFromAnAlteredPayload() throws Exception {
         Envelope sealed = Envelope.parseFrom(codec.encode(BATCH).toByteArray());
         assertThatThrownBy(() -> decode(sealed.toBuilder().setKeyId(2))).isInstanceOf(KeyMissingException.class)
                 .hasMessage("the log entry is encrypted with data key 2, and this manager has only 1");
@@ -63,12 +63,12 @@ class EntryCodecTest {
                 .decode(ByteString.copyFrom(sealed.toByteArray()))).isInstanceOf(KeyMissingException.class)
                 .hasMessage("the log entry is encrypted with data key 1, and this manager has none");
         List<Envelope.Builder> altered = List.of(
-                sealed.toBuilder().setPayload(flipped(sealed.getPayload())),
+                sealed.toBuilder().setPayload(flipBit(sealed.getPayload())),
                 sealed.toBuilder().setPayload(sealed.getPayload().substring(0, sealed.getPayload().size() - 1)),
                 sealed.toBuilder().clearPayload(),
-                sealed.toBuilder().setNonce(flipped(sealed.getNonce())),
+                sealed.toBuilder().setNonce(flipBit(sealed.getNonce())),
                 sealed.toBuilder().clearNonce(),
-                sealed.toBuilder().setSalt(flipped(sealed.getSalt())),
+                sealed.toBuilder().setSalt(flipBit(sealed.getSalt())),
                 sealed.toBuilder().clearSalt());
         for (Envelope.Builder envelope : altered) {
             assertThatThrownBy(() -> decode(envelope)).isInstanceOf(IntegrityException.class)
@@ -77,21 +77,21 @@ class EntryCodecTest {
     }
 
     @Test
-    void anEntryOfAnotherClusterWithTheSameKeyIsNotTaken() throws Exception {
-        KeyRing elsewhere = KeyRing.empty("another cluster").with(TestKeys.RING.keys().values());
-        ByteString bytes = codec(TestKeys.of(elsewhere)).encode(BATCH);
+    void rejectsAnEntryOfAnotherClusterWithTheSameKey() throws Exception {
+        KeyRing otherCluster = KeyRing.empty("another cluster").with(TestKeys.RING.keys().values());
+        ByteString bytes = codec(TestKeys.of(otherCluster)).encode(BATCH);
         assertThatThrownBy(() -> codec.decode(bytes)).isInstanceOf(IntegrityException.class);
     }
 
     @Test
-    void whatWasWrittenInClearIsStillRead() throws Exception {
-        ByteString clear = codec(TestKeys.of(KeyRing.empty(TestCluster.CLUSTER_ID))).encode(BATCH);
-        assertThat(clear.toString(StandardCharsets.ISO_8859_1)).contains("secret");
-        assertThat(codec.decode(clear)).isEqualTo(BATCH);
+    void stillDecodesUnencryptedEntries() throws Exception {
+        ByteString plaintext = codec(TestKeys.of(KeyRing.empty(TestCluster.CLUSTER_ID))).encode(BATCH);
+        assertThat(plaintext.toString(StandardCharsets.ISO_8859_1)).contains("secret");
+        assertThat(codec.decode(plaintext)).isEqualTo(BATCH);
     }
 
     @Test
-    void theNewestKeyWritesAndEveryKeyReads() throws Exception {
+    void encryptsWithTheNewestKeyAndDecryptsWithAny() throws Exception {
         ByteString before = codec.encode(BATCH);
         keys.add(List.of(DataKey.of(2, "two".repeat(11).substring(0, 32).getBytes(StandardCharsets.US_ASCII))));
         ByteString after = codec.encode(BATCH);
@@ -103,7 +103,7 @@ class EntryCodecTest {
     }
 
     @Test
-    void eachProcessTakesAKeyOfItsOwnAndEachEntryItsOwnNonce() throws Exception {
+    void neverReusesASaltAndNoncePair() throws Exception {
         Set<Object> used = new HashSet<>();
         for (EntryCodec process : List.of(codec, TestKeys.codec(), TestKeys.codec())) {
             for (int i = 0; i < 100; i++) {
@@ -118,7 +118,7 @@ class EntryCodecTest {
         return codec.decode(ByteString.copyFrom(envelope.build().toByteArray()));
     }
 
-    private static com.google.protobuf.ByteString flipped(com.google.protobuf.ByteString bytes) {
+    private static com.google.protobuf.ByteString flipBit(com.google.protobuf.ByteString bytes) {
         byte[] copy = bytes.toByteArray();
         copy[copy.length / 2] ^= 1;
         return com.google.protobuf.ByteString.copyFrom(copy);

@@ -31,15 +31,15 @@ class LogCheckTest {
     Path current;
     private final Random random = new Random(4711);
     /** Payload size of every third entry, in bytes. */
-    private int large = 100;
+    private int largeEntryBytes = 100;
 
     @BeforeEach
-    void vote() throws IOException {
+    void writeVoteFile() throws IOException {
         Files.writeString(current.resolve("raft-meta"), "#\nterm=3\nvotedFor=n-1\n");
     }
 
     @Test
-    void aWholeLogIsLeftAsItIs() throws Exception {
+    void leavesAnIntactLogUnchanged() throws Exception {
         byte[] closed = write("log_0-9", segment(0, 10));
         byte[] open = write("log_inprogress_10", padded(segment(10, 5)));
         check(NO_SNAPSHOT, 14);
@@ -50,28 +50,28 @@ class LogCheckTest {
 
     @Test
     @Tag("long-1")
-    void noBitOfWhatWasAppliedChangesUnnoticed() throws Exception {
+    void detectsEveryBitFlipInAppliedEntries() throws Exception {
         byte[] closed = write("log_0-2", segment(0, 3));
         byte[] open = write("log_inprogress_3", padded(segment(3, 2)));
         int end = open.length - PADDING;
         for (int i = 0; i < 8 * closed.length; i++) {
-            refusedWith("log_0-2", flipped(closed, i), closed);
+            assertRejected("log_0-2", flipBit(closed, i), closed);
         }
         for (int i = 0; i < 8 * end; i++) {
-            refusedWith("log_inprogress_3", flipped(open, i), open);
+            assertRejected("log_inprogress_3", flipBit(open, i), open);
         }
     }
 
     @Test
-    void noEndOfWhatWasAppliedIsMissedUnnoticed() throws Exception {
+    void detectsEveryTruncationOfAppliedEntries() throws Exception {
         byte[] closed = write("log_0-2", segment(0, 3));
         byte[] open = write("log_inprogress_3", padded(segment(3, 2)));
         for (int length = 0; length < closed.length; length++) {
-            refusedWith("log_0-2", Arrays.copyOf(closed, length), closed);
+            assertRejected("log_0-2", Arrays.copyOf(closed, length), closed);
         }
         for (int length = 0; length < open.length - PADDING; length++) {
-            refusedWith("log_inprogress_3", Arrays.copyOf(open, length), open);
-            refusedWith("log_inprogress_3", padded(Arrays.copyOf(open, length)), open);
+            assertRejected("log_inprogress_3", Arrays.copyOf(open, length), open);
+            assertRejected("log_inprogress_3", padded(Arrays.copyOf(open, length)), open);
         }
         Files.delete(current.resolve("log_inprogress_3"));
         assertThatThrownBy(() -> check(NO_SNAPSHOT, 4)).isInstanceOf(LogDamagedException.class)
@@ -79,48 +79,48 @@ class LogCheckTest {
     }
 
     @Test
-    void aLastWriteThatWasCutShortIsRemoved() throws Exception {
-        large = 700;
-        byte[] whole = segment(0, 10);
-        byte[] more = segment(0, 14);
+    void truncatesATornLastWrite() throws Exception {
+        largeEntryBytes = 700;
+        byte[] intact = segment(0, 10);
+        byte[] extended = segment(0, 14);
         // After a crash the file may end at any offset, or only some of its sectors may have been written.
-        for (int length = whole.length + 1; length < more.length; length++) {
-            assertCutTo(whole, Arrays.copyOf(more, length));
+        for (int length = intact.length + 1; length < extended.length; length++) {
+            assertTruncatedTo(intact, Arrays.copyOf(extended, length));
         }
-        for (int sector = whole.length / 512 * 512 + 512; sector < more.length; sector += 512) {
-            assertCutTo(whole, padded(Arrays.copyOf(more, sector)));
-            byte[] lost = padded(more);
-            Arrays.fill(lost, sector, sector + 512, (byte) 0);
-            assertCutTo(whole, lost);
+        for (int sector = intact.length / 512 * 512 + 512; sector < extended.length; sector += 512) {
+            assertTruncatedTo(intact, padded(Arrays.copyOf(extended, sector)));
+            byte[] missingSector = padded(extended);
+            Arrays.fill(missingSector, sector, sector + 512, (byte) 0);
+            assertTruncatedTo(intact, missingSector);
         }
     }
 
     /** Asserts that the torn tail is truncated. Complete records after the intact prefix may remain. */
-    private void assertCutTo(byte[] whole, byte[] torn) throws IOException {
+    private void assertTruncatedTo(byte[] intact, byte[] torn) throws IOException {
         Path file = current.resolve("log_inprogress_0");
         Files.write(file, torn);
         check(NO_SNAPSHOT, 9);
-        byte[] left = Files.readAllBytes(file);
-        assertThat(left).startsWith(whole).hasSizeLessThanOrEqualTo(torn.length);
-        SegmentScan.Result found = SegmentScan.read(file, 0);
-        assertThat(found.damage()).isEmpty();
-        assertThat(found.lastIndex()).isBetween(9L, 13L);
+        byte[] remaining = Files.readAllBytes(file);
+        assertThat(remaining).startsWith(intact).hasSizeLessThanOrEqualTo(torn.length);
+        SegmentScan.Result scan = SegmentScan.read(file, 0);
+        assertThat(scan.damage()).isEmpty();
+        assertThat(scan.lastIndex()).isBetween(9L, 13L);
     }
 
     @Test
-    void damageThatIsNoCutShortWriteIsRefusedThoughItWasNotApplied() throws Exception {
-        byte[] whole = segment(0, 10);
+    void rejectsCorruptionInUnappliedEntriesUnlessItIsATornWrite() throws Exception {
+        byte[] intact = segment(0, 10);
         byte[] open = padded(segment(0, 11));
-        for (int at = whole.length + 3; at < open.length - PADDING; at++) {
-            byte[] damaged = open.clone();
-            damaged[at] ^= 0x10;
-            Files.write(current.resolve("log_inprogress_0"), damaged);
+        for (int offset = intact.length + 3; offset < open.length - PADDING; offset++) {
+            byte[] corrupt = open.clone();
+            corrupt[offset] ^= 0x10;
+            Files.write(current.resolve("log_inprogress_0"), corrupt);
             assertThatThrownBy(() -> check(NO_SNAPSHOT, 9)).isInstanceOf(LogDamagedException.class);
         }
     }
 
     @Test
-    void aFileThatWasBegunIsNoDamage() throws Exception {
+    void acceptsASegmentWithAPartialHeader() throws Exception {
         write("log_0-9", segment(0, 10));
         byte[] header = segment(0, 0);
         for (int length = 0; length <= header.length; length++) {
@@ -132,7 +132,7 @@ class LogCheckTest {
     }
 
     @Test
-    void aPurgeThatWasCutShortIsFinished() throws Exception {
+    void completesAnInterruptedPurge() throws Exception {
         write("log_0-9", segment(0, 10));
         write("log_10-19", segment(10, 10));
         write("log_inprogress_30", segment(30, 3));
@@ -143,7 +143,7 @@ class LogCheckTest {
     }
 
     @Test
-    void aTruncationThatWasCutShortIsNoDamage() throws Exception {
+    void acceptsAnInterruptedTruncation() throws Exception {
         write("log_0-9", segment(0, 10));
         write("log_10-19", segment(10, 4));
         check(NO_SNAPSHOT, 13);
@@ -151,7 +151,7 @@ class LogCheckTest {
     }
 
     @Test
-    void aLogThatBeginsBehindTheSnapshotIsRefused() throws Exception {
+    void rejectsAGapBetweenSnapshotAndLog() throws Exception {
         write("log_inprogress_10", segment(10, 4));
         check(9, 13);
         assertThatThrownBy(() -> check(8, 13)).isInstanceOf(SnapshotDamagedException.class)
@@ -159,22 +159,22 @@ class LogCheckTest {
     }
 
     @Test
-    void aTermThatWasForgottenIsRefused() throws Exception {
+    void rejectsAMissingOrStaleTerm() throws Exception {
         write("log_inprogress_0", segment(0, 4));
-        for (String forgotten : List.of("term=1\nvotedFor=\n", "term=3\n", "votedFor=\n", "", "term=x\nvotedFor=\n",
+        for (String metadata : List.of("term=1\nvotedFor=\n", "term=3\n", "votedFor=\n", "", "term=x\nvotedFor=\n",
                 "term=\\u00", "\0\0\0\0")) {
-            Files.writeString(current.resolve("raft-meta"), forgotten);
-            assertThatThrownBy(() -> check(NO_SNAPSHOT, 3)).as(forgotten).isInstanceOf(LogDamagedException.class)
+            Files.writeString(current.resolve("raft-meta"), metadata);
+            assertThatThrownBy(() -> check(NO_SNAPSHOT, 3)).as(metadata).isInstanceOf(LogDamagedException.class)
                     .hasMessageContaining("raft-meta");
         }
     }
 
-    private void refusedWith(String name, byte[] damaged, byte[] whole) throws IOException {
+    private void assertRejected(String name, byte[] corrupt, byte[] intact) throws IOException {
         Path file = current.resolve(name);
-        Files.write(file, damaged);
+        Files.write(file, corrupt);
         assertThatThrownBy(() -> check(NO_SNAPSHOT, 4)).isInstanceOf(LogDamagedException.class);
-        assertThat(file).hasBinaryContent(damaged);
-        Files.write(file, whole);
+        assertThat(file).hasBinaryContent(corrupt);
+        Files.write(file, intact);
     }
 
     private void check(long snapshot, long applied) throws IOException {
@@ -186,10 +186,10 @@ class LogCheckTest {
         return content;
     }
 
-    private static byte[] flipped(byte[] bytes, int bit) {
-        byte[] flipped = bytes.clone();
-        flipped[bit / 8] ^= (byte) (1 << bit % 8);
-        return flipped;
+    private static byte[] flipBit(byte[] bytes, int bit) {
+        byte[] copy = bytes.clone();
+        copy[bit / 8] ^= (byte) (1 << bit % 8);
+        return copy;
     }
 
     private static byte[] padded(byte[] bytes) {
@@ -213,7 +213,7 @@ class LogCheckTest {
     }
 
     private LogEntryProto entry(long index) {
-        byte[] content = new byte[index % 3 == 1 ? large : 20];
+        byte[] content = new byte[index % 3 == 1 ? largeEntryBytes : 20];
         random.nextBytes(content);
         return LogEntryProto.newBuilder().setTerm(2).setIndex(index)
                 .setStateMachineLogEntry(

@@ -22,7 +22,7 @@ class SnapshotPolicyTest {
              99, 2000, 59, 8000, true
             100, 1000, 59, 8000, true
             """)
-    void firstLimitThatIsReached(long entries, long bytes, long seconds, long newestBytes, boolean due) {
+    void isDueWhenAnyThresholdIsReached(long entries, long bytes, long seconds, long newestBytes, boolean due) {
         assertThat(POLICY.isDue(entries, bytes, Duration.ofSeconds(seconds), newestBytes))
                 .isEqualTo(due);
     }

@@ -39,40 +39,40 @@ class StateFeedTest {
     private long logIndex;
 
     @Test
-    void timePassesWhileNothingIsApplied() {
-        pass(Duration.ofSeconds(3));
+    void theClockAdvancesWhileNothingIsApplied() {
+        advance(Duration.ofSeconds(3));
         assertThat(feed.now()).isEqualTo(3_000);
         feed.onInternalEntry(1);
-        pass(Duration.ofSeconds(2));
+        advance(Duration.ofSeconds(2));
         assertThat(feed.now()).as("an entry without a clock does not set it back").isEqualTo(5_000);
     }
 
     @Test
-    void aFollowerTakesTheClockFromWhatIsApplied() {
-        pass(Duration.ofSeconds(3));
+    void aFollowerTakesTheClockFromAppliedEntries() {
+        advance(Duration.ofSeconds(3));
         apply("a", 10_000, false);
         assertThat(feed.now()).isEqualTo(10_000);
-        pass(Duration.ofMillis(1_500));
+        advance(Duration.ofMillis(1_500));
         assertThat(feed.now()).isEqualTo(11_500);
         apply("b", 11_400, false);
         assertThat(feed.now()).as("the leader's count holds").isEqualTo(11_400);
     }
 
     @Test
-    void anEntryThatDoesNotMoveTheClockDoesNotSetItBack() {
+    void anEntryWithAnOlderClockDoesNotMoveTheClockBack() {
         apply("a", 10_000, false);
-        pass(Duration.ofSeconds(2));
+        advance(Duration.ofSeconds(2));
         apply("b", 9_000, false);
         assertThat(feed.current().clockMillis()).isEqualTo(10_000);
         assertThat(feed.now()).isEqualTo(12_000);
     }
 
     @Test
-    void theLeadersClockLosesNothingToTheDelayOfCommits() {
+    void commitLatencyDoesNotSlowTheLeadersClock() {
         for (int i = 0; i < 100; i++) {
-            long decided = feed.now();
-            pass(Duration.ofMillis(7));
-            apply("a", decided, true);
+            long decidedAt = feed.now();
+            advance(Duration.ofMillis(7));
+            apply("a", decidedAt, true);
         }
         assertThat(feed.now()).isEqualTo(700);
     }
@@ -88,7 +88,7 @@ class StateFeedTest {
     }
 
     @Test
-    void waitingEndsWhenTheIndexIsReachedAndNotBefore() throws Exception {
+    void awaitReturnsOnlyWhenTheIndexIsReached() throws Exception {
         apply("a", 1, false);
         assertThat(feed.awaitIndex(1, Duration.ZERO).index()).isEqualTo(1);
         assertThatThrownBy(() -> feed.awaitIndex(2, Duration.ofMillis(1))).isInstanceOf(TimeoutException.class)
@@ -112,7 +112,7 @@ class StateFeedTest {
     }
 
     @Test
-    void whatASubscriberDidNotTakeIsMerged() throws Exception {
+    void mergesUnconsumedChanges() throws Exception {
         try (Subscription subscription = feed.subscribe("test", _ -> true)) {
             assertThat(subscription.take(Duration.ZERO)).isEmpty();
             apply("a", 1, false);
@@ -126,7 +126,7 @@ class StateFeedTest {
     }
 
     @Test
-    void whatDoesNotConcernASubscriberDoesNotWakeIt() throws Exception {
+    void filteredChangesDoNotWakeASubscriber() throws Exception {
         try (Subscription subscription = feed.subscribe("test", delta -> delta.nodes().contains("b"))) {
             apply("a", 1, false);
             assertThat(subscription.take(Duration.ZERO)).isEmpty();
@@ -139,7 +139,7 @@ class StateFeedTest {
     }
 
     @Test
-    void aRestoreCoversEverything() throws Exception {
+    void aRestoreSubsumesOtherChanges() throws Exception {
         try (Subscription subscription = feed.subscribe("test", _ -> true)) {
             apply("a", 1, false);
             feed.onRestored(ClusterState.empty(), 5);
@@ -149,7 +149,7 @@ class StateFeedTest {
     }
 
     @Test
-    void tooMuchForASlowSubscriberBecomesEverything() throws Exception {
+    void aSlowSubscribersBacklogCollapsesIntoAFullResync() throws Exception {
         try (Subscription subscription = feed.subscribe("test", _ -> true)) {
             ClusterState state = ClusterState.empty();
             for (int i = 0; i <= Subscription.MAX_IDS + 1; i += 500) {
@@ -169,29 +169,29 @@ class StateFeedTest {
     }
 
     @Test
-    void closingWakesTheTakerAndEndsTheSubscription() throws Exception {
+    void closeWakesTheConsumerAndEndsTheSubscription() throws Exception {
         Subscription subscription = feed.subscribe("test", _ -> true);
-        CompletableFuture<Optional<StateChange>> taken = new CompletableFuture<>();
-        Thread taker = Thread.ofVirtual().start(() -> take(subscription, taken));
-        TestCluster.awaitTrue("it waits", () -> taker.getState() == Thread.State.WAITING);
+        CompletableFuture<Optional<StateChange>> result = new CompletableFuture<>();
+        Thread consumer = Thread.ofVirtual().start(() -> take(subscription, result));
+        TestCluster.awaitTrue("it waits", () -> consumer.getState() == Thread.State.WAITING);
         subscription.close();
-        assertThat(taken.get(20, TimeUnit.SECONDS)).isEmpty();
+        assertThat(result.get(20, TimeUnit.SECONDS)).isEmpty();
         apply("a", 1, false);
         assertThat(subscription.take(Duration.ZERO)).isEmpty();
     }
 
     /** Each subscriber builds its own view from the changes alone, and every view must end up equal to the state. */
     @RepeatedTest(20)
-    void subscribersMissNothing(RepetitionInfo repetition) throws Exception {
+    void subscribersMissNoChanges(RepetitionInfo repetition) throws Exception {
         long seed = Long.getLong("mure.seed", 1) + repetition.getCurrentRepetition();
         Random random = new Random(seed);
         int entries = 400;
-        try (ExecutorService takers = Executors.newThreadPerTaskExecutor(Thread.ofPlatform().factory())) {
-            List<Future<Map<String, String>>> pictures = new ArrayList<>();
+        try (ExecutorService consumers = Executors.newThreadPerTaskExecutor(Thread.ofPlatform().factory())) {
+            List<Future<Map<String, String>>> views = new ArrayList<>();
             for (int i = 0; i < 4; i++) {
                 Subscription subscription = feed.subscribe("taker " + i, _ -> true);
                 long own = random.nextLong();
-                pictures.add(takers.submit(() -> picture(subscription, entries, new Random(own))));
+                views.add(consumers.submit(() -> buildView(subscription, entries, new Random(own))));
             }
             for (int i = 1; i <= entries; i++) {
                 if (random.nextInt(100) == 0) {
@@ -204,31 +204,31 @@ class StateFeedTest {
                     Thread.onSpinWait();
                 }
             }
-            for (Future<Map<String, String>> picture : pictures) {
-                assertThat(picture.get(20, TimeUnit.SECONDS)).as("seed %d", seed).isEqualTo(names(feed.current()));
+            for (Future<Map<String, String>> view : views) {
+                assertThat(view.get(20, TimeUnit.SECONDS)).as("seed %d", seed).isEqualTo(names(feed.current()));
             }
         }
     }
 
-    private static Map<String, String> picture(Subscription subscription, long lastIndex, Random random)
+    private static Map<String, String> buildView(Subscription subscription, long lastIndex, Random random)
             throws InterruptedException {
-        Map<String, String> picture = new HashMap<>();
+        Map<String, String> view = new HashMap<>();
         long index = 0;
         while (index < lastIndex) {
             StateChange change = subscription.take(TIMEOUT).orElseThrow();
             assertThat(change.state().index()).isGreaterThanOrEqualTo(index);
             index = change.state().index();
             if (change.delta().restored()) {
-                picture = names(change.state());
+                view = names(change.state());
             }
             for (String id : change.delta().nodes()) {
-                picture.put(id, change.state().node(id).orElseThrow().getName());
+                view.put(id, change.state().node(id).orElseThrow().getName());
             }
             for (int i = random.nextInt(5); i > 0; i--) {
                 Thread.onSpinWait();
             }
         }
-        return picture;
+        return view;
     }
 
     private static Map<String, String> names(ClusterState state) {
@@ -239,15 +239,15 @@ class StateFeedTest {
         return names;
     }
 
-    private static void take(Subscription subscription, CompletableFuture<Optional<StateChange>> taken) {
+    private static void take(Subscription subscription, CompletableFuture<Optional<StateChange>> result) {
         try {
-            taken.complete(subscription.take());
+            result.complete(subscription.take());
         } catch (InterruptedException e) {
-            taken.completeExceptionally(e);
+            result.completeExceptionally(e);
         }
     }
 
-    private void pass(Duration time) {
+    private void advance(Duration time) {
         nanos.addAndGet(time.toNanos());
     }
 

@@ -11,7 +11,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class RemovalRuleTest {
 
-    private static final String LOSS = "can't remove member from the raft: this would result in a loss of quorum";
+    private static final String QUORUM_LOSS = "can't remove member from the raft: this would result in a loss of quorum";
 
     /**
      * Columns: the voters and the responsive voters, one letter each; the voter to remove; the expected rejection.
@@ -24,25 +24,25 @@ class RemovalRuleTest {
         "ab,    a,     b, -",
         "abc,   abc,   b, -",
         "abc,   ac,    b, -",
-        "abc,   ab,    b, " + LOSS + " (1 of the 2 other managers answers)",
+        "abc,   ab,    b, " + QUORUM_LOSS + " (1 of the 2 other managers answers)",
         "abcd,  abc,   d, -",
         "abcd,  abd,   b, -",
         "abcd,  abc,   b, -",
-        "abcd,  ab,    b, " + LOSS + " (1 of the 3 other managers answers)",
+        "abcd,  ab,    b, " + QUORUM_LOSS + " (1 of the 3 other managers answers)",
         "abcde, abc,   d, -",
-        "abcde, abc,   b, " + LOSS + " (2 of the 4 other managers answer)",
+        "abcde, abc,   b, " + QUORUM_LOSS + " (2 of the 4 other managers answer)",
         "abcde, abcd,  b, -"
     })
-    void theOthersMustBeAbleToGoOn(String voters, String answering, String leaving, @Nullable String refused) {
-        assertThat(obstacle(voters, answering, leaving)).isEqualTo(refused == null ? "" : refused);
+    void theRemainingVotersMustHaveAQuorum(String voters, String responsive, String removed, @Nullable String expectedRejection) {
+        assertThat(rejection(voters, responsive, removed)).isEqualTo(expectedRejection == null ? "" : expectedRejection);
     }
 
-    private static String obstacle(String voters, String answering, String leaving) {
+    private static String rejection(String voters, String responsive, String removed) {
         Set<Voter> all = letters(voters).map(peer -> new Voter(peer, "h:1")).collect(Collectors.toSet());
-        return RemovalRule.check(new Voters(all, Set.of(), 1), leaving, answering::contains).orElse("");
+        return RemovalRule.check(new Voters(all, Set.of(), 1), removed, responsive::contains).orElse("");
     }
 
-    private static Stream<String> letters(String word) {
-        return word.chars().mapToObj(Character::toString);
+    private static Stream<String> letters(String ids) {
+        return ids.chars().mapToObj(Character::toString);
     }
 }

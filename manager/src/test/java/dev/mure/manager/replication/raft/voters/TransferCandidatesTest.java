@@ -13,7 +13,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 class TransferCandidatesTest {
 
-    private static final Duration ANSWERING = Duration.ofMillis(300);
+    private static final Duration MAX_SILENCE = Duration.ofMillis(300);
 
     static List<Arguments> cases() {
         return List.of(
@@ -31,14 +31,14 @@ class TransferCandidatesTest {
 
     @ParameterizedTest(name = "{0}")
     @MethodSource("cases")
-    void whoIsAskedFirst(String why, Map<String, Long> silentMillis, Map<String, Long> committed,
+    void ranksCandidates(String description, Map<String, Long> silentMillis, Map<String, Long> committed,
             List<String> expected) {
         Voters voters = new Voters(Set.of(voter("a"), voter("b"), voter("c")), Set.of(), 1);
         Map<String, Duration> silence = silentMillis.entrySet().stream()
                 .collect(Collectors.toMap(Map.Entry::getKey, entry -> Duration.ofMillis(entry.getValue())));
-        PeerResponses answers = new PeerResponses("a", silence, Duration.ofHours(1));
+        PeerResponses responses = new PeerResponses("a", silence, Duration.ofHours(1));
 
-        assertThat(TransferCandidates.rank(voters, answers, committed, ANSWERING)).isEqualTo(expected);
+        assertThat(TransferCandidates.rank(voters, responses, committed, MAX_SILENCE)).isEqualTo(expected);
     }
 
     private static Voter voter(String peerId) {

@@ -37,38 +37,38 @@ import org.junit.jupiter.params.provider.MethodSource;
 class DeserializationFilterTest {
 
     static Stream<Throwable> sentByMembers() {
-        IOException withAll = new IOException("disk", new IllegalStateException("why", new TimeoutException("late")));
-        withAll.addSuppressed(new InterruptedException("meanwhile"));
-        return Stream.of(withAll, new NullPointerException(), new CompletionException(withAll),
+        IOException nested = new IOException("disk", new IllegalStateException("why", new TimeoutException("late")));
+        nested.addSuppressed(new InterruptedException("meanwhile"));
+        return Stream.of(nested, new NullPointerException(), new CompletionException(nested),
                 new ServerNotReadyException("not yet"), new GroupMismatchException("another"),
                 new AlreadyClosedException("closed"), new StaleReadException("old"),
                 new ReconfigurationInProgressException("busy"),
-                new StateMachineException("refused", withAll, false));
+                new StateMachineException("refused", nested, false));
     }
 
     @ParameterizedTest
     @MethodSource("sentByMembers")
-    void letsTheExceptionsOfMembersThrough(Throwable exception) throws Exception {
+    void allowsExceptionsSentByMembers(Throwable exception) throws Exception {
         assertThat(read(IOUtils.object2Bytes(exception))).isInstanceOf(exception.getClass()).asInstanceOf(THROWABLE)
                 .hasMessage(exception.getMessage());
     }
 
-    static Stream<Object> others() {
+    static Stream<Object> disallowedObjects() {
         ArrayList<Object> deep = new ArrayList<>();
         for (int i = 0; i < DeserializationFilter.MAX_DEPTH + 1; i++) {
             deep = new ArrayList<>(List.of(deep));
         }
         // The entry point of many published deserialization gadget chains.
-        BadAttributeValueExpException carrier = new BadAttributeValueExpException("x");
-        IOException inside = new IOException("x");
-        inside.addSuppressed(carrier);
-        return Stream.of(new HashMap<>(), new PriorityQueue<>(), new BitSet(), carrier, inside, deep,
+        BadAttributeValueExpException gadget = new BadAttributeValueExpException("x");
+        IOException wrapper = new IOException("x");
+        wrapper.addSuppressed(gadget);
+        return Stream.of(new HashMap<>(), new PriorityQueue<>(), new BitSet(), gadget, wrapper, deep,
                 new long[(int) DeserializationFilter.MAX_ARRAY_LENGTH + 1], new Object[]{new HashMap<>()},
                 new ArrayList<>(List.of(new HashMap<>())), Thread.State.NEW);
     }
 
     @ParameterizedTest
-    @MethodSource("others")
+    @MethodSource("disallowedObjects")
     void rejectsEverythingElse(Object object) throws Exception {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         try (ObjectOutputStream out = new ObjectOutputStream(bytes)) {
@@ -83,27 +83,27 @@ class DeserializationFilterTest {
     @Timeout(60)
     void appliesToTheWholeProcess() throws Exception {
         Process process = new ProcessBuilder(Path.of(System.getProperty("java.home"), "bin", "java").toString(), "-cp",
-                System.getProperty("java.class.path"), Victim.class.getName()).redirectErrorStream(true).start();
-        String said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+                System.getProperty("java.class.path"), FilteredProcess.class.getName()).redirectErrorStream(true).start();
+        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         assertThat(process.waitFor(30, TimeUnit.SECONDS)).isTrue();
-        assertThat(said).contains("rejected").doesNotContain("made");
+        assertThat(output).contains("rejected").doesNotContain("made");
     }
 
     /** Deserializes objects as Ratis does. */
-    static final class Victim {
-        private Victim() {}
+    static final class FilteredProcess {
+        private FilteredProcess() {}
 
         public static void main(String[] args) {
             DeserializationFilter.installGlobally();
-            Throwable fine = IOUtils.bytes2Object(
+            Throwable allowed = IOUtils.bytes2Object(
                     IOUtils.object2Bytes(new ServerNotReadyException("x")),
                     Throwable.class);
-            if (fine == null) {
+            if (allowed == null) {
                 System.out.println("nothing was made of an exception");
             }
             try {
-                Object made = IOUtils.bytes2Object(IOUtils.object2Bytes(new HashMap<>()), Object.class);
-                System.out.println("made " + made);
+                Object deserialized = IOUtils.bytes2Object(IOUtils.object2Bytes(new HashMap<>()), Object.class);
+                System.out.println("made " + deserialized);
             } catch (IllegalStateException e) {
                 System.out.println("rejected");
             }

@@ -20,7 +20,7 @@ class LatchedSignalTest {
     }
 
     @Test
-    void severalSignalsEndOneWait() throws Exception {
+    void multipleSignalsReleaseOnlyOneWait() throws Exception {
         signal.signal();
         signal.signal();
         assertThat(signal.await(1, TimeUnit.HOURS)).isTrue();
@@ -28,16 +28,16 @@ class LatchedSignalTest {
     }
 
     @Test
-    void aSignalWakesWhoWaits() throws Exception {
-        Thread waiting = Thread.ofVirtual().start(() -> {
+    void aSignalWakesAWaiter() throws Exception {
+        Thread waiter = Thread.ofVirtual().start(() -> {
             try {
                 signal.await();
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             }
         });
-        TestCluster.awaitTrue("it waits", () -> waiting.getState() == Thread.State.WAITING);
+        TestCluster.awaitTrue("it waits", () -> waiter.getState() == Thread.State.WAITING);
         signal.signal();
-        assertThat(waiting.join(Duration.ofSeconds(20))).isTrue();
+        assertThat(waiter.join(Duration.ofSeconds(20))).isTrue();
     }
 }

@@ -31,11 +31,11 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("long-3")
 class PeerLogAppenderTest {
 
-    private static final Duration FAR_LESS_THAN_A_HEARTBEAT = Duration.ofSeconds(8);
+    private static final Duration APPLY_TIMEOUT = Duration.ofSeconds(8);
 
     private static final int ROUNDS = 500;
     private static final int STOPS = 10;
-    private static final int UNDER_WAY = 100;
+    private static final int WRITES_IN_FLIGHT = 100;
 
     @TempDir
     Path dir;
@@ -43,69 +43,69 @@ class PeerLogAppenderTest {
     @Test
     void followersApplyACommitLongBeforeTheNextHeartbeat() throws Exception {
         try (TestCluster cluster = withRareHeartbeats()) {
-            applied(cluster, cluster.commitSurely("node", "told soon"));
+            assertAppliedByFollowers(cluster, cluster.commitWithRetry("node", "told soon"));
         }
     }
 
     @Test
-    void aFollowerAppliesWhatWasCommittedBeforeItWasSent() throws Exception {
+    void aFollowerAppliesAnEntryCommittedBeforeItWasSent() throws Exception {
         try (TestCluster cluster = withRareHeartbeats()) {
-            cluster.commitSurely("node", "seen by all");
+            cluster.commitWithRetry("node", "seen by all");
             String slow = cluster.followers().getFirst().peerId();
             cluster.network().hold(slow);
-            cluster.commitSurely("node", "on its way");
-            CommitOutcome.Applied unsent = cluster.commitSurely("node", "not sent yet");
+            cluster.commitWithRetry("node", "on its way");
+            CommitOutcome.Applied unsent = cluster.commitWithRetry("node", "not sent yet");
             cluster.network().release(slow);
-            applied(cluster, unsent);
+            assertAppliedByFollowers(cluster, unsent);
         }
     }
 
     /** Submits the second write alternately before the first one completes and right after it. */
     @Test
-    void writesThatFollowOneAnotherHideNoCommit() throws Exception {
+    void backToBackWritesLoseNoCommitNotification() throws Exception {
         try (TestCluster cluster = withRareHeartbeats()) {
-            cluster.commitSurely("node", "first");
+            cluster.commitWithRetry("node", "first");
             LeaderTerm term = cluster.leader().openTerm().orElseThrow();
             for (int round = 0; round < ROUNDS; round++) {
-                CompletableFuture<CommitOutcome> one = term.submit(TestCluster.put(term, "node", round + ".1"));
+                CompletableFuture<CommitOutcome> first = term.submit(TestCluster.put(term, "node", round + ".1"));
                 if (round % 2 == 0) {
-                    TestCluster.outcome(one);
+                    TestCluster.awaitOutcome(first);
                 }
                 CompletableFuture<CommitOutcome> next = term.submit(TestCluster.put(term, "node", round + ".2"));
-                applied(cluster, (CommitOutcome.Applied) TestCluster.outcome(next));
+                assertAppliedByFollowers(cluster, (CommitOutcome.Applied) TestCluster.awaitOutcome(next));
             }
         }
     }
 
     /** Heartbeats use a separate connection, which is not yet established when a term starts. */
     @Test
-    void aTermBeginsWithAnEntryNotWithAHeartbeat() throws Exception {
+    void aTermStartsWithAnEntryNotAHeartbeat() throws Exception {
         try (TestCluster cluster = withRareHeartbeats()) {
             assertThat(cluster.leader().transferLeadership(TestCluster.TIMEOUT)).isTrue();
-            applied(cluster, cluster.commitSurely("node", "by the next leader"));
+            assertAppliedByFollowers(cluster, cluster.commitWithRetry("node", "by the next leader"));
             String leader = cluster.leader().peerId();
             for (RaftMember follower : cluster.followers()) {
-                assertThat(cluster.network().firstWord(leader, follower.peerId()).getEntriesList()).isNotEmpty();
+                assertThat(cluster.network().firstAppend(leader, follower.peerId()).getEntriesList()).isNotEmpty();
             }
         }
     }
 
     /** Follower responses still arrive after the leader's log has been closed. */
     @Test
-    void aLeaderThatStopsWhileItWritesComplainsOfNothing() throws Exception {
-        ListAppender<ILoggingEvent> complaints = new ListAppender<>();
-        complaints.list = new CopyOnWriteArrayList<>();
-        complaints.start();
-        Logger sender = Loggers.named(GrpcLogAppender.class.getName());
-        sender.setLevel(Level.ERROR);
-        sender.addAppender(complaints);
+    void aLeaderThatStopsDuringWritesLogsNoErrors() throws Exception {
+        ListAppender<ILoggingEvent> errors = new ListAppender<>();
+        errors.list = new CopyOnWriteArrayList<>();
+        errors.start();
+        Logger logger = Loggers.named(GrpcLogAppender.class.getName());
+        logger.setLevel(Level.ERROR);
+        logger.addAppender(errors);
         List<String> peers;
         try (TestCluster cluster = TestCluster.of(dir, 3)) {
             peers = cluster.members().stream().map(RaftMember::peerId).toList();
             for (int round = 0; round < STOPS; round++) {
                 RaftMember leader = cluster.leader();
                 LeaderTerm term = leader.openTerm().orElseThrow();
-                for (int write = 0; write < UNDER_WAY; write++) {
+                for (int write = 0; write < WRITES_IN_FLIGHT; write++) {
                     CompletableFuture<CommitOutcome> _ =
                             term.submit(TestCluster.put(term, "node", "write " + write));
                 }
@@ -113,12 +113,12 @@ class PeerLogAppenderTest {
                 cluster.restart(leader);
             }
         } finally {
-            sender.detachAppender(complaints);
-            sender.setLevel(null);
+            logger.detachAppender(errors);
+            logger.setLevel(null);
         }
         // Clusters of other tests share the logger.
-        assertThat(complaints.list).extracting(ILoggingEvent::getFormattedMessage)
-                .noneMatch(complaint -> peers.stream().anyMatch(complaint::contains));
+        assertThat(errors.list).extracting(ILoggingEvent::getFormattedMessage)
+                .noneMatch(error -> peers.stream().anyMatch(error::contains));
     }
 
     private TestCluster withRareHeartbeats() throws Exception {
@@ -134,9 +134,9 @@ class PeerLogAppenderTest {
                 }).grow(3);
     }
 
-    private static void applied(TestCluster cluster, CommitOutcome.Applied commit) throws Exception {
+    private static void assertAppliedByFollowers(TestCluster cluster, CommitOutcome.Applied commit) throws Exception {
         for (RaftMember follower : cluster.followers()) {
-            assertThat(follower.feed().awaitIndex(commit.stateIndex(), FAR_LESS_THAN_A_HEARTBEAT).index())
+            assertThat(follower.feed().awaitIndex(commit.stateIndex(), APPLY_TIMEOUT).index())
                     .isGreaterThanOrEqualTo(commit.stateIndex());
         }
     }

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(120)
 class PeerOnlyFilterTest {
 
-    private static final List<ServiceDescriptor> CLOSED = List.of(AdminProtocolServiceGrpc.getServiceDescriptor(),
+    private static final List<ServiceDescriptor> BLOCKED_SERVICES = List.of(AdminProtocolServiceGrpc.getServiceDescriptor(),
             RaftClientProtocolServiceGrpc.getServiceDescriptor());
 
     @TempDir
@@ -37,19 +37,19 @@ class PeerOnlyFilterTest {
 
     /** Calls every client and admin RPC of Ratis with an empty message. */
     @Test
-    void nobodyWritesToOrAdministersAMemberFromOutside() throws Exception {
+    void deniesClientAndAdminCalls() throws Exception {
         try (TestCluster cluster = TestCluster.of(dir, 1)) {
             ManagedChannel channel = NettyChannelBuilder
                     .forAddress("127.0.0.1", cluster.settingsOf(cluster.leader()).port())
                     .usePlaintext()
                     .build();
             try {
-                Map<String, Status.Code> answers = new TreeMap<>();
-                for (ServiceDescriptor service : CLOSED) {
+                Map<String, Status.Code> codes = new TreeMap<>();
+                for (ServiceDescriptor service : BLOCKED_SERVICES) {
                     service.getMethods()
-                            .forEach(method -> answers.put(method.getFullMethodName(), call(channel, method)));
+                            .forEach(method -> codes.put(method.getFullMethodName(), call(channel, method)));
                 }
-                assertThat(answers).hasSizeGreaterThan(5)
+                assertThat(codes).hasSizeGreaterThan(5)
                         .allSatisfy((_, code) -> assertThat(code).isEqualTo(Status.Code.PERMISSION_DENIED));
                 // The peer protocol must remain reachable.
                 assertThat(call(channel, RaftServerProtocolServiceGrpc.getRequestVoteMethod()))
@@ -61,12 +61,12 @@ class PeerOnlyFilterTest {
     }
 
     private static Status.Code call(ManagedChannel channel, MethodDescriptor<?, ?> method) {
-        MethodDescriptor<byte[], byte[]> bytes = MethodDescriptor.newBuilder(new Bytes(), new Bytes())
+        MethodDescriptor<byte[], byte[]> rawMethod = MethodDescriptor.newBuilder(new ByteArrayMarshaller(), new ByteArrayMarshaller())
                 .setType(MethodDescriptor.MethodType.SERVER_STREAMING)
                 .setFullMethodName(method.getFullMethodName())
                 .build();
         try {
-            boolean _ = ClientCalls.blockingServerStreamingCall(channel, bytes,
+            boolean _ = ClientCalls.blockingServerStreamingCall(channel, rawMethod,
                     CallOptions.DEFAULT.withDeadlineAfter(20, TimeUnit.SECONDS), new byte[0]).hasNext();
             return Status.Code.OK;
         } catch (StatusRuntimeException e) {
@@ -74,7 +74,7 @@ class PeerOnlyFilterTest {
         }
     }
 
-    private static final class Bytes implements MethodDescriptor.Marshaller<byte[]> {
+    private static final class ByteArrayMarshaller implements MethodDescriptor.Marshaller<byte[]> {
         @Override
         public InputStream stream(byte[] value) {
             return new ByteArrayInputStream(value);

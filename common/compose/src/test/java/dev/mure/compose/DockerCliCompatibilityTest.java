@@ -1,0 +1,106 @@
+package dev.mure.compose;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import dev.mure.v1.ContainerSpec;
+import dev.mure.v1.ServiceSpec;
+import dev.mure.v1.StackService;
+import dev.mure.v1.StackSpec;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * Uses the Docker CLI as an oracle for how compose files are interpreted. Skipped unless version 23 or newer is
+ * installed.
+ */
+@Tag("long-1")
+class DockerCliCompatibilityTest {
+    private static final Optional<Path> CLIENT = Stream.of(System.getenv().getOrDefault("PATH", "").split(":"))
+            .map(directory -> Path.of(directory, "docker")).filter(Files::isExecutable).findFirst();
+
+    @BeforeAll
+    static void requireDockerCli(@TempDir Path scratch) throws Exception {
+        assumeTrue(CLIENT.isPresent(), "no docker");
+        String version = docker(scratch, scratch, List.of("--version"));
+        assumeTrue(version.matches("(?s)Docker version (2[3-9]|[3-9]\\d)\\..*"), version);
+    }
+
+    static List<SampleStack> samples() throws IOException {
+        return SampleStack.in("docker");
+    }
+
+    @ParameterizedTest
+    @MethodSource("samples")
+    void dockerDeploysTheSameSpecs(SampleStack sample, @TempDir Path scratch) throws Exception {
+        assertThat(SampleStack.normalizedSpecs(sample.stack())).isEqualTo(deployWithDocker(sample.files(), sample.directory(), scratch));
+    }
+
+    @ParameterizedTest
+    @MethodSource("samples")
+    void dockerDeploysTheSameSpecsFromOurConfig(SampleStack sample, @TempDir Path scratch) throws Exception {
+        Files.writeString(scratch.resolve("all.yml"), sample.load(true).config());
+
+        assertThat(deployWithDocker(List.of("all.yml"), scratch, scratch)).isEqualTo(SampleStack.normalizedSpecs(sample.stack()));
+    }
+
+    @ParameterizedTest
+    @MethodSource("samples")
+    void dockerPrintsAnEquivalentConfig(SampleStack sample, @TempDir Path scratch) throws Exception {
+        String config = docker(sample.directory(), scratch, List.of("-H", "unix://" + scratch.resolve("none"), "stack",
+                "config", "-c", String.join(",", sample.files())));
+        // Docker does not escape dollar signs in its output, so it cannot be parsed again as is.
+        String escaped =
+                YamlWriter.write(
+                        Interpolation.escape(YamlReader.read("config", config, new ExpansionBudget()).getFirst()));
+        StackSpec fromDocker = SampleStack.fromStdin(escaped, sample.directory(), Map.of()).stack(SampleStack.STACK);
+
+        assertThat(SampleStack.normalizedSpecs(sample.stack())).isEqualTo(SampleStack.normalizedSpecs(fromDocker));
+        assertThat(sample.stack().toBuilder().clearServices().build())
+                .isEqualTo(fromDocker.toBuilder().clearServices().build());
+    }
+
+    private static List<ServiceSpec> deployWithDocker(List<String> files, Path directory, Path scratch) throws Exception {
+        try (RecordingSwarm swarm = new RecordingSwarm()) {
+            docker(directory, scratch,
+                    List.of("-H", swarm.address(), "stack", "deploy", "--resolve-image", "never", "-c",
+                            String.join(",", files), SampleStack.STACK));
+            StackSpec.Builder stack = swarm.received().toBuilder();
+            for (StackService.Builder service : stack.getServicesBuilderList()) {
+                // Managers treat an image with and without ":latest" as the same.
+                ContainerSpec.Builder container = service.getSpecBuilder().getTaskBuilder().getContainerBuilder();
+                container.setImage(container.getImage().replace(":latest", ""));
+            }
+            return SampleStack.normalizedSpecs(stack.build());
+        }
+    }
+
+    private static String docker(Path directory, Path scratch, List<String> arguments) throws Exception {
+        Path output = scratch.resolve("output");
+        Path errors = scratch.resolve("errors");
+        ProcessBuilder command = new ProcessBuilder(CLIENT.orElseThrow().toString(), "--config", scratch.toString())
+                .directory(directory.toFile()).redirectOutput(output.toFile()).redirectError(errors.toFile());
+        command.command().addAll(arguments);
+        command.environment().clear();
+        command.environment().putAll(SampleStack.SHELL);
+        Process process = command.start();
+        try {
+            assertThat(process.waitFor(1, TimeUnit.MINUTES)).isTrue();
+            assertThat(process.exitValue()).as(Files.readString(errors)).isZero();
+            return Files.readString(output);
+        } finally {
+            process.destroyForcibly();
+        }
+    }
+}

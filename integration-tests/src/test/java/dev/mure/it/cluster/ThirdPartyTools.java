@@ -1,0 +1,33 @@
+package dev.mure.it.cluster;
+
+import static org.junit.jupiter.api.Assertions.fail;
+import static org.junit.jupiter.api.Assumptions.abort;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+
+/**
+ * Finds the third-party programs that {@code integration-tests/install-tools} installs. A test whose program is missing
+ * is skipped, or fails with {@code -Dmure.tools=required}.
+ */
+public final class ThirdPartyTools {
+
+    private static final Path PREFIX = Path.of(System.getenv().getOrDefault("MURE_TEST_TOOLS", "/var/tmp/mure-peers"));
+
+    private ThirdPartyTools() {}
+
+    /** Returns the executable of that name, such as {@code traefik}. */
+    public static Path program(String name) {
+        return file("bin/" + name);
+    }
+
+    /** Returns an installed file or directory by its path below the installation's prefix. */
+    public static Path file(String relativePath) {
+        Path path = PREFIX.resolve(relativePath);
+        if (Files.exists(path)) {
+            return path;
+        }
+        String message = path + " is not installed: run integration-tests/install-tools";
+        return "required".equals(System.getProperty("mure.tools")) ? fail(message) : abort(message);
+    }
+}

@@ -1,0 +1,69 @@
+package dev.mure.it.manual;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import dev.mure.it.SharedCluster;
+import dev.mure.it.docker.DockerEngine;
+import dev.mure.it.docker.HostImages;
+import dev.mure.it.traffic.EngineHosts;
+import dev.mure.lab.AgentRuntime;
+import dev.mure.lab.ClusterShape;
+import dev.mure.lab.LocalCluster;
+import dev.mure.lab.MureCli;
+import java.io.IOException;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/**
+ * Runs the commands of docs/tutorial.md and docs/recipes.md on a single host with Docker, set up as by
+ * {@code mure swarm init}.
+ */
+@Order(1)
+@Tag("long-3")
+@DisabledIfSystemProperty(named = "mure.docker", matches = "host", disabledReason = "has a host of its own")
+class DockerDocsIT {
+
+    private static final String NODE = "m1";
+    private static final EngineHosts HOSTS = new EngineHosts(NODE);
+
+    @RegisterExtension
+    static final SharedCluster SHARED =
+            SharedCluster.of(new ClusterShape(1, 0, true), DockerDocsIT::engine, HOSTS::network);
+
+    private final MureCli cli = SHARED.get().cli().behind(HOSTS.network().host(NODE).launcher())
+            .with("DOCKER_HOST", "unix://" + HOSTS.engine(NODE).socket());
+
+    private static AgentRuntime engine() {
+        assumeTrue(DockerEngine.isRequired() || DockerEngine.hasClient(), "docker is not installed");
+        AgentRuntime runtime = HOSTS.start(DockerEngine.Trait.DEFAULT_BRIDGE);
+        HostImages.createImagesForManual(HOSTS.engine(NODE).api());
+        HOSTS.shareMounts(NODE);
+        return runtime;
+    }
+
+    @Test
+    void tutorialWorksAsWritten() throws IOException {
+        runAndAssertCleanedUp(ManualPage.of("tutorial.md").without("lab").steps());
+    }
+
+    @Test
+    void recipesWorkInOrder() throws IOException {
+        runAndAssertCleanedUp(Stream.of(ManualPage.of("tutorial.md").only("With Docker"), ManualPage.of("recipes.md"))
+                .flatMap(page -> page.steps().stream()).toList());
+    }
+
+    private void runAndAssertCleanedUp(List<ManualStep> steps) throws IOException {
+        ManualShell.run(cli, steps);
+
+        await("nothing is left").atMost(LocalCluster.SETTLE_LIMIT).untilAsserted(() -> assertThat(
+                cli.type("for kind in service secret network volume; do mure $kind ls -q || exit; done").succeeded())
+                .isEmpty());
+    }
+}

@@ -1,0 +1,176 @@
+package dev.mure.manager.api.grpc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mure.manager.api.common.FakeState;
+import dev.mure.manager.api.common.TestOperator;
+import dev.mure.manager.api.common.TestTrust;
+import dev.mure.manager.state.limits.Limits;
+import dev.mure.trust.NodeRole;
+import dev.mure.trust.NodeTls;
+import dev.mure.trust.OperatorRole;
+import dev.mure.trust.grpc.GrpcTls;
+import dev.mure.v1.Cluster;
+import dev.mure.v1.ControlGrpc;
+import dev.mure.v1.EnrolmentGrpc;
+import dev.mure.v1.IssueCertificateRequest;
+import dev.mure.v1.ListServicesRequest;
+import dev.mure.v1.Mutation;
+import io.grpc.Channel;
+import io.grpc.ClientInterceptors;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.health.v1.HealthCheckRequest;
+import io.grpc.health.v1.HealthGrpc;
+import io.grpc.netty.NettyChannelBuilder;
+import io.grpc.stub.MetadataUtils;
+import io.netty.handler.ssl.SslContext;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Tests the rate, connection and size limits of the gRPC server, over real TLS. Time advances only when a test advances
+ * it.
+ */
+class GrpcServerLimitsTest {
+
+    private static final String CLUSTER = "0cluster00000000000000000";
+
+    private final TestTrust trust = new TestTrust(CLUSTER);
+    private final FakeState state = new FakeState();
+    private final AtomicLong nanos = new AtomicLong();
+    private final AtomicReference<Instant> wallTime = new AtomicReference<>(Instant.now());
+    private final List<ManagedChannel> channels = new ArrayList<>();
+    private GrpcServer server;
+
+    @BeforeEach
+    void setUp() throws IOException {
+        state.apply(Mutation.newBuilder()
+                .setPutCluster(Cluster.newBuilder().setId(CLUSTER).setTrust(trust.toClusterTrust()))
+                .build());
+        InstantSource clock = wallTime::get;
+        server = new GrpcServer(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+                GrpcTls.server(new NodeTls(trust.credentials("m1", NodeRole.MANAGER))),
+                new AccessControl(state, clock, nanos::get), Optional::empty,
+                List.of(new ControlGrpc.ControlImplBase() {}.bindService(),
+                        new EnrolmentGrpc.EnrolmentImplBase() {}.bindService()));
+        server.start();
+    }
+
+    @AfterEach
+    void tearDown() {
+        channels.forEach(ManagedChannel::shutdownNow);
+        server.close();
+    }
+
+    private ManagedChannel connect(SslContext tls) {
+        ManagedChannel channel =
+                NettyChannelBuilder.forTarget("dns:///127.0.0.1:" + server.port())
+                        .sslContext(tls)
+                        .overrideAuthority(NodeRole.MANAGER.unit())
+                        .build();
+        channels.add(channel);
+        return channel;
+    }
+
+    private ManagedChannel connectAnonymously() {
+        return connect(GrpcTls.joiningClient(trust.token(NodeRole.WORKER)));
+    }
+
+    private ManagedChannel connectAsWorker() {
+        return connect(GrpcTls.client(new NodeTls(trust.credentials("w1", NodeRole.WORKER))));
+    }
+
+    private static Status.Code checkHealth(Channel channel) {
+        return statusCodeOf(() -> HealthGrpc.newBlockingStub(channel).withDeadlineAfter(20, TimeUnit.SECONDS)
+                .check(HealthCheckRequest.getDefaultInstance()));
+    }
+
+    private static Status.Code statusCodeOf(Runnable call) {
+        try {
+            call.run();
+            return Status.Code.OK;
+        } catch (StatusRuntimeException e) {
+            return e.getStatus().getCode();
+        }
+    }
+
+    @Test
+    void rateLimitsUnauthenticatedCallsPerAddress() {
+        ManagedChannel anonymous = connectAnonymously();
+        for (int i = 0; i < Limits.ANONYMOUS_CALL_BURST; i++) {
+            assertThat(checkHealth(anonymous)).isEqualTo(Status.Code.OK);
+        }
+        assertThat(checkHealth(anonymous)).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
+        assertThat(checkHealth(connectAnonymously())).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
+        ManagedChannel worker = connectAsWorker();
+        assertThat(checkHealth(worker)).isEqualTo(Status.Code.OK);
+        // A certificate does not allow faster guessing of join tokens.
+        assertThat(enrol(worker)).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
+        nanos.addAndGet(Duration.ofSeconds(1).toNanos());
+        assertThat(checkHealth(anonymous)).isEqualTo(Status.Code.OK);
+        assertThat(enrol(worker)).isEqualTo(Status.Code.UNIMPLEMENTED);
+    }
+
+    private static Status.Code enrol(Channel channel) {
+        return statusCodeOf(() -> EnrolmentGrpc.newBlockingStub(channel).withDeadlineAfter(20, TimeUnit.SECONDS)
+                .issueCertificate(IssueCertificateRequest.getDefaultInstance()));
+    }
+
+    @Test
+    void limitsTheConnectionsPerCaller() {
+        SslContext alice = trust.operator("alice", OperatorRole.ADMIN).grpcSslContext();
+        for (int i = 0; i < Limits.CONNECTIONS_PER_PEER; i++) {
+            assertThat(checkHealth(connect(alice))).isEqualTo(Status.Code.OK);
+        }
+        assertThat(checkHealth(connect(alice))).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
+        assertThat(checkHealth(connectAsWorker())).isEqualTo(Status.Code.OK);
+    }
+
+    @Test
+    void rejectsOversizedMessagesAndHeaders() {
+        ManagedChannel admin = connect(trust.operator("alice", OperatorRole.ADMIN).grpcSslContext());
+        assertThat(statusCodeOf(() -> ControlGrpc.newBlockingStub(admin)
+                .listServices(ListServicesRequest.newBuilder().addNames("x".repeat(Limits.MESSAGE_BYTES)).build())))
+                .isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
+        Metadata headers = new Metadata();
+        headers.put(Metadata.Key.of("large", Metadata.ASCII_STRING_MARSHALLER), "x".repeat(Limits.HEADER_BYTES));
+        assertThat(checkHealth(ClientInterceptors.intercept(admin, MetadataUtils.newAttachHeadersInterceptor(headers))))
+                .isNotEqualTo(Status.Code.OK);
+        assertThat(checkHealth(admin)).isEqualTo(Status.Code.OK);
+    }
+
+    /** Both calls use the same connection, which was opened while the certificate was valid. */
+    @Test
+    void rejectsAnOperatorOnceTheCertificateExpires() {
+        TestOperator alice = trust.operator("alice", OperatorRole.ADMIN, Duration.ofHours(2), Instant.now());
+        ManagedChannel channel = connect(alice.grpcSslContext());
+        assertThat(checkHealth(channel)).isEqualTo(Status.Code.OK);
+        wallTime.set(Instant.now().plus(Duration.ofHours(3)));
+        assertThat(checkHealth(channel)).isEqualTo(Status.Code.UNAUTHENTICATED);
+    }
+
+    @Test
+    void closesAConnectionOnHandshakeTimeout() throws IOException {
+        try (Socket silent = new Socket(InetAddress.getLoopbackAddress(), server.port())) {
+            silent.setSoTimeout((int) Limits.HANDSHAKE_TIMEOUT.multipliedBy(6).toMillis());
+            assertThat(silent.getInputStream().read()).isEqualTo(-1);
+        }
+    }
+}

@@ -1,0 +1,389 @@
+package dev.mure.manager.simulator;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.util.Durations;
+import dev.mure.manager.planning.CurrentSpec;
+import dev.mure.manager.planning.EffectiveTaskState;
+import dev.mure.manager.planning.Eviction;
+import dev.mure.manager.planning.MinHealthy;
+import dev.mure.manager.planning.RolloutStates;
+import dev.mure.manager.planning.Slot;
+import dev.mure.manager.planning.SlotId;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.TaskStates;
+import dev.mure.spec.ShutdownDelay;
+import dev.mure.v1.Node;
+import dev.mure.v1.PauseCause;
+import dev.mure.v1.RestartPolicy;
+import dev.mure.v1.Revision;
+import dev.mure.v1.Rollout;
+import dev.mure.v1.RolloutState;
+import dev.mure.v1.Service;
+import dev.mure.v1.SlotProgress;
+import dev.mure.v1.Task;
+import dev.mure.v1.TaskSpec;
+import dev.mure.v1.TaskState;
+import dev.mure.v1.UpdateConfig;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/** Checks the rollout invariants I15 to I18, independently of the planners. */
+final class RolloutInvariants {
+
+    private final FailureCountInvariant failures;
+
+    RolloutInvariants(FailureCountInvariant failures) {
+        this.failures = failures;
+    }
+
+    // ---- rollout state
+
+    /** Checks a rollout that has just been written. */
+    void check(ClusterState before, ClusterState after, String serviceId, boolean byUser) {
+        Optional<Rollout> written = after.rollout(serviceId);
+        Rollout previous = before.rollout(serviceId).orElseGet(Rollout::getDefaultInstance);
+        if (written.isEmpty()) {
+            return;
+        }
+        Rollout rollout = written.get();
+        Service service = after.service(serviceId).orElseThrow();
+        checkWellFormed(rollout);
+        failures.onRolloutWritten(before, after, previous, rollout);
+        if (byUser) {
+            return;
+        }
+        checkSlotStarts(before, after, service, previous, rollout);
+        checkHealthySlots(after, service, previous, rollout);
+        checkStateTransition(after, service, previous, rollout);
+        boolean sameRollout = previous.getToRevision() == rollout.getToRevision()
+                && previous.getStartedClockMillis() == rollout.getStartedClockMillis();
+        if (sameRollout && previous.getProgressDeadlineClockMillis() != rollout.getProgressDeadlineClockMillis()) {
+            checkDeadlineReset(after, previous, rollout);
+        }
+    }
+
+    private static void checkWellFormed(Rollout rollout) {
+        RolloutState state = rollout.getState();
+        boolean completed = state == RolloutState.ROLLOUT_STATE_COMPLETED
+                || state == RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED;
+        boolean sorted = IntStream.range(1, rollout.getSlotsCount())
+                .allMatch(i -> rollout.getSlots(i - 1).getSlot() < rollout.getSlots(i).getSlot());
+        boolean messageMatches = rollout.getMessage().startsWith(switch (state) {
+            case ROLLOUT_STATE_UPDATING -> "update in progress";
+            case ROLLOUT_STATE_PAUSED -> "update paused ";
+            case ROLLOUT_STATE_COMPLETED -> "update completed";
+            case ROLLOUT_STATE_ROLLBACK_STARTED -> "";
+            case ROLLOUT_STATE_ROLLBACK_PAUSED -> "rollback paused ";
+            case ROLLOUT_STATE_ROLLBACK_COMPLETED -> "rollback completed";
+            default -> "no such state";
+        });
+        assertHolds(sorted, "slots in order, each once", rollout);
+        assertHolds(rollout.getSlotsTotal() > 0, "slots to move", rollout);
+        assertHolds(messageMatches, "the message of its state", rollout);
+        assertHolds(rollout.hasCompletedAt() == completed, "a time of completion only then", rollout);
+        assertHolds((rollout.getPauseCause() != PauseCause.PAUSE_CAUSE_UNSPECIFIED) == RolloutStates.isPaused(rollout),
+                "a cause only while it is paused", rollout);
+        assertHolds((rollout.getProgressDeadlineClockMillis() > 0) == RolloutStates.isInProgress(rollout),
+                "a deadline only while it is under way", rollout);
+        assertHolds(rollout.getPauseCause() != PauseCause.PAUSE_CAUSE_FAILURE || rollout.hasFailure(), "what failed",
+                rollout);
+    }
+
+    private static void assertHolds(boolean condition, String description, Rollout rollout) {
+        if (!condition) {
+            assertThat(rollout).as(description).isNull();
+        }
+    }
+
+    /**
+     * I16, I18: a slot takes a lane only while the rollout is in progress, a lane is free, and the stage allows it. A
+     * slot is exempt if an earlier, discarded rollout already started its new task alongside the predecessor, because
+     * it is only being completed.
+     */
+    private static void checkSlotStarts(ClusterState before, ClusterState after, Service service, Rollout previous,
+            Rollout rollout) {
+        CurrentSpec current = new CurrentSpec(after, service);
+        Set<Integer> inProgress = previous.getSlotsList()
+                .stream()
+                .filter(slot -> slot.getStartedClockMillis() > 0 && slot.getSettledClockMillis() == 0)
+                .map(SlotProgress::getSlot)
+                .collect(Collectors.toSet());
+        Set<Integer> newlyStarted = rollout.getSlotsList()
+                .stream()
+                .filter(slot -> slot.getStartedClockMillis() > 0 && slot.getSettledClockMillis() == 0)
+                .map(SlotProgress::getSlot)
+                .filter(slot -> !inProgress.contains(slot))
+                .filter(slot -> Slot.of(before, new SlotId(service.getId(), slot))
+                        .tasks()
+                        .stream()
+                        .noneMatch(task -> current.isUpToDate(task) && EffectiveTaskState.holdsSlot(before, task)
+                                && task.getDesired().getState() == TaskState.TASK_STATE_RUNNING))
+                .collect(Collectors.toSet());
+        if (newlyStarted.isEmpty()) {
+            return;
+        }
+        assertThat(RolloutStates.isInProgress(rollout)).as("begins " + newlyStarted + " while it is " + rollout.getState())
+                .isTrue();
+        int size = Slot.existingOf(after, rollout.getServiceId()).size();
+        UpdateConfig policy = rollout.getPolicy();
+        long delay = Durations.toMillis(policy.getDelay());
+        long occupied = rollout.getSlotsList()
+                .stream()
+                .filter(slot -> slot.getStartedClockMillis() > 0 && (slot.getSettledClockMillis() == 0
+                        || after.clockMillis() < slot.getSettledClockMillis() + delay))
+                .map(slot -> Slot.of(after, new SlotId(rollout.getServiceId(), slot.getSlot())))
+                .filter(slot -> slot.exists() && hasUsableNode(after, slot.tasks().getLast()))
+                .count();
+        assertThat(occupied).as("lanes taken, with those of " + newlyStarted)
+                .isLessThanOrEqualTo(DisruptionBudgetInvariant.lanes(policy.getParallelism(), size));
+        int startedSlots = (int) rollout.getSlotsList().stream().filter(slot -> slot.getStartedClockMillis() > 0).count();
+        stageLimit(rollout, size).ifPresent(
+                limit -> assertThat(startedSlots).as("slots begun, with " + newlyStarted).isLessThanOrEqualTo(limit));
+    }
+
+    /** Returns the number of slots that may be started before the rollout has to pause. */
+    private static OptionalInt stageLimit(Rollout rollout, int size) {
+        IntStream steps = IntStream.of(rollout.getStepUntilSlots()).filter(slots -> slots > 0);
+        if (rollout.getPromoted()) {
+            return steps.min();
+        }
+        UpdateConfig policy = rollout.getPolicy();
+        IntStream canary = policy.hasCanary()
+                ? IntStream.of(Math.max(1, DisruptionBudgetInvariant.slotCount(policy.getCanary(), size)))
+                : IntStream.empty();
+        IntStream stages = policy.getPauseAfterList().stream().mapToInt(share -> DisruptionBudgetInvariant.slotCount(share, size));
+        return IntStream.concat(steps, IntStream.concat(canary, stages)
+                .filter(slots -> slots > rollout.getReleasedSlots())).min();
+    }
+
+    /**
+     * I16: a slot is marked healthy only when its new task has been running for the policy's minimum time, or has
+     * completed.
+     */
+    private static void checkHealthySlots(ClusterState after, Service service, Rollout previous, Rollout rollout) {
+        CurrentSpec current = new CurrentSpec(after, service);
+        long minHealthy = Durations.toMillis(rollout.getPolicy().getMinHealthy());
+        for (SlotProgress slot : rollout.getSlotsList()) {
+            boolean newlyHealthy = slot.getGood() && previous.getSlotsList()
+                    .stream()
+                    .noneMatch(other -> other.getSlot() == slot.getSlot() && other.getGood());
+            boolean carriedOver = previous.getStartedClockMillis() != rollout.getStartedClockMillis();
+            if (newlyHealthy && !carriedOver) {
+                assertThat(Slot.of(after, new SlotId(service.getId(), slot.getSlot())).tasks())
+                        .as("good task of slot " + slot.getSlot())
+                        .anyMatch(task -> current.isUpToDate(task) && (task.getStatus()
+                                .getState() == TaskState.TASK_STATE_COMPLETE
+                                || (TaskStates.isRunning(task) && after.clockMillis() >= minHealthy
+                                        + task.getStatus().getRunningClockMillis())));
+            }
+        }
+    }
+
+    /**
+     * I17: checks the conditions for completing, pausing and rolling back, and that a rollback is never itself rolled
+     * back.
+     */
+    private static void checkStateTransition(ClusterState after, Service service, Rollout previous, Rollout rollout) {
+        RolloutState state = rollout.getState();
+        boolean finished = state == RolloutState.ROLLOUT_STATE_COMPLETED
+                || state == RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED;
+        if (finished && state != previous.getState()) {
+            CurrentSpec current = new CurrentSpec(after, service);
+            for (Slot slot : Slot.existingOf(after, service.getId())) {
+                Task representative = slot.desiredTasks().isEmpty()
+                        ? slot.lastDesired().orElseThrow()
+                        : slot.desiredTasks().getFirst();
+                assertThat(current.isUpToDate(representative) || !hasUsableNode(after, representative))
+                        .as("completed with " + TraceText.task(representative))
+                        .isTrue();
+            }
+        }
+        if (RolloutStates.isPaused(previous) && previous.getToRevision() == service.getRevision()) {
+            boolean monitored = previous.getPauseCause() == PauseCause.PAUSE_CAUSE_CANARY
+                    || previous.getPauseCause() == PauseCause.PAUSE_CAUSE_STAGE;
+            assertThat(monitored || (state == previous.getState() && rollout.getPauseCause() == previous.getPauseCause()))
+                    .as("goes on by itself from " + previous.getMessage() + " to " + rollout.getMessage())
+                    .isTrue();
+            assertThat(RolloutStates.isInProgress(rollout) && !RolloutStates.isRollback(rollout))
+                    .as("goes on by itself from " + previous.getMessage())
+                    .isFalse();
+        }
+        boolean startsRollback = state == RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED
+                && (previous.getToRevision() != rollout.getToRevision() || !RolloutStates.isRollback(previous));
+        if (startsRollback) {
+            assertThat(after.revision(service.getId(), rollout.getToRevision())).as("where a rollback by itself goes")
+                    .hasValueSatisfying(revision -> assertThat(revision.hasStableAt()).isTrue());
+            assertThat(RolloutStates.isRollback(previous)).as("turns back on the way back").isFalse();
+        }
+    }
+
+    private static boolean hasUsableNode(ClusterState state, Task task) {
+        return task.getOnlyNodeId().isEmpty() || state.node(task.getOnlyNodeId())
+                .filter(node -> node.getState() == dev.mure.v1.NodeState.NODE_STATE_READY
+                        && node.getAvailability() == Node.Availability.ACTIVE)
+                .isPresent();
+    }
+
+    /** I15: the progress deadline is reset only by progress, or when the canary wait ends. */
+    private static void checkDeadlineReset(ClusterState after, Rollout previous, Rollout rollout) {
+        long deadline = rollout.getProgressDeadlineClockMillis();
+        if (deadline == 0) {
+            return;
+        }
+        long healthy = rollout.getSlotsList().stream().filter(SlotProgress::getGood).count();
+        long healthyBefore = previous.getSlotsList().stream().filter(SlotProgress::getGood).count();
+        boolean canaryFinished = rollout.getReleasedSlots() > previous.getReleasedSlots();
+        boolean finished = rollout.getSlotsList()
+                .stream()
+                .anyMatch(slot -> slot.getSettledClockMillis() > 0 && previous.getSlotsList()
+                        .stream()
+                        .anyMatch(other -> other.getSlot() == slot.getSlot() && other.getSettledClockMillis() == 0));
+        assertThat(healthy > healthyBefore || canaryFinished || finished).as("the deadline moves without progress").isTrue();
+        UpdateConfig policy = rollout.getPolicy();
+        long start = orDefault(Durations.toMillis(policy.getStartDeadline()), 5 * 60_000)
+                + MinHealthy.maxMillis(policy);
+        long limit = Math.max(start, orDefault(Durations.toMillis(policy.getProgressDeadline()), 10 * 60_000));
+        assertThat(deadline - after.clockMillis()).as("time until the deadline")
+                .isLessThanOrEqualTo(limit + Durations.toMillis(policy.getDelay())
+                        + after.service(rollout.getServiceId()).map(ShutdownDelay::millis).orElse(0L));
+    }
+
+    private static long orDefault(long millis, long fallback) {
+        return millis > 0 ? millis : fallback;
+    }
+
+    // ---- effects on tasks
+
+    /**
+     * I16, I18: a task whose revision differs from its predecessor's starts only in a slot that the rollout has
+     * started.
+     */
+    void checkStart(ClusterState before, ClusterState after, Task task) {
+        Optional<Service> service = after.service(task.getServiceId()).filter(existing -> !existing.getRemoved());
+        Optional<Task> predecessor = after.task(task.getPredecessorId())
+                .filter(old -> old.getDesired().getState() != TaskState.TASK_STATE_REMOVE);
+        if (service.isEmpty() || predecessor.isEmpty()) {
+            return;
+        }
+        CurrentSpec current = new CurrentSpec(after, service.get());
+        boolean sameRevision = task.getRevision() == predecessor.get().getRevision();
+        if (!current.isUpToDate(task) || current.isUpToDate(predecessor.get()) || sameRevision) {
+            return;
+        }
+        Optional<Rollout> rollout = rollout(after, service.get());
+        // A swap that an earlier rollout left unfinished is completed, even if the slot turns out to have the desired
+        // spec already.
+        boolean existing = before.task(task.getId()).isPresent();
+        boolean leftOver = before.task(predecessor.get().getId())
+                .filter(old -> !TaskStates.isDesired(old) || (existing && !EffectiveTaskState.holdsSlot(after, old)))
+                .isPresent();
+        assertThat(leftOver || isSlotStarted(rollout, task.getSlot())).as("a rollout that starts " + TraceText.task(task))
+                .isTrue();
+        boolean paused = rollout.filter(RolloutStates::isPaused).isPresent()
+                && rollout(before, service.get()).filter(RolloutStates::isPaused).isPresent();
+        assertThat(paused && EffectiveTaskState.mayBeRunning(after, predecessor.get()))
+                .as("starts beside another while it is paused: " + TraceText.task(task))
+                .isFalse();
+    }
+
+    /**
+     * Checks a start-first overlap: one extra task per slot, only if the policy requests or allows start-first, and in
+     * at most as many slots as there are lanes.
+     */
+    void checkStartFirst(ClusterState before, ClusterState after, Slot slot, Task task, Task other) {
+        Service service = after.service(task.getServiceId()).orElseThrow();
+        CurrentSpec current = new CurrentSpec(after, service);
+        boolean updated =
+                current.isUpToDate(task) && !current.isUpToDate(other) && task.getRevision() != other.getRevision();
+        if (!updated) {
+            assertThat(Eviction.isDue(after, other) || Eviction.isDue(before, other))
+                    .as("runs beside " + TraceText.task(other))
+                    .isTrue();
+            assertThat(service.getUpdate().getOrder()).isNotEqualTo(UpdateConfig.Order.STOP_FIRST);
+            return;
+        }
+        Optional<Rollout> rollout = rollout(after, service);
+        assertThat(rollout.stream()
+                .flatMap(update -> update.getSlotsList().stream())
+                .filter(progress -> progress.getSlot() == slot.number())
+                .map(SlotProgress::getOrder)).as("order of the slot of " + TraceText.task(task))
+                .contains(UpdateConfig.Order.START_FIRST);
+        long slotsWithExtraTask = Slot.existingOf(after, service.getId())
+                .stream()
+                .filter(candidate -> hasUsableNode(after, candidate.tasks().getLast()))
+                .filter(candidate -> candidate.tasks().stream().filter(slotTask -> EffectiveTaskState.mayBeRunning(after, slotTask))
+                        .count() > 1)
+                .filter(candidate -> candidate.desiredTasks().stream().anyMatch(slotTask -> !current.isUpToDate(slotTask)))
+                .count();
+        int size = Slot.existingOf(after, service.getId()).size();
+        assertThat(slotsWithExtraTask).as("slots with an extra task")
+                .isLessThanOrEqualTo(DisruptionBudgetInvariant.lanes(rollout.orElseThrow().getPolicy().getParallelism(), size));
+    }
+
+    /** I18: a paused rollout stops no serving task, unless the new task has already taken over. */
+    void checkReplacement(ClusterState before, ClusterState after, Service service, Task task, boolean served) {
+        Optional<Rollout> rollout = rollout(after, service);
+        assertThat(isSlotStarted(rollout, task.getSlot())).as("a rollout that stops " + TraceText.task(task)).isTrue();
+        boolean paused = rollout.filter(RolloutStates::isPaused).isPresent()
+                && rollout(before, service).filter(RolloutStates::isPaused).isPresent();
+        assertThat(paused && !served).as("stopped while it is paused: " + TraceText.task(task)).isFalse();
+    }
+
+    /** Checks that a slot is removed only if it is in excess or, for a global service, if it has to leave its node. */
+    void checkRemoval(ClusterState after, Service service, Task task) {
+        if (service.hasReplicated()) {
+            assertThat(Slot.existingOf(after, service.getId()).size()).as("scaled down too far")
+                    .isGreaterThanOrEqualTo(service.getReplicated().getReplicas());
+        } else {
+            TaskSpec spec = after.currentRevision(service).map(Revision::getTask).orElseThrow();
+            assertThat(after.node(task.getOnlyNodeId())
+                    .filter(node -> node.getAvailability() != Node.Availability.DRAIN
+                            && CapacityInvariant.meetsConstraints(spec, node)))
+                    .as("reason to remove " + TraceText.task(task))
+                    .isEmpty();
+        }
+    }
+
+    private static Optional<Rollout> rollout(ClusterState state, Service service) {
+        return state.rollout(service.getId()).filter(update -> update.getToRevision() == service.getRevision());
+    }
+
+    private static boolean isSlotStarted(Optional<Rollout> rollout, int slot) {
+        return rollout.stream()
+                .flatMap(update -> update.getSlotsList().stream())
+                .anyMatch(progress -> progress.getSlot() == slot && progress.getStartedClockMillis() > 0);
+    }
+
+    // ---- restarts
+
+    /**
+     * Checks that the restart delay doubles with each consecutive restart up to its cap, and that the number of
+     * attempts is limited.
+     */
+    void checkRestartBackoff(ClusterState after, Task task) {
+        Optional<Task> failed = after.task(task.getPredecessorId());
+        if (task.getRestart().getNotBeforeClockMillis() == 0 || failed.isEmpty()
+                || !TaskStates.isTerminal(failed.get())) {
+            return;
+        }
+        RestartPolicy policy = after.revision(task.getServiceId(), failed.get().getRevision())
+                .map(Revision::getTask)
+                .orElseThrow()
+                .getRestart();
+        int consecutive = task.getRestart().getInARow();
+        double initialDelay = Durations.toMillis(policy.getDelay());
+        double delay = initialDelay > 0 ? initialDelay * Math.pow(2, consecutive - 1) : consecutive < 2 ? 0 : 100 * Math.pow(2, consecutive - 2);
+        double cap = Math.max(Durations.toMillis(policy.getDelay()),
+                policy.hasMaxDelay() ? Durations.toMillis(policy.getMaxDelay()) : 5 * 60_000);
+        assertThat((double) task.getRestart().getNotBeforeClockMillis()).as("restart of " + TraceText.task(task))
+                .isEqualTo(failed.get().getStatus().getClockMillis() + Math.min(delay, cap));
+        if (policy.getMaxAttempts() > 0 && Durations.toMillis(policy.getWindow()) == 0) {
+            assertThat(task.getRestart().getAttempts()).as("attempts of " + TraceText.task(task))
+                    .isLessThanOrEqualTo(policy.getMaxAttempts());
+        }
+    }
+}

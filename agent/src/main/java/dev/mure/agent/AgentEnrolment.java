@@ -6,7 +6,7 @@ import dev.mure.trust.CredentialFile;
 import dev.mure.trust.Credentials;
 import dev.mure.trust.JoinToken;
 import dev.mure.trust.NodeRole;
-import dev.mure.trust.UnknownKeyException;
+import dev.mure.trust.enrolment.UnknownKeyException;
 import dev.mure.trust.grpc.EnrolmentRejectedException;
 import dev.mure.trust.grpc.JoinRequest;
 import dev.mure.trust.grpc.JoinResult;

@@ -13,7 +13,7 @@ import dev.mure.cli.process.RandomIds;
 import dev.mure.cli.process.Screen;
 import dev.mure.cli.process.StandardStream;
 import dev.mure.cli.process.TimeSource;
-import dev.mure.docker.NameSuggestion;
+import dev.mure.docker.text.NameSuggestion;
 import dev.mure.features.MureVersion;
 import java.util.ArrayList;
 import java.util.Collections;

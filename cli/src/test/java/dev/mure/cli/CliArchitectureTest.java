@@ -24,7 +24,7 @@ class CliArchitectureTest {
     void usesOnlyFewLibraries() {
         classes().should().onlyDependOnClassesThat()
                 .resideInAnyPackage("dev.mure.cli..", "dev.mure.backup", "dev.mure.docker..", "dev.mure.features",
-                        "dev.mure.compose", "dev.mure.node", "dev.mure.spec",
+                        "dev.mure.compose..", "dev.mure.node", "dev.mure.spec..",
                         "dev.mure.node.registry", "dev.mure.node.template", "dev.mure.v1",
                         "dev.mure.lab..", "dev.mure.client.transport",
                         "com.google.protobuf",
@@ -37,7 +37,7 @@ class CliArchitectureTest {
     @Test
     void loadsYamlOnlyForStacks() {
         noClasses().that().resideOutsideOfPackage("dev.mure.cli.command.stack").should().dependOnClassesThat()
-                .resideInAPackage("dev.mure.compose").check(CLASSES);
+                .resideInAPackage("dev.mure.compose..").check(CLASSES);
     }
 
     @Test

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * Creates services with zero replicas in a loop while a test injects faults, and records which writes were
  * acknowledged.
  */
-final class AcknowledgedWrites implements AutoCloseable {
+public final class AcknowledgedWrites implements AutoCloseable {
 
     private static final long WRITE_INTERVAL_NANOS = 20_000_000;
 
@@ -30,7 +30,7 @@ final class AcknowledgedWrites implements AutoCloseable {
         this.writer = Thread.ofVirtual().name("writes-" + prefix).start(this::writeLoop);
     }
 
-    static AcknowledgedWrites start(LocalCluster cluster, String prefix) {
+    public static AcknowledgedWrites start(LocalCluster cluster, String prefix) {
         return new AcknowledgedWrites(cluster.control(), prefix);
     }
 
@@ -48,7 +48,7 @@ final class AcknowledgedWrites implements AutoCloseable {
     }
 
     /** Stops writing, asserts that each acknowledged service exists exactly once, and removes the services. */
-    void assertNoneLost() {
+    public void assertNoneLost() {
         close();
         assertThat(failure).as("failure of the writer").isNull();
         assertThat(acknowledged).isNotEmpty();

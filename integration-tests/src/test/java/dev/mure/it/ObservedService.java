@@ -34,7 +34,7 @@ public record ObservedService(LocalCluster cluster, String name) {
                 .toList();
     }
 
-    List<Task> runningTasks(long revision) {
+    public List<Task> runningTasks(long revision) {
         return tasks().stream().filter(task -> task.getRevision() == revision && isRunning(task)).toList();
     }
 
@@ -50,7 +50,7 @@ public record ObservedService(LocalCluster cluster, String name) {
     }
 
     /** Waits until {@code count} tasks of a job have completed. */
-    void awaitCompleted(int count) {
+    public void awaitCompleted(int count) {
         await(name + " has done its work " + count + " times").atMost(LocalCluster.SETTLE_LIMIT)
                 .pollDelay(Duration.ZERO).pollInterval(POLL_INTERVAL)
                 .untilAsserted(() -> assertThat(tasks())
@@ -80,7 +80,7 @@ public record ObservedService(LocalCluster cluster, String name) {
                 .untilAsserted(() -> assertThat(rolloutState()).isEqualTo(state));
     }
 
-    RolloutState rolloutState() {
+    public RolloutState rolloutState() {
         return cluster.control().service(name).getRollout().getState();
     }
 

@@ -10,13 +10,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Starts a container engine for a test class if one is available; otherwise tasks run as plain processes. */
-final class OptionalEngine implements BeforeAllCallback, AfterAllCallback {
+public final class OptionalEngine implements BeforeAllCallback, AfterAllCallback {
 
     private static final Logger log = LoggerFactory.getLogger(OptionalEngine.class);
 
     private Optional<DockerEngine> engine = Optional.empty();
 
-    AgentRuntime runtime() {
+    public AgentRuntime runtime() {
         return engine.<AgentRuntime>map(docker -> new AgentRuntime.Docker(docker.socket()))
                 .orElseGet(AgentRuntime.Processes::new);
     }

@@ -64,11 +64,11 @@ public final class SharedCluster
         return dedicated(shape, AgentRuntime.Processes::new, network);
     }
 
-    static SharedCluster ofDocker(ClusterShape shape, Supplier<Path> socket) {
+    public static SharedCluster ofDocker(ClusterShape shape, Supplier<Path> socket) {
         return of(shape, () -> new AgentRuntime.Docker(socket.get()));
     }
 
-    static SharedCluster of(ClusterShape shape, Supplier<AgentRuntime> runtime) {
+    public static SharedCluster of(ClusterShape shape, Supplier<AgentRuntime> runtime) {
         return dedicated(shape, runtime, Network.Loopback::new);
     }
 

@@ -16,18 +16,18 @@ import org.slf4j.LoggerFactory;
  * JUnit extension that provides one container engine for all tests of a class. Skips the class if no engine is
  * available, unless one is required.
  */
-final class SharedEngine implements ExecutionCondition, BeforeAllCallback, AfterAllCallback {
+public final class SharedEngine implements ExecutionCondition, BeforeAllCallback, AfterAllCallback {
 
     private static final Logger log = LoggerFactory.getLogger(SharedEngine.class);
 
     private final DockerEngine.Trait[] traits;
     private @Nullable DockerEngine engine;
 
-    SharedEngine(DockerEngine.Trait... traits) {
+    public SharedEngine(DockerEngine.Trait... traits) {
         this.traits = traits.clone();
     }
 
-    DockerEngine get() {
+    public DockerEngine get() {
         return Objects.requireNonNull(engine);
     }
 

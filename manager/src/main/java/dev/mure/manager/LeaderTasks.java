@@ -1,10 +1,10 @@
 package dev.mure.manager;
 
 import com.google.protobuf.Timestamp;
-import dev.mure.manager.api.control.stack.StackController;
 import dev.mure.manager.api.forwarding.LeaderChangeSignal;
 import dev.mure.manager.lifecycle.join.NewCluster;
 import dev.mure.manager.lifecycle.recovery.PostRecovery;
+import dev.mure.manager.operations.stack.StackController;
 import dev.mure.manager.planning.IdSource;
 import dev.mure.manager.planning.PlanningRound;
 import dev.mure.manager.planning.orchestrator.Planners;

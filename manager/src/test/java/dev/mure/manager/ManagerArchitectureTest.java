@@ -23,7 +23,7 @@ class ManagerArchitectureTest {
 
     private static final String ROOT = "dev.mure.manager";
     /** Each layer may depend only on the layers before it. */
-    private static final List<String> LAYERS = List.of("state", "planning", "replication", "api", "lifecycle");
+    private static final List<String> LAYERS = List.of("state", "planning", "replication", "operations", "api", "lifecycle");
     private static final int MAX_CLASSES_PER_PACKAGE = 30;
 
     private static final JavaClasses MANAGER =
@@ -67,7 +67,7 @@ class ManagerArchitectureTest {
         classes().that().resideInAnyPackage(packagePattern("state.spec"), packagePattern("planning")).should()
                 .onlyDependOnClassesThat(resideInAnyPackage(packagePattern("state"), packagePattern("planning"), "dev.mure.v1..",
                         "dev.mure.features", "dev.mure.node", "dev.mure.node.registry", "dev.mure.node.template",
-                        "dev.mure.spec",
+                        "dev.mure.spec..",
                         "com.google.protobuf..", "java.lang..", "java.math..", "java.util..", "java.time..",
                         "org.jspecify.annotations..").or(equivalentTo(StackLabel.class)))
                 .check(MANAGER);

@@ -1,6 +1,8 @@
 package dev.mure.compose;
 
 import com.google.protobuf.Descriptors.FieldDescriptor;
+import dev.mure.compose.yaml.Scalars;
+import dev.mure.compose.yaml.YamlValue;
 import dev.mure.docker.SpecDocument;
 import java.util.Collections;
 import java.util.LinkedHashMap;

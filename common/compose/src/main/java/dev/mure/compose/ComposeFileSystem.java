@@ -1,6 +1,9 @@
 package dev.mure.compose;
 
 import com.google.protobuf.ByteString;
+import dev.mure.compose.yaml.ComposeException;
+import dev.mure.compose.yaml.ExpansionBudget;
+import dev.mure.compose.yaml.SourceLocation;
 import dev.mure.node.TextFile;
 import java.io.IOException;
 import java.io.InputStream;

@@ -1,5 +1,11 @@
 package dev.mure.compose;
 
+import dev.mure.compose.yaml.ErrorCollector;
+import dev.mure.compose.yaml.ExpansionBudget;
+import dev.mure.compose.yaml.InputQuoting;
+import dev.mure.compose.yaml.YamlReader;
+import dev.mure.compose.yaml.YamlValue;
+import dev.mure.compose.yaml.YamlWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;

@@ -1,6 +1,15 @@
 package dev.mure.compose;
 
 import com.google.protobuf.ByteString;
+import dev.mure.compose.yaml.ComposeException;
+import dev.mure.compose.yaml.ErrorCollector;
+import dev.mure.compose.yaml.ExpansionBudget;
+import dev.mure.compose.yaml.InputQuoting;
+import dev.mure.compose.yaml.SourceLocation;
+import dev.mure.compose.yaml.WarningCollector;
+import dev.mure.compose.yaml.YamlReader;
+import dev.mure.compose.yaml.YamlValue;
+import dev.mure.compose.yaml.YamlWriter;
 import dev.mure.spec.SpecProblem;
 import dev.mure.spec.StackValidation;
 import dev.mure.v1.StackSpec;

@@ -1,5 +1,7 @@
 package dev.mure.compose;
 
+import dev.mure.compose.yaml.YamlValue;
+import dev.mure.compose.yaml.YamlWriter;
 import dev.mure.v1.StackFile;
 import dev.mure.v1.StackNetwork;
 import dev.mure.v1.StackService;

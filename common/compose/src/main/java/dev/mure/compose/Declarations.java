@@ -1,5 +1,7 @@
 package dev.mure.compose;
 
+import dev.mure.compose.yaml.WarningCollector;
+import dev.mure.compose.yaml.YamlValue;
 import dev.mure.docker.StackLabel;
 import java.util.HashMap;
 import java.util.LinkedHashMap;

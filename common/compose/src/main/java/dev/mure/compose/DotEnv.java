@@ -1,5 +1,6 @@
 package dev.mure.compose;
 
+import dev.mure.compose.yaml.SourceLocation;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;

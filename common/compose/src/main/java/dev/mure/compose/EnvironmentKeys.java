@@ -1,6 +1,8 @@
 package dev.mure.compose;
 
-import dev.mure.docker.EnvFile;
+import dev.mure.compose.yaml.SourceLocation;
+import dev.mure.compose.yaml.YamlValue;
+import dev.mure.docker.text.EnvFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;

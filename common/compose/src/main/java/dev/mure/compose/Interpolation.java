@@ -1,5 +1,8 @@
 package dev.mure.compose;
 
+import dev.mure.compose.yaml.ExpansionBudget;
+import dev.mure.compose.yaml.SourceLocation;
+import dev.mure.compose.yaml.YamlValue;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;

@@ -1,5 +1,7 @@
 package dev.mure.compose;
 
+import dev.mure.compose.yaml.InputQuoting;
+import dev.mure.compose.yaml.YamlValue;
 import java.util.List;
 import java.util.stream.Collectors;
 

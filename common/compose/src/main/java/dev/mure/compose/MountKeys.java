@@ -1,5 +1,9 @@
 package dev.mure.compose;
 
+import dev.mure.compose.yaml.ErrorCollector;
+import dev.mure.compose.yaml.Scalars;
+import dev.mure.compose.yaml.WarningCollector;
+import dev.mure.compose.yaml.YamlValue;
 import dev.mure.v1.BindOptions;
 import dev.mure.v1.Mount;
 import dev.mure.v1.TmpfsOptions;

@@ -3,6 +3,8 @@ package dev.mure.compose;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
+import dev.mure.compose.yaml.InputQuoting;
+import dev.mure.compose.yaml.YamlValue;
 import dev.mure.docker.SpecDocument;
 import java.util.LinkedHashMap;
 import java.util.List;

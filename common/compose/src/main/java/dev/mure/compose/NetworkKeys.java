@@ -1,5 +1,8 @@
 package dev.mure.compose;
 
+import dev.mure.compose.yaml.ErrorCollector;
+import dev.mure.compose.yaml.WarningCollector;
+import dev.mure.compose.yaml.YamlValue;
 import dev.mure.spec.BuiltInNetworks;
 import dev.mure.v1.Network;
 import dev.mure.v1.NetworkAttachment;

@@ -1,5 +1,8 @@
 package dev.mure.compose;
 
+import dev.mure.compose.yaml.Scalars;
+import dev.mure.compose.yaml.WarningCollector;
+import dev.mure.compose.yaml.YamlValue;
 import dev.mure.docker.DockerText;
 import dev.mure.docker.PortEntry;
 import dev.mure.docker.PortText;

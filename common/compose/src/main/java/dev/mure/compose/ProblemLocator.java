@@ -1,5 +1,7 @@
 package dev.mure.compose;
 
+import dev.mure.compose.yaml.SourceLocation;
+import dev.mure.compose.yaml.YamlValue;
 import dev.mure.spec.SpecProblem;
 import dev.mure.spec.SpecProblem.Kind;
 import dev.mure.spec.SpecProblem.Location;

@@ -1,5 +1,8 @@
 package dev.mure.compose;
 
+import dev.mure.compose.yaml.ExpansionBudget;
+import dev.mure.compose.yaml.WarningCollector;
+import dev.mure.compose.yaml.YamlValue;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.Map;

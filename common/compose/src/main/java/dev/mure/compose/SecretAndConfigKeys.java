@@ -1,6 +1,9 @@
 package dev.mure.compose;
 
 import com.google.protobuf.ByteString;
+import dev.mure.compose.yaml.ErrorCollector;
+import dev.mure.compose.yaml.InputQuoting;
+import dev.mure.compose.yaml.YamlValue;
 import dev.mure.v1.ConfigReference;
 import dev.mure.v1.FileTarget;
 import dev.mure.v1.SecretReference;

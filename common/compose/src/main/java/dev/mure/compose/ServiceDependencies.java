@@ -1,5 +1,9 @@
 package dev.mure.compose;
 
+import dev.mure.compose.yaml.ComposeException;
+import dev.mure.compose.yaml.ErrorCollector;
+import dev.mure.compose.yaml.InputQuoting;
+import dev.mure.compose.yaml.YamlValue;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;

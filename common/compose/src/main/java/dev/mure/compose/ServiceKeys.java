@@ -1,7 +1,8 @@
 package dev.mure.compose;
 
-import dev.mure.docker.InvalidTextException;
-import dev.mure.docker.ShellWords;
+import dev.mure.compose.yaml.YamlValue;
+import dev.mure.docker.text.InvalidTextException;
+import dev.mure.docker.text.ShellWords;
 import dev.mure.v1.HealthConfig;
 import dev.mure.v1.LogDriver;
 import dev.mure.v1.Placement;

@@ -1,8 +1,13 @@
 package dev.mure.compose;
 
-import dev.mure.docker.Capabilities;
-import dev.mure.docker.HostText;
+import dev.mure.compose.yaml.ComposeException;
+import dev.mure.compose.yaml.ErrorCollector;
+import dev.mure.compose.yaml.Scalars;
+import dev.mure.compose.yaml.WarningCollector;
+import dev.mure.compose.yaml.YamlValue;
 import dev.mure.docker.PortEntry;
+import dev.mure.docker.text.Capabilities;
+import dev.mure.docker.text.HostText;
 import dev.mure.spec.BuiltInNetworks;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.GlobalJobMode;

@@ -1,9 +1,11 @@
 package dev.mure.compose;
 
 import com.google.protobuf.Message;
-import dev.mure.docker.HostText;
+import dev.mure.compose.yaml.ErrorCollector;
+import dev.mure.compose.yaml.YamlValue;
 import dev.mure.docker.PortEntry;
 import dev.mure.docker.StackLabel;
+import dev.mure.docker.text.HostText;
 import dev.mure.spec.BuiltInNetworks;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.FileTarget;

@@ -1,6 +1,11 @@
 package dev.mure.compose;
 
 import com.google.protobuf.Descriptors.Descriptor;
+import dev.mure.compose.yaml.ExpansionBudget;
+import dev.mure.compose.yaml.InputQuoting;
+import dev.mure.compose.yaml.Scalars;
+import dev.mure.compose.yaml.WarningCollector;
+import dev.mure.compose.yaml.YamlValue;
 import dev.mure.docker.StackLabel;
 
 /**

@@ -1,6 +1,9 @@
 package dev.mure.compose;
 
 import com.google.protobuf.ByteString;
+import dev.mure.compose.yaml.ErrorCollector;
+import dev.mure.compose.yaml.SourceLocation;
+import dev.mure.compose.yaml.YamlValue;
 import dev.mure.spec.SpecProblem;
 import dev.mure.spec.StackValidation;
 import dev.mure.v1.StackService;

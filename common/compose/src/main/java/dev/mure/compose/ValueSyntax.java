@@ -1,5 +1,6 @@
 package dev.mure.compose;
 
+import dev.mure.compose.yaml.YamlValue;
 import java.util.function.BinaryOperator;
 
 /** Defines the accepted forms of a value, and how its values from two files are merged. */

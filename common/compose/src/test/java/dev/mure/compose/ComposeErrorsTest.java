@@ -3,6 +3,8 @@ package dev.mure.compose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
+import dev.mure.compose.yaml.ComposeException;
+import dev.mure.compose.yaml.ExpansionBudget;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

@@ -3,6 +3,11 @@ package dev.mure.compose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
+import dev.mure.compose.yaml.ComposeException;
+import dev.mure.compose.yaml.ExpansionBudget;
+import dev.mure.compose.yaml.YamlReader;
+import dev.mure.compose.yaml.YamlValue;
+import dev.mure.compose.yaml.YamlWriter;
 import dev.mure.fuzz.Fuzz;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -3,6 +3,7 @@ package dev.mure.compose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
+import dev.mure.compose.yaml.ComposeException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -3,6 +3,9 @@ package dev.mure.compose;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.mure.compose.yaml.ExpansionBudget;
+import dev.mure.compose.yaml.YamlReader;
+import dev.mure.compose.yaml.YamlWriter;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.StackService;

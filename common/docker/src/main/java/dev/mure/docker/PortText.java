@@ -1,5 +1,6 @@
 package dev.mure.docker;
 
+import dev.mure.docker.text.InvalidTextException;
 import dev.mure.v1.PortConfig;
 import java.util.ArrayList;
 import java.util.List;

@@ -5,6 +5,7 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Descriptors.OneofDescriptor;
 import com.google.protobuf.Duration;
 import com.google.protobuf.Message;
+import dev.mure.docker.text.ShareText;
 import dev.mure.node.template.TemplateObject;
 import dev.mure.v1.DockerOptions;
 import dev.mure.v1.Label;

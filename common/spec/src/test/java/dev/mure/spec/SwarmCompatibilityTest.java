@@ -3,6 +3,7 @@ package dev.mure.spec;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.TextFormat;
+import dev.mure.spec.placement.Constraints;
 import dev.mure.v1.Node;
 import dev.mure.v1.Placement;
 import dev.mure.v1.ServiceSpec;

@@ -49,7 +49,7 @@ public final class CertificateAuthority {
     static final String SIGNATURE_ALGORITHM = "SHA256withECDSA";
 
     /** Certificates are backdated by this much, so that a node's clock may lag behind the CA's. */
-    static final Duration CLOCK_SKEW_ALLOWANCE = Duration.ofHours(1);
+    public static final Duration CLOCK_SKEW_ALLOWANCE = Duration.ofHours(1);
     private static final Duration ROOT_LIFETIME = Duration.ofDays(20 * 365);
     private static final String ROOT_NAME = "mure-ca";
     /**

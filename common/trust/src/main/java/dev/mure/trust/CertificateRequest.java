@@ -36,7 +36,7 @@ public final class CertificateRequest {
     }
 
     /** Builds the DER-encoded request for a key pair. Managers of older versions ignore the names. */
-    static byte[] encode(KeyPair keys, ServerNames names) {
+    public static byte[] encode(KeyPair keys, ServerNames names) {
         try {
             PKCS10CertificationRequestBuilder request =
                     new JcaPKCS10CertificationRequestBuilder(new X500Principal("CN=node"), keys.getPublic());

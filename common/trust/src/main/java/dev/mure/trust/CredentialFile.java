@@ -124,7 +124,7 @@ public final class CredentialFile {
     }
 
     /** Returns the keys of the pending request; empty if there is none. */
-    Optional<KeyPair> pendingKeys() throws IOException {
+    public Optional<KeyPair> pendingKeys() throws IOException {
         if (!Files.exists(requestFile())) {
             return Optional.empty();
         }
@@ -142,7 +142,7 @@ public final class CredentialFile {
     /**
      * Returns the keys for a certificate request: the pending request's, otherwise a newly generated and stored pair.
      */
-    KeyPair getOrCreateRequestKeys() throws IOException {
+    public KeyPair getOrCreateRequestKeys() throws IOException {
         Path _ = dataDirectory.privateDirectory(DIRECTORY);
         Optional<KeyPair> pending = pendingKeys();
         if (pending.isPresent()) {

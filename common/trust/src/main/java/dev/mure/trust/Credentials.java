@@ -70,12 +70,12 @@ public record Credentials(PrivateKey key, X509Certificate certificate, RootCerti
     /**
      * True if the certificate covers all of the host names. Always true for workers, which clients never connect to.
      */
-    boolean coversHosts(ServerNames hosts) {
+    public boolean coversHosts(ServerNames hosts) {
         return identity.role() != NodeRole.MANAGER || ServerNames.fromCertificate(certificate).containsAll(hosts);
     }
 
     /** Returns the SHA-256 of the root in hexadecimal. */
-    String rootDigest() {
+    public String rootDigest() {
         return HexFormat.of().formatHex(root.digest());
     }
 
@@ -97,12 +97,12 @@ public record Credentials(PrivateKey key, X509Certificate certificate, RootCerti
     }
 
     /** Returns the roots that may have issued a peer's certificate. */
-    List<RootCertificate> trustedRoots() {
+    public List<RootCertificate> trustedRoots() {
         return Stream.concat(Stream.of(root), outgoing.map(OutgoingRoot::root).stream()).toList();
     }
 
     /** Returns a copy that no longer trusts the previous root. */
-    Credentials withoutOutgoingRoot() {
+    public Credentials withoutOutgoingRoot() {
         return new Credentials(key, certificate, root, Optional.empty(), identity);
     }
 

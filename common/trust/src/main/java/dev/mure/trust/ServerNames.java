@@ -70,7 +70,7 @@ public record ServerNames(Set<String> all) {
      * Returns a certificate's subject alternative names, including the role and node id that every node certificate
      * has.
      */
-    static ServerNames fromCertificate(X509Certificate certificate) {
+    public static ServerNames fromCertificate(X509Certificate certificate) {
         try {
             Collection<List<?>> names = certificate.getSubjectAlternativeNames();
             return of(names == null ? List.of() : names.stream().map(name -> Objects.toString(name.get(1))).toList());
@@ -107,7 +107,7 @@ public record ServerNames(Set<String> all) {
         }
     }
 
-    boolean containsAll(ServerNames others) {
+    public boolean containsAll(ServerNames others) {
         return all.containsAll(others.all);
     }
 

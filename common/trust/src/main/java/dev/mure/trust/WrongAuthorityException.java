@@ -7,7 +7,7 @@ public final class WrongAuthorityException extends CertificateException {
 
     private static final long serialVersionUID = 1L;
 
-    WrongAuthorityException() {
+    public WrongAuthorityException() {
         super("remote CA does not match fingerprint: the join token is for another cluster");
     }
 }

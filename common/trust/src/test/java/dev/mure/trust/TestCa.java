@@ -1,5 +1,6 @@
 package dev.mure.trust;
 
+import dev.mure.trust.enrolment.CertificateEnroller;
 import java.security.KeyPair;
 import java.security.SecureRandom;
 import java.security.cert.CertificateException;
@@ -7,18 +8,18 @@ import java.time.Instant;
 import java.util.Optional;
 
 /** A CA for tests that issues node credentials. */
-final class TestCa {
+public final class TestCa {
 
-    static final String CLUSTER = "0cluster00000000000000000";
+    public static final String CLUSTER = "0cluster00000000000000000";
 
-    final SecureRandom random = new SecureRandom();
-    final CertificateAuthority authority = CertificateAuthority.create(CLUSTER, random, Instant.now());
+    public final SecureRandom random = new SecureRandom();
+    public final CertificateAuthority authority = CertificateAuthority.create(CLUSTER, random, Instant.now());
 
     Credentials credentials(String nodeId, NodeRole role) {
         return credentials(new NodeIdentity(nodeId, role, CLUSTER), Instant.now());
     }
 
-    Credentials credentials(NodeIdentity node, Instant issued) {
+    public Credentials credentials(NodeIdentity node, Instant issued) {
         KeyPair keys = NodeKey.generate();
         try {
             return Credentials.of(keys.getPrivate(), authority.issue(keys.getPublic(), node, random, issued),
@@ -29,7 +30,7 @@ final class TestCa {
     }
 
     /** Returns credentials issued by a successor root during a rotation away from this one. */
-    Credentials credentials(String nodeId, NodeRole role, CertificateAuthority successor) {
+    public Credentials credentials(String nodeId, NodeRole role, CertificateAuthority successor) {
         NodeIdentity node = new NodeIdentity(nodeId, role, CLUSTER);
         KeyPair keys = NodeKey.generate();
         Instant now = Instant.now();
@@ -42,12 +43,12 @@ final class TestCa {
     }
 
     /** Creates another CA for the same cluster. */
-    CertificateAuthority successor() {
+    public CertificateAuthority successor() {
         return CertificateAuthority.create(CLUSTER, random, Instant.now());
     }
 
     /** Returns a signer that signs every request, with the given node's identity. */
-    CertificateEnroller.Signer signer(NodeIdentity node, Instant now) {
+    public CertificateEnroller.Signer signer(NodeIdentity node, Instant now) {
         return request -> {
             CertificateRequest parsed = CertificateRequest.parse(request);
             return new CertificateEnroller.IssuedCertificate(authority.issue(parsed.publicKey(), node, parsed.names(),

@@ -2,6 +2,10 @@ package dev.mure.it.bench;
 
 import com.google.gson.JsonObject;
 import dev.mure.it.CommandLineOptions;
+import dev.mure.it.bench.store.EtcdStore;
+import dev.mure.it.bench.store.MureStore;
+import dev.mure.it.bench.store.ReplicatedStore;
+import dev.mure.it.bench.store.WriteLoad;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -88,7 +88,7 @@ final class LogFollowersBenchmark implements Benchmark {
 
     private static void readAll(ConnectCall follower, AtomicLong read) {
         try {
-            for (ByteString message = follower.next(LIMIT); message != null; message = follower.next(LIMIT)) {
+            for (ByteString message = follower.next(TIMEOUT); message != null; message = follower.next(TIMEOUT)) {
                 read.addAndGet(message.size());
             }
         } catch (IOException e) {

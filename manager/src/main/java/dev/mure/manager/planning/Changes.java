@@ -3,7 +3,7 @@ package dev.mure.manager.planning;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.StateDelta;
 import dev.mure.manager.state.store.TaskStates;
-import dev.mure.spec.Platforms;
+import dev.mure.spec.placement.Platforms;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.Node;
 import dev.mure.v1.Service;

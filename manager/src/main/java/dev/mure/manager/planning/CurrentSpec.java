@@ -2,8 +2,8 @@ package dev.mure.manager.planning;
 
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.registry.ImageName;
-import dev.mure.spec.Constraints;
-import dev.mure.spec.Platforms;
+import dev.mure.spec.placement.Constraints;
+import dev.mure.spec.placement.Platforms;
 import dev.mure.v1.Node;
 import dev.mure.v1.Placement;
 import dev.mure.v1.Revision;

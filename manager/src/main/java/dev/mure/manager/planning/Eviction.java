@@ -2,7 +2,7 @@ package dev.mure.manager.planning;
 
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
-import dev.mure.spec.Constraints;
+import dev.mure.spec.placement.Constraints;
 import dev.mure.v1.Node;
 import dev.mure.v1.RestartPolicy;
 import dev.mure.v1.Revision;

@@ -1,6 +1,6 @@
 package dev.mure.manager.simulator;
 
-import dev.mure.manager.api.control.stack.StackDecisions;
+import dev.mure.manager.operations.stack.StackDecisions;
 import dev.mure.manager.planning.IdSource;
 import dev.mure.manager.planning.RolloutStates;
 import dev.mure.manager.replication.leader.Decision;

@@ -1,6 +1,6 @@
 package dev.mure.cli.command.doctor;
 
-import dev.mure.docker.ByteSize;
+import dev.mure.docker.text.ByteSize;
 import dev.mure.node.NodeAddress;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

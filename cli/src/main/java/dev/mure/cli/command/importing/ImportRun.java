@@ -8,7 +8,7 @@ import dev.mure.cli.command.importing.plan.PlanFindings;
 import dev.mure.cli.command.importing.plan.ReverseImportPlan;
 import dev.mure.cli.command.importing.plan.ServiceMove;
 import dev.mure.cli.command.importing.plan.SwarmInventory;
-import dev.mure.cli.command.service.ImageFlags;
+import dev.mure.cli.command.service.flags.ImageFlags;
 import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.process.InterruptHooks;

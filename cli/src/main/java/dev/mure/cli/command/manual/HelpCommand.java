@@ -8,7 +8,7 @@ import dev.mure.cli.process.CliUsageException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.process.Installation;
 import dev.mure.cli.process.Screen;
-import dev.mure.docker.NameSuggestion;
+import dev.mure.docker.text.NameSuggestion;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;

@@ -1,9 +1,9 @@
 package dev.mure.cli.command.node;
 
-import dev.mure.docker.ByteSize;
-import dev.mure.docker.CpuAmount;
 import dev.mure.docker.DockerText;
 import dev.mure.docker.NodeDocument;
+import dev.mure.docker.text.ByteSize;
+import dev.mure.docker.text.CpuAmount;
 import dev.mure.v1.ClosedPort;
 import dev.mure.v1.Label;
 import dev.mure.v1.Node;

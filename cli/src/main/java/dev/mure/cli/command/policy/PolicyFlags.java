@@ -5,7 +5,7 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import dev.mure.cli.command.FieldFlag;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
-import dev.mure.docker.ShareText;
+import dev.mure.docker.text.ShareText;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.SetRollout;
 import dev.mure.v1.Share;

@@ -1,7 +1,7 @@
 package dev.mure.cli.command.policy;
 
 import dev.mure.docker.DockerText;
-import dev.mure.docker.ShareText;
+import dev.mure.docker.text.ShareText;
 import dev.mure.node.template.GoDuration;
 import dev.mure.v1.UpdateConfig;
 import java.time.Duration;

@@ -5,7 +5,7 @@ import dev.mure.cli.format.FailureReport;
 import dev.mure.cli.format.HumanDuration;
 import dev.mure.cli.format.Table;
 import dev.mure.docker.DockerText;
-import dev.mure.docker.ShareText;
+import dev.mure.docker.text.ShareText;
 import dev.mure.node.template.GoDuration;
 import dev.mure.v1.FailureKind;
 import dev.mure.v1.RevisionView;

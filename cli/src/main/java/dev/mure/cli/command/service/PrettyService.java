@@ -1,16 +1,18 @@
 package dev.mure.cli.command.service;
 
 import dev.mure.cli.command.policy.PolicyText;
+import dev.mure.cli.command.service.flags.KnownNetworks;
+import dev.mure.cli.command.service.flags.PreferenceEdits;
 import dev.mure.cli.format.HumanDuration;
-import dev.mure.docker.ByteSize;
-import dev.mure.docker.CpuAmount;
 import dev.mure.docker.DockerText;
 import dev.mure.docker.EndpointDocument;
 import dev.mure.docker.PortEntry;
-import dev.mure.docker.ShareText;
+import dev.mure.docker.text.ByteSize;
+import dev.mure.docker.text.CpuAmount;
+import dev.mure.docker.text.ShareText;
 import dev.mure.node.template.GoDuration;
-import dev.mure.spec.GenericResourceKind;
 import dev.mure.spec.ShutdownDelay;
+import dev.mure.spec.placement.GenericResourceKind;
 import dev.mure.v1.ConfigReference;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.GenericResource;

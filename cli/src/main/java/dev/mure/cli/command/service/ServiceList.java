@@ -7,6 +7,7 @@ import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.FormatFlags;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.StaleReads;
+import dev.mure.cli.command.service.flags.SpecFlags;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.v1.ListServicesRequest;
 import dev.mure.v1.ListServicesResponse;

@@ -1,9 +1,9 @@
 package dev.mure.trust.grpc;
 
 import com.google.protobuf.ByteString;
-import dev.mure.trust.DesiredCredentials;
 import dev.mure.trust.NodeRole;
-import dev.mure.trust.RootStatus;
+import dev.mure.trust.enrolment.DesiredCredentials;
+import dev.mure.trust.enrolment.RootStatus;
 import dev.mure.v1.EnrolmentGrpc;
 import dev.mure.v1.GetStandingRequest;
 import dev.mure.v1.GetStandingResponse;

@@ -1,9 +1,9 @@
 package dev.mure.trust.grpc;
 
 import com.google.protobuf.ByteString;
-import dev.mure.trust.CertificateEnroller;
 import dev.mure.trust.TrustFailureReason;
-import dev.mure.trust.UnknownKeyException;
+import dev.mure.trust.enrolment.CertificateEnroller;
+import dev.mure.trust.enrolment.UnknownKeyException;
 import dev.mure.v1.EnrolmentGrpc;
 import dev.mure.v1.IssueCertificateRequest;
 import dev.mure.v1.IssueCertificateResponse;

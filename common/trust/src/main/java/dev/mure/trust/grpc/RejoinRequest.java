@@ -2,11 +2,11 @@ package dev.mure.trust.grpc;
 
 import dev.mure.node.DataDirectory;
 import dev.mure.node.Deadline;
-import dev.mure.trust.CertificateEnroller;
 import dev.mure.trust.CredentialFile;
 import dev.mure.trust.Credentials;
 import dev.mure.trust.NodeTls;
-import dev.mure.trust.UnknownKeyException;
+import dev.mure.trust.enrolment.CertificateEnroller;
+import dev.mure.trust.enrolment.UnknownKeyException;
 import io.grpc.ManagedChannel;
 import io.netty.handler.ssl.SslContext;
 import java.io.IOException;

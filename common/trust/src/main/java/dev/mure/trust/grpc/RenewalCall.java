@@ -1,8 +1,8 @@
 package dev.mure.trust.grpc;
 
 import com.google.protobuf.ByteString;
-import dev.mure.trust.CertificateEnroller;
 import dev.mure.trust.TrustFailureReason;
+import dev.mure.trust.enrolment.CertificateEnroller;
 import dev.mure.v1.EnrolmentGrpc;
 import dev.mure.v1.RenewCertificateRequest;
 import dev.mure.v1.RenewCertificateResponse;

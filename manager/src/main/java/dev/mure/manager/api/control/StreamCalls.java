@@ -2,11 +2,12 @@ package dev.mure.manager.api.control;
 
 import dev.mure.docker.StackLabel;
 import dev.mure.manager.api.common.AppliedState;
-import dev.mure.manager.api.common.RequestChecks;
 import dev.mure.manager.api.common.Statuses;
 import dev.mure.manager.api.streams.AgentStreams;
 import dev.mure.manager.api.streams.TaskCommands;
 import dev.mure.manager.api.streams.TaskLogs;
+import dev.mure.manager.operations.ObjectLookup;
+import dev.mure.manager.operations.RequestChecks;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.ControlGrpc;

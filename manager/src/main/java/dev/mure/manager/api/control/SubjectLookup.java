@@ -1,7 +1,8 @@
 package dev.mure.manager.api.control;
 
 import dev.mure.docker.StackLabel;
-import dev.mure.manager.api.common.RequestChecks;
+import dev.mure.manager.operations.ObjectLookup;
+import dev.mure.manager.operations.RequestChecks;
 import dev.mure.manager.planning.explain.Explanations;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;

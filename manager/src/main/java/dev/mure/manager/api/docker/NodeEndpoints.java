@@ -5,7 +5,7 @@ import dev.mure.docker.InvalidFieldException;
 import dev.mure.docker.JsonObjectReader;
 import dev.mure.docker.NodeDocument;
 import dev.mure.node.template.TemplateObject;
-import dev.mure.spec.NodeIp;
+import dev.mure.spec.placement.NodeIp;
 import dev.mure.v1.CertificateRole;
 import dev.mure.v1.ControlGrpc;
 import dev.mure.v1.ListNodesRequest;

@@ -2,12 +2,12 @@ package dev.mure.manager.api.docker;
 
 import dev.mure.docker.EndpointDocument;
 import dev.mure.docker.InvalidFieldException;
-import dev.mure.docker.RandomName;
 import dev.mure.docker.RoundTrip;
 import dev.mure.docker.SpecJson;
 import dev.mure.docker.SpecReader;
 import dev.mure.docker.TaggedImage;
-import dev.mure.manager.api.common.DefaultNetwork;
+import dev.mure.docker.text.RandomName;
+import dev.mure.manager.operations.stack.DefaultNetwork;
 import dev.mure.node.template.TemplateObject;
 import dev.mure.spec.PortScopeLabels;
 import dev.mure.v1.ControlGrpc;

@@ -1,8 +1,8 @@
 package dev.mure.manager.api.enrolment;
 
 import com.google.protobuf.util.Durations;
-import dev.mure.manager.api.common.RequestChecks;
 import dev.mure.manager.api.common.Statuses;
+import dev.mure.manager.operations.RequestChecks;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.trust.CertificateAuthority;
 import dev.mure.v1.RotateRootRequest;

@@ -1,6 +1,6 @@
 package dev.mure.manager.api.metrics;
 
-import dev.mure.manager.api.control.service.ServiceViews;
+import dev.mure.manager.operations.service.ServiceViews;
 import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.Slot;
 import dev.mure.manager.replication.raft.RaftMember;

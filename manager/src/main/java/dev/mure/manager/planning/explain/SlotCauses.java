@@ -12,7 +12,7 @@ import dev.mure.manager.planning.storage.DataLocator;
 import dev.mure.manager.planning.storage.RemovalFence;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
-import dev.mure.spec.Constraints;
+import dev.mure.spec.placement.Constraints;
 import dev.mure.v1.Node;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;

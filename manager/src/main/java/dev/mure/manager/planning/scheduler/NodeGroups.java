@@ -1,6 +1,6 @@
 package dev.mure.manager.planning.scheduler;
 
-import dev.mure.spec.LabelKey;
+import dev.mure.spec.placement.LabelKey;
 import dev.mure.v1.Node;
 import dev.mure.v1.PlacementPreference;
 import java.util.ArrayList;

@@ -6,7 +6,7 @@ import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.HostPort;
 import dev.mure.manager.state.store.ResourceDemand;
 import dev.mure.manager.state.store.TaskStates;
-import dev.mure.spec.Platforms;
+import dev.mure.spec.placement.Platforms;
 import dev.mure.v1.Node;
 import dev.mure.v1.Service;
 import dev.mure.v1.Task;

@@ -3,7 +3,7 @@ package dev.mure.manager.planning.storage;
 import dev.mure.manager.planning.NodeUnavailability;
 import dev.mure.manager.state.spec.NodeReference;
 import dev.mure.manager.state.store.ClusterState;
-import dev.mure.spec.Constraints;
+import dev.mure.spec.placement.Constraints;
 import dev.mure.v1.Node;
 import dev.mure.v1.Task;
 import dev.mure.v1.VolumeHolder;

@@ -1,10 +1,10 @@
 package dev.mure.manager.api.control;
 
 import com.google.protobuf.ByteString;
-import dev.mure.manager.api.control.object.CreateFile;
-import dev.mure.manager.api.control.object.RemoveFile;
-import dev.mure.manager.api.control.object.UpdateFile;
-import dev.mure.manager.api.control.service.PinnedFiles;
+import dev.mure.manager.operations.object.CreateFile;
+import dev.mure.manager.operations.object.RemoveFile;
+import dev.mure.manager.operations.object.UpdateFile;
+import dev.mure.manager.operations.service.PinnedFiles;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;

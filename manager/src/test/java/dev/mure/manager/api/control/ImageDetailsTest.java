@@ -8,7 +8,7 @@ import dev.mure.manager.api.common.FakeState;
 import dev.mure.manager.api.common.InMemoryManager;
 import dev.mure.manager.api.common.SpecSamples;
 import dev.mure.node.registry.ImageName;
-import dev.mure.spec.Platforms;
+import dev.mure.spec.placement.Platforms;
 import dev.mure.v1.AgentAnswer;
 import dev.mure.v1.AgentQuestion;
 import dev.mure.v1.ControlGrpc;

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import dev.mure.manager.api.common.FakeState;
 import dev.mure.manager.api.common.SpecSamples;
-import dev.mure.manager.api.control.service.CreateService;
-import dev.mure.manager.api.control.service.RequestLogin;
-import dev.mure.manager.api.control.service.ResolvedImage;
-import dev.mure.manager.api.control.service.UpdateService;
+import dev.mure.manager.operations.service.CreateService;
+import dev.mure.manager.operations.service.RequestLogin;
+import dev.mure.manager.operations.service.ResolvedImage;
+import dev.mure.manager.operations.service.UpdateService;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.v1.Cluster;

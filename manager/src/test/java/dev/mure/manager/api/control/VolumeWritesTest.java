@@ -3,9 +3,9 @@ package dev.mure.manager.api.control;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
-import dev.mure.manager.api.control.object.ReleaseVolume;
-import dev.mure.manager.api.control.object.RemoveVolume;
-import dev.mure.manager.api.control.object.VolumeViews;
+import dev.mure.manager.operations.object.ReleaseVolume;
+import dev.mure.manager.operations.object.RemoveVolume;
+import dev.mure.manager.operations.object.VolumeViews;
 import dev.mure.manager.planning.Scenario;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.RejectedException;

@@ -3,7 +3,7 @@ package dev.mure.manager.planning.explain;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.util.Durations;
-import dev.mure.manager.api.control.service.ServiceViews;
+import dev.mure.manager.operations.service.ServiceViews;
 import dev.mure.manager.planning.Scenario;
 import dev.mure.v1.FailureKind;
 import dev.mure.v1.Placement;

@@ -3,7 +3,6 @@ package dev.mure.manager.replication.raft;
 import dev.mure.manager.replication.raft.disk.LogFiles;
 import dev.mure.manager.replication.raft.disk.SnapshotPolicy;
 import dev.mure.manager.replication.raft.feed.Subscription;
-
 import dev.mure.node.Directories;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -21,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
  * member prevents the others from purging.
  */
 @Timeout(120)
-class BoundedLogTest {
+public class BoundedLogTest {
 
     private static final SnapshotPolicy FREQUENT_SNAPSHOTS = new SnapshotPolicy(25, 1 << 20, Duration.ofHours(1), 10, 2);
 
@@ -81,7 +80,7 @@ class BoundedLogTest {
         }
     }
 
-    static long firstIndex(Path groupDir) {
+    public static long firstIndex(Path groupDir) {
         try {
             return LogFiles.segments(groupDir.resolve("current")).getFirst().first();
         } catch (IOException e) {

@@ -10,7 +10,7 @@ import org.apache.ratis.thirdparty.io.grpc.ManagedChannelBuilder;
 import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
 
 /** Delivers a message to a member on a separate connection, as if it had been delayed in a buffer. */
-final class LateMessage {
+public final class LateMessage {
 
     private LateMessage() {}
 
@@ -20,7 +20,7 @@ final class LateMessage {
      * @param stream opens the RPC stream for this message type
      * @return the first response; fails if the message is rejected
      */
-    static <Q, A> CompletableFuture<A> deliver(String address, Q message,
+    public static <Q, A> CompletableFuture<A> deliver(String address, Q message,
             BiFunction<RaftServerProtocolServiceStub, StreamObserver<A>, StreamObserver<Q>> stream) {
         ManagedChannel channel = ManagedChannelBuilder.forTarget(address).usePlaintext().build();
         CompletableFuture<A> response = new CompletableFuture<>();

@@ -18,7 +18,7 @@ import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.util.TimeDuration;
 
 /** A single-member cluster in a child process, for faults that must not affect the test JVM. */
-final class MemberProcess implements AutoCloseable {
+public final class MemberProcess implements AutoCloseable {
 
     private static final String LEADING = "@leading";
     private static final String COMMITTED = "@committed";
@@ -37,7 +37,7 @@ final class MemberProcess implements AutoCloseable {
      * @param limits shell commands to run first, for example {@code ulimit -f 4096;}
      * @param closeThreshold the longest pause that Ratis tolerates; zero for the production setting
      */
-    static MemberProcess start(String limits, Path dataDir, Duration closeThreshold) throws IOException {
+    public static MemberProcess start(String limits, Path dataDir, Duration closeThreshold) throws IOException {
         List<String> command = new ArrayList<>(List.of("sh", "-c", limits + " exec \"$@\"", "sh",
                 ProcessHandle.current().info().command().orElseThrow(), "-Xmx256m", "-XX:+UseSerialGC",
                 "-XX:TieredStopAtLevel=1",
@@ -54,7 +54,7 @@ final class MemberProcess implements AutoCloseable {
     /**
      * Commits a transaction of the given size. Returns true once it is committed, or false if the process exits first.
      */
-    boolean commit(int bytes) throws IOException {
+    public boolean commit(int bytes) throws IOException {
         try {
             process.getOutputStream().write((bytes + "\n").getBytes(StandardCharsets.UTF_8));
             process.getOutputStream().flush();
@@ -64,21 +64,21 @@ final class MemberProcess implements AutoCloseable {
         }
     }
 
-    void signal(String name) throws IOException, InterruptedException {
+    public void signal(String name) throws IOException, InterruptedException {
         Process kill = new ProcessBuilder("kill", "-" + name, Long.toString(process.pid())).inheritIO().start();
         if (kill.waitFor() != 0) {
             throw new IOException("kill failed");
         }
     }
 
-    int exitCode(Duration timeout) throws InterruptedException {
+    public int exitCode(Duration timeout) throws InterruptedException {
         if (!process.waitFor(timeout.toMillis(), TimeUnit.MILLISECONDS)) {
             throw new AssertionError("the process still runs");
         }
         return process.exitValue();
     }
 
-    boolean isAlive() {
+    public boolean isAlive() {
         return process.isAlive();
     }
 

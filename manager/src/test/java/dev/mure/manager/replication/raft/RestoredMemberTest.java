@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.mure.manager.replication.raft.disk.RaftIdentity;
 import dev.mure.manager.replication.raft.disk.RaftSettings;
 import dev.mure.manager.replication.raft.disk.RaftStartException;
+import dev.mure.manager.replication.raft.disk.SnapshotFilesTest;
 import dev.mure.manager.replication.raft.voters.Voter;
 import dev.mure.manager.state.store.ClusterState;
 import java.nio.file.Path;

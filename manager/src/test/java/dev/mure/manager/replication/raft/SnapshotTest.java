@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.mure.manager.replication.raft.disk.RaftStartException;
 import dev.mure.manager.replication.raft.disk.SnapshotDirectory;
 import dev.mure.manager.replication.raft.disk.SnapshotFile;
+import dev.mure.manager.replication.raft.disk.SnapshotFilesTest;
 import dev.mure.manager.replication.raft.disk.SnapshotPolicy;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.Directories;

@@ -2,8 +2,8 @@ package dev.mure.manager.api.control.image;
 
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.node.registry.ImageName;
-import dev.mure.spec.Constraints;
-import dev.mure.spec.Platforms;
+import dev.mure.spec.placement.Constraints;
+import dev.mure.spec.placement.Platforms;
 import dev.mure.v1.ImageDetails;
 import dev.mure.v1.ImagePlatform;
 import dev.mure.v1.Node;

@@ -1,12 +1,12 @@
 package dev.mure.manager.api.control.image;
 
 import dev.mure.manager.api.common.AgentQueries;
-import dev.mure.manager.api.control.service.ResolvedImage;
+import dev.mure.manager.operations.service.ResolvedImage;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.Deadline;
 import dev.mure.node.registry.ImageName;
-import dev.mure.spec.Constraints;
-import dev.mure.spec.Platforms;
+import dev.mure.spec.placement.Constraints;
+import dev.mure.spec.placement.Platforms;
 import dev.mure.v1.AgentAnswer;
 import dev.mure.v1.AgentQuestion;
 import dev.mure.v1.DescribeImage;

@@ -1,14 +1,14 @@
 package dev.mure.manager.api.control.importing;
 
-import dev.mure.manager.api.common.NextState;
-import dev.mure.manager.api.control.ObjectLookup;
 import dev.mure.manager.api.control.node.UpdateNode;
-import dev.mure.manager.api.control.object.CreateNetwork;
-import dev.mure.manager.api.control.service.CreateService;
-import dev.mure.manager.api.control.service.ImportService;
-import dev.mure.manager.api.control.service.RemoveService;
-import dev.mure.manager.api.control.service.RequestLogin;
-import dev.mure.manager.api.control.service.ResolvedImage;
+import dev.mure.manager.operations.NextState;
+import dev.mure.manager.operations.ObjectLookup;
+import dev.mure.manager.operations.object.CreateNetwork;
+import dev.mure.manager.operations.service.CreateService;
+import dev.mure.manager.operations.service.ImportService;
+import dev.mure.manager.operations.service.RemoveService;
+import dev.mure.manager.operations.service.RequestLogin;
+import dev.mure.manager.operations.service.ResolvedImage;
 import dev.mure.manager.planning.IdSource;
 import dev.mure.manager.planning.ImportPhases;
 import dev.mure.manager.replication.leader.Decision;

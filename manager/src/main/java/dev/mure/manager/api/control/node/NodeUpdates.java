@@ -2,7 +2,7 @@ package dev.mure.manager.api.control.node;
 
 import dev.mure.manager.api.common.IdempotentRequest;
 import dev.mure.manager.api.common.Membership;
-import dev.mure.manager.api.control.ObjectLookup;
+import dev.mure.manager.operations.ObjectLookup;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decisions;

@@ -1,9 +1,9 @@
 package dev.mure.manager.api.control.node;
 
-import dev.mure.manager.api.common.LabelChange;
-import dev.mure.manager.api.common.NextState;
-import dev.mure.manager.api.common.RequestChecks;
-import dev.mure.manager.api.control.ObjectLookup;
+import dev.mure.manager.operations.LabelChange;
+import dev.mure.manager.operations.NextState;
+import dev.mure.manager.operations.ObjectLookup;
+import dev.mure.manager.operations.RequestChecks;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;

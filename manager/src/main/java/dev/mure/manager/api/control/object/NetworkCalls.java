@@ -3,6 +3,8 @@ package dev.mure.manager.api.control.object;
 import dev.mure.manager.api.common.AppliedState;
 import dev.mure.manager.api.control.ControlMethods;
 import dev.mure.manager.api.forwarding.LeaderForwarding;
+import dev.mure.manager.operations.object.CreateNetwork;
+import dev.mure.manager.operations.object.RemoveNetwork;
 import dev.mure.manager.planning.IdSource;
 import dev.mure.node.Deadline;
 import dev.mure.v1.ControlGrpc;

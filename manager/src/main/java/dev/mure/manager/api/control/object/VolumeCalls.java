@@ -1,7 +1,9 @@
 package dev.mure.manager.api.control.object;
 
 import dev.mure.manager.api.control.ControlMethods;
-
+import dev.mure.manager.operations.object.ReleaseVolume;
+import dev.mure.manager.operations.object.RemoveVolume;
+import dev.mure.manager.operations.object.VolumeViews;
 import dev.mure.v1.ControlGrpc;
 
 /** Handles the Control API calls for volumes. */

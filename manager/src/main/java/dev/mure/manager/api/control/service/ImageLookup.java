@@ -2,6 +2,7 @@ package dev.mure.manager.api.control.service;
 
 import dev.mure.manager.api.common.AgentQueries;
 import dev.mure.manager.api.control.image.ImageDetailsQuery;
+import dev.mure.manager.operations.service.ResolvedImage;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.Deadline;

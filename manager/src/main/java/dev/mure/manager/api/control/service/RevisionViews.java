@@ -2,6 +2,7 @@ package dev.mure.manager.api.control.service;
 
 import dev.mure.manager.api.common.PageCursor;
 import dev.mure.manager.api.common.ResultPage;
+import dev.mure.manager.operations.service.UpdateDifferences;
 import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.rollout.Rollback;
 import dev.mure.manager.replication.leader.RejectedException;

@@ -2,7 +2,7 @@ package dev.mure.manager.api.control.service;
 
 import dev.mure.manager.api.common.PageCursor;
 import dev.mure.manager.api.common.ResultPage;
-import dev.mure.manager.api.control.ObjectLookup;
+import dev.mure.manager.operations.ObjectLookup;
 import dev.mure.manager.planning.explain.RolloutViews;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;

@@ -2,6 +2,7 @@ package dev.mure.manager.api.control.service;
 
 import dev.mure.manager.api.common.PageCursor;
 import dev.mure.manager.api.common.ResultPage;
+import dev.mure.manager.operations.service.ServiceViews;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Label;

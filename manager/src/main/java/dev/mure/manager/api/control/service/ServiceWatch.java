@@ -4,6 +4,7 @@ import dev.mure.manager.api.common.AppliedState;
 import dev.mure.manager.api.common.Freshness;
 import dev.mure.manager.api.control.overview.ServiceSummaries;
 import dev.mure.manager.api.forwarding.Quorum;
+import dev.mure.manager.operations.service.ServiceViews;
 import dev.mure.manager.planning.explain.Explanations;
 import dev.mure.manager.planning.explain.ManagerObservations;
 import dev.mure.manager.planning.explain.RolloutTimelines;

@@ -1,7 +1,9 @@
 package dev.mure.manager.api.control.stack;
 
-import dev.mure.manager.api.control.service.PinnedNetworks;
-import dev.mure.manager.api.control.service.ServiceViews;
+import dev.mure.manager.operations.service.PinnedNetworks;
+import dev.mure.manager.operations.service.ServiceViews;
+import dev.mure.manager.operations.stack.StackMembers;
+import dev.mure.manager.operations.stack.StackObjects;
 import dev.mure.manager.planning.stack.StackStates;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.spec.FileReference;
@@ -24,9 +26,9 @@ import java.util.stream.Collectors;
  * Exports the running state of a stack with names instead of ids, so that it can be deployed to another cluster. The
  * content of secrets never leaves the managers.
  */
-record ExportedStack(ClusterState state, String name) {
+public record ExportedStack(ClusterState state, String name) {
 
-    ExportStackResponse export() throws RejectedException {
+    public ExportStackResponse export() throws RejectedException {
         List<Service> services = StackMembers.services(state, name);
         if (services.isEmpty()) {
             throw StackMembers.notFound(name);

@@ -1,7 +1,9 @@
 package dev.mure.manager.api.control.stack;
 
 import dev.mure.docker.StackLabel;
-import dev.mure.manager.api.control.service.ServiceViews;
+import dev.mure.manager.operations.service.ServiceViews;
+import dev.mure.manager.operations.stack.JobWarnings;
+import dev.mure.manager.operations.stack.StackMembers;
 import dev.mure.manager.planning.stack.JobWaits;
 import dev.mure.manager.planning.stack.ReadySteps;
 import dev.mure.manager.planning.stack.StackRollbackPlan;
@@ -31,14 +33,14 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /** Builds the API views of stacks. */
-final class StackViews {
+public final class StackViews {
 
     private final ClusterState state;
     private final long nowMillis;
     private final Map<String, SortedSet<String>> services = new HashMap<>();
     private final Map<String, Stack> stacks = new HashMap<>();
 
-    StackViews(ClusterState state, long nowMillis) {
+    public StackViews(ClusterState state, long nowMillis) {
         this.state = state;
         this.nowMillis = nowMillis;
         for (Service service : state.services()) {
@@ -50,7 +52,7 @@ final class StackViews {
     }
 
     /** Returns the names of the stacks that have services or are about to. */
-    Stream<String> names() {
+    public Stream<String> names() {
         return Stream.concat(services.keySet().stream(), stacks.entrySet().stream()
                 .filter(stack -> StackStates.isInProgress(stack.getValue().getRollout())).map(Map.Entry::getKey));
     }
@@ -65,7 +67,7 @@ final class StackViews {
         }
     }
 
-    StackView view(String name) {
+    public StackView view(String name) {
         Stack stack = stacks.getOrDefault(name, Stack.getDefaultInstance());
         StackRollout rollout = stack.getRollout();
         StackView.Builder view = summary(rollout).setName(name)

@@ -1,7 +1,4 @@
-/**
- * Stack deployments. A deployment is validated as a whole; the leader then updates its services in order, with the same
- * decisions as requests for single services. Progress is stored in the state, so the next leader can continue.
- */
+/** The Control API's methods for stacks, and the views that they return. */
 @NullMarked
 package dev.mure.manager.api.control.stack;
 

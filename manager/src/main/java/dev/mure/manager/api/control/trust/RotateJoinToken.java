@@ -1,7 +1,7 @@
 package dev.mure.manager.api.control.trust;
 
-import dev.mure.manager.api.common.NextState;
 import dev.mure.manager.api.enrolment.ClusterAuthority;
+import dev.mure.manager.operations.NextState;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;

@@ -1,11 +1,11 @@
 package dev.mure.manager.api.control.trust;
 
-import dev.mure.manager.api.common.NextState;
-import dev.mure.manager.replication.leader.DecisionResult;
-import dev.mure.manager.replication.leader.Decision;
-import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.operations.NextState;
 import dev.mure.manager.replication.encryption.DataKey;
 import dev.mure.manager.replication.encryption.UnlockKey;
+import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.DecisionResult;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Cluster;
 import dev.mure.v1.Mutation;

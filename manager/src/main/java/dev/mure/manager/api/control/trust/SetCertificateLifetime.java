@@ -2,9 +2,9 @@ package dev.mure.manager.api.control.trust;
 
 import com.google.protobuf.Duration;
 import com.google.protobuf.util.Durations;
-import dev.mure.manager.api.common.NextState;
-import dev.mure.manager.api.common.RequestChecks;
 import dev.mure.manager.api.enrolment.ClusterAuthority;
+import dev.mure.manager.operations.NextState;
+import dev.mure.manager.operations.RequestChecks;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;

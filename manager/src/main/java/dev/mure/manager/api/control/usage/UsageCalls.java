@@ -3,7 +3,7 @@ package dev.mure.manager.api.control.usage;
 import dev.mure.manager.api.common.AppliedState;
 import dev.mure.manager.api.common.Statuses;
 import dev.mure.manager.api.control.ControlMethods;
-import dev.mure.manager.api.control.ObjectLookup;
+import dev.mure.manager.operations.ObjectLookup;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.ControlGrpc;

@@ -3,11 +3,11 @@ package dev.mure.manager.api.control.importing;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.mure.manager.api.control.service.CreateService;
-import dev.mure.manager.api.control.service.ImportService;
-import dev.mure.manager.api.control.service.RequestLogin;
-import dev.mure.manager.api.control.service.ResolvedImage;
-import dev.mure.manager.api.control.service.UpdateService;
+import dev.mure.manager.operations.service.CreateService;
+import dev.mure.manager.operations.service.ImportService;
+import dev.mure.manager.operations.service.RequestLogin;
+import dev.mure.manager.operations.service.ResolvedImage;
+import dev.mure.manager.operations.service.UpdateService;
 import dev.mure.manager.planning.Scenario;
 import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.traffic.ServiceRoutes;

@@ -1,0 +1,189 @@
+package dev.mure.cli.command.service.flags;
+
+import com.google.protobuf.Duration;
+import dev.mure.cli.command.FlagSpecs;
+import dev.mure.cli.command.Flags;
+import dev.mure.cli.command.Invocation;
+import dev.mure.cli.command.RemovalWarnings;
+import dev.mure.cli.command.UnsupportedFlag;
+import dev.mure.cli.command.policy.PolicyFlags;
+import dev.mure.cli.process.CliEnvironment;
+import dev.mure.cli.process.CliUsageException;
+import dev.mure.docker.text.ShareText;
+import dev.mure.docker.text.ShellWords;
+import dev.mure.spec.SharedMemory;
+import dev.mure.v1.ContainerSpec;
+import dev.mure.v1.EndpointSpec;
+import dev.mure.v1.GlobalJobMode;
+import dev.mure.v1.GlobalMode;
+import dev.mure.v1.ReplicatedJobMode;
+import dev.mure.v1.ServiceSpec;
+import dev.mure.v1.Share;
+import dev.mure.v1.TaskSpec;
+import java.util.List;
+import java.util.function.Supplier;
+
+/**
+ * The flags that {@code create} and {@code update} share, and their effect on a service's spec. Fields whose flags are
+ * not given stay unchanged.
+ */
+public final class SpecFlags {
+    /** The schema's upper bound. */
+    public static final int MAX_REPLICAS = 100_000;
+
+    private static final String UPDATES_GROUP = "Updates";
+    public static final String MODES = "replicated, global, replicated-job or global-job";
+
+    private SpecFlags() {}
+
+    /** Docker's flags that apply only to Windows containers. */
+    private static final List<UnsupportedFlag> UNSUPPORTED_FLAGS = List.of(
+            new UnsupportedFlag("--isolation", true, List.of("", "default"), "it applies to Windows containers only"),
+            new UnsupportedFlag("--credential-spec", true, List.of(""), "it applies to Windows containers only"));
+
+    public static FlagSpecs declare(FlagSpecs specs) {
+        UNSUPPORTED_FLAGS.forEach(flag -> flag.declare(specs));
+        specs.value("--replicas", "COUNT", "Number of tasks; for a job, the number of completions. Default 1.")
+                .value("--max-concurrent", "COUNT", "Number of job tasks to run concurrently; 0 = all (default).")
+                .group(UPDATES_GROUP)
+                .value("--max-unavailable", "N|P%",
+                        "Maximum number of tasks that updates, rollbacks and drains together take out of service;"
+                + " none = as many as the parallelism (default).");
+        PolicyFlags.UPDATE.declare(specs);
+        PolicyFlags.ROLLBACK.declare(specs);
+        SpecTable.FIELDS.forEach(flag -> flag.declare(specs.group(SpecTable.group(flag.path()))));
+        specs.group("Resources").value("--shm-size", "BYTES",
+                "Size of /dev/shm, for example 256M; 0 = the engine's default, 64M. Short for a tmpfs mount.");
+        HealthFlags.declare(specs.group("Health"));
+        CapabilityFlags.declare(specs.group("Container"));
+        LogFlags.declare(specs);
+        return specs.group("").flag("-d", "--detach", "Do not wait for the service to converge.")
+                .flag("-q", "--quiet", "Print no progress.");
+    }
+
+    private static void apply(Flags flags, ServiceSpec.Builder spec) {
+        UNSUPPORTED_FLAGS.forEach(flag -> flag.check(flags));
+        if (flags.has("--replicas")) {
+            scale(spec, flags.count("--replicas", MAX_REPLICAS),
+                    () -> new CliUsageException("replicas can only be used with replicated or replicated-job mode"));
+        }
+        if (flags.has("--max-concurrent")) {
+            if (!spec.hasReplicatedJob()) {
+                throw new CliUsageException("max-concurrent can only be used with replicated-job mode");
+            }
+            spec.getReplicatedJobBuilder().setMaxConcurrent(flags.count("--max-concurrent", MAX_REPLICAS));
+        }
+        String unavailable = flags.value("--max-unavailable");
+        if (unavailable != null) {
+            if (unavailable.equals("none")) {
+                spec.clearMaxUnavailable();
+            } else {
+                Share share = flags.share("--max-unavailable");
+                if (ShareText.isZero(share)) {
+                    throw Flags.invalid("--max-unavailable", unavailable,
+                            "at least 1 or 1%, or none for no limit of its own");
+                }
+                spec.setMaxUnavailable(share);
+            }
+        }
+        if ((spec.hasReplicatedJob() || spec.hasGlobalJob()) && "any".equals(flags.value("--restart-condition"))) {
+            throw new CliUsageException(
+                    "restart-condition any can't be used with jobs, which run to completion: use on-failure or none");
+        }
+        PolicyFlags.UPDATE.apply(flags, spec);
+        PolicyFlags.ROLLBACK.apply(flags, spec);
+        SpecTable.FIELDS.forEach(flag -> flag.apply(flags, spec));
+        if (flags.has("--shm-size")) {
+            SharedMemory.resize(spec.getTaskBuilder().getContainerBuilder(), flags.bytes("--shm-size"));
+        }
+        HealthFlags.apply(flags, spec);
+        CapabilityFlags.apply(flags, spec.getTaskBuilder().getContainerBuilder());
+        LogFlags.apply(flags, spec.getTaskBuilder());
+        if (spec.getTask().getResources().getMemorySwappiness() < 0) {
+            spec.getTaskBuilder().getResourcesBuilder().clearMemorySwappiness();
+        }
+    }
+
+    /**
+     * Sets the replicas of a service, or the total completions of a job.
+     *
+     * @param globalModeError supplies the exception for a global service or job, which cannot be scaled
+     */
+    public static void scale(ServiceSpec.Builder spec, int replicas, Supplier<RuntimeException> globalModeError) {
+        switch (spec.getModeCase()) {
+            case REPLICATED, MODE_NOT_SET -> spec.getReplicatedBuilder().setReplicas(replicas);
+            case REPLICATED_JOB -> {
+                ReplicatedJobMode.Builder job = spec.getReplicatedJobBuilder();
+                // A job that runs all its tasks concurrently continues to do so.
+                if (job.getMaxConcurrent() == job.getTotalCompletions()) {
+                    job.clearMaxConcurrent();
+                }
+                job.setTotalCompletions(replicas);
+            }
+            case GLOBAL, GLOBAL_JOB -> throw globalModeError.get();
+        }
+    }
+
+    /** Builds the spec for {@code create}. */
+    public static ServiceSpec forCreate(Flags flags, String name, CliEnvironment environment) {
+        ServiceSpec.Builder spec = ServiceSpec.newBuilder().setName(name);
+        String mode = flags.value("--mode");
+        switch (mode == null ? "replicated" : mode) {
+            case "replicated" -> spec.getReplicatedBuilder().setReplicas(1);
+            case "global" -> spec.setGlobal(GlobalMode.getDefaultInstance());
+            case "replicated-job" -> spec.setReplicatedJob(ReplicatedJobMode.getDefaultInstance());
+            case "global-job" -> spec.setGlobalJob(GlobalJobMode.getDefaultInstance());
+            default -> throw Flags.invalid("--mode", String.valueOf(mode), MODES);
+        }
+        ContainerSpec.Builder container = spec.getTaskBuilder().getContainerBuilder();
+        container.setImage(flags.arguments().getFirst());
+        container.addAllArgs(flags.arguments().subList(1, flags.arguments().size()));
+        container.addAllEnv(
+                new EnvEdits(environment).addFiles("--env-file", flags.values("--env-file")).entries());
+        SpecTable.LISTS.forEach(list -> list.applyToNew(flags, spec, environment));
+        apply(flags, spec);
+        return buildNormalized(spec);
+    }
+
+    /** Builds the spec, omitting an endpoint spec that has only defaults, as the managers do. */
+    private static ServiceSpec buildNormalized(ServiceSpec.Builder spec) {
+        EndpointSpec endpoint = spec.getEndpoint();
+        return endpoint.getPortsCount() == 0 && endpoint.getMode() != EndpointSpec.Mode.DNSRR
+                && endpoint.getDrainPeriod().equals(Duration.getDefaultInstance()) && !endpoint.hasShutdownDelay()
+                        ? spec.clearEndpoint().build()
+                        : spec.build();
+    }
+
+    /** Builds the new spec for {@code update}. */
+    public static ServiceSpec forUpdate(Flags flags, ServiceSpec current, CliEnvironment environment) {
+        ServiceSpec.Builder spec = current.toBuilder();
+        apply(flags, spec);
+        SpecTable.LISTS.forEach(list -> list.apply(flags, spec, environment));
+        TaskSpec.Builder task = spec.getTaskBuilder();
+        if (flags.isSet("--force")) {
+            task.setForceUpdate(task.getForceUpdate() + 1);
+        }
+        ContainerSpec.Builder container = task.getContainerBuilder();
+        String image = flags.value("--image");
+        if (image != null) {
+            container.setImage(image);
+            if (task.getPlacement().getPlatformsCount() > 0) {
+                // The Docker CLI stored the platforms of the previous image there.
+                task.getPlacementBuilder().clearPlatforms();
+            }
+        }
+        String arguments = flags.value("--args");
+        if (arguments != null) {
+            container.clearArgs().addAllArgs(Flags.parse("--args", arguments, ShellWords::split));
+        }
+        return buildNormalized(spec);
+    }
+
+    /** Returns the warnings about {@code update}'s removals. */
+    public static RemovalWarnings removalWarnings(Invocation invocation, ServiceSpec current) {
+        RemovalWarnings warnings = new RemovalWarnings();
+        ServiceSpec named = KnownNetworks.forUpdate(current, invocation).withNames(current, invocation.flags());
+        SpecTable.LISTS.forEach(list -> list.checkRemovals(invocation.flags(), named, warnings));
+        return warnings;
+    }
+}

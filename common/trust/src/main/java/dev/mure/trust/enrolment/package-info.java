@@ -1,0 +1,5 @@
+/** Obtains a node's certificate, and renews it in time. */
+@NullMarked
+package dev.mure.trust.enrolment;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,79 @@
+package dev.mure.it.nodes;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.mure.lab.AgentRuntime;
+import dev.mure.lab.ClusterShape;
+import dev.mure.lab.LocalCluster;
+import dev.mure.lab.ManagerNode;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Tests restarting a worker's standby manager with flags that have become obsolete. */
+@Tag("long-2")
+class StandbyIT {
+
+    @AutoClose
+    private final LocalCluster cluster = LocalCluster.start(ClusterShape.of(3, 1), new AgentRuntime.Processes());
+
+    @Test
+    void isPromotedAlthoughItsJoinTargetIsDead() {
+        ManagerNode joinTarget = cluster.awaitLeader();
+        ManagerNode standby = cluster.standBy("a1");
+        await("it has heard of the others").atMost(LocalCluster.SETTLE_LIMIT)
+                .until(() -> Files.exists(cluster.folder().resolve("a1/standby")));
+        standby.process().kill();
+        joinTarget.process().kill();
+        cluster.awaitLeader();
+
+        standby.process().start();
+        cluster.cli().run("node", "promote", "a1").succeeded();
+
+        awaitLog(standby, ") is ready: ");
+    }
+
+    /** The first manager still has {@code --init}, and no {@code --join}. */
+    @Test
+    void interruptedPromotionResumes() throws IOException {
+        ManagerNode first = cluster.manager("m1");
+        cluster.cli().run("node", "demote", "m1").succeeded();
+        awaitLog(first, "standing by until");
+        try (ServerSocket _ = new ServerSocket(first.raftPort(), 1, InetAddress.getLoopbackAddress())) {
+            cluster.cli().run("node", "promote", "m1").succeeded();
+            assertThat(first.process().awaitExit()).as("exit code with its port taken").isNotZero();
+        }
+
+        first.process().start();
+
+        cluster.awaitComplete();
+    }
+
+    @Test
+    void demotedNodeThatLeftCanInitItsOwnCluster() {
+        ManagerNode standby = cluster.standBy("a1");
+        cluster.cli().run("node", "promote", "a1").succeeded();
+        awaitLog(standby, ") is ready: ");
+        cluster.cli().run("node", "demote", "a1").succeeded();
+        awaitLog(standby, "demoted to worker; manager data archived");
+        standby.process().terminate();
+        cluster.cli(cluster.agentHost("a1")).run("swarm", "leave").succeeded();
+        assertThat(cluster.agent("a1").awaitExit()).isZero();
+
+        ManagerNode founder = cluster.withFlags(standby, "--init");
+        founder.process().start();
+
+        await().atMost(LocalCluster.SETTLE_LIMIT).ignoreExceptions().until(
+                () -> cluster.cli(founder.host()).run("node", "ls", "--format", "{{.Hostname}}").out(), "a1\n"::equals);
+    }
+
+    private static void awaitLog(ManagerNode manager, String message) {
+        await().atMost(LocalCluster.SETTLE_LIMIT)
+                .untilAsserted(() -> assertThat(manager.process().log()).contains(message));
+    }
+}

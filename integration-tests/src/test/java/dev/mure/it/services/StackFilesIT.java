@@ -1,0 +1,108 @@
+package dev.mure.it.services;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.mure.it.SharedCluster;
+import dev.mure.it.SharedEngine;
+import dev.mure.it.docker.HostImages;
+import dev.mure.lab.CliResult;
+import dev.mure.lab.ClusterShape;
+import dev.mure.lab.LocalCluster;
+import dev.mure.lab.MureCli;
+import dev.mure.lab.RunningCli;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Deploys realistic stack files with the Docker CLI, and a stack with a migration job with the Mure CLI. */
+@Tag("long-1")
+class StackFilesIT {
+
+    private static final Path FILES = Path.of("src/test/resources/stacks").toAbsolutePath();
+    private static final String[] DEPLOY = {"stack", "deploy", "--resolve-image", "never", "-c", "-", "mg"};
+
+    @RegisterExtension
+    @Order(1)
+    static final SharedEngine ENGINE = new SharedEngine();
+
+    @RegisterExtension
+    @Order(2)
+    static final SharedCluster SHARED =
+            SharedCluster.ofDocker(new ClusterShape(1, 0, true), () -> ENGINE.get().socket());
+
+    @ParameterizedTest
+    @ValueSource(strings = {
+
+        "proxy", "blog", "monitoring", "logs", "secrets", "cron", "search", "spread", "mail", "worker"})
+    void runsAndIsUnchangedByARedeploy(String name) {
+        LocalCluster cluster = SHARED.get();
+        MureCli docker = cluster.cli()
+                .with("DOCKER_HOST", "unix://" + cluster.awaitLeader().dataDir().resolve("docker.sock"));
+        String deploy = "docker stack deploy -c " + FILES.resolve(name + ".yml") + " " + name;
+        docker.type(deploy).succeeded();
+        await("all its tasks run").atMost(LocalCluster.SETTLE_LIMIT).untilAsserted(() -> assertThat(
+                docker.type("docker stack services --format {{.Replicas}} " + name).succeeded().lines())
+                .as(() -> docker.type("docker stack ps --no-trunc " + name).out())
+                .isNotEmpty().allMatch(replicas -> replicas.matches("(\\d+)/\\1.*")));
+
+        String tasks = docker.type("docker stack ps --quiet " + name).out();
+        docker.type(deploy).succeeded();
+        assertThat(docker.type("docker stack ps --quiet " + name).out()).isEqualTo(tasks);
+        assertUnchanged(docker, FILES.resolve(name + ".yml").toString(), name);
+        assertUnchanged(docker.piping(docker.run("stack", "export", name).succeeded()), "-", name);
+
+        docker.type("docker stack rm " + name).succeeded();
+        assertThat(docker.type("docker stack ls --format {{.Name}}").succeeded()).doesNotContain(name);
+    }
+
+    @Test
+    void failedMigrationKeepsItsLogAndARunningOneBlocksTheNextDeploy() {
+        HostImages.createBusybox(ENGINE.get().api());
+        MureCli mure = SHARED.get().cli();
+        MureCli failing = migration(mure, "echo the cause; /bin/busybox seq 60; exit 1");
+
+        CliResult failed = failing.run(DEPLOY);
+        assertThat(failed.exitCode()).as(failed.toString()).isEqualTo(11);
+        assertThat(failed.err()).contains("'mure service logs mg_migrate'").doesNotContain("the cause");
+        assertThat(mure.run("service", "logs", "mg_migrate").succeeded()).contains("the cause");
+        assertThat(mure.run("explain").out()).contains("mg_migrate.1", "mure service logs mg_migrate");
+
+        RunningCli first = migration(mure, "echo started; trap exit TERM; /bin/busybox sleep 600 & wait").start(DEPLOY);
+        await("the migration runs").atMost(LocalCluster.SETTLE_LIMIT)
+                .until(() -> mure.run("service", "logs", "mg_migrate").out().contains("started"));
+        RunningCli second = migration(mure, "true").start(DEPLOY);
+        await("the second deployment says that it waits").atMost(LocalCluster.SETTLE_LIMIT)
+                .until(() -> second.written().contains("waits for its current run to finish"));
+        assertThat(first.await(LocalCluster.SETTLE_LIMIT).err()).contains("was changed concurrently");
+
+        mure.run("service", "rm", "mg_migrate").succeeded();
+        CliResult secondResult = second.await(LocalCluster.SETTLE_LIMIT);
+        assertThat(secondResult.succeeded()).endsWith("Stack mg is deployed\n");
+        assertThat(secondResult.err()).containsOnlyOnce("the deployment waits for it: 'mure service rm mg_migrate' stops it");
+        mure.run("stack", "rm", "mg").succeeded();
+    }
+
+    private static MureCli migration(MureCli mure, String script) {
+        return mure.piping("""
+                services:
+                  migrate: {image: "bb:1", command: [/bin/busybox, sh, -c, "%s"], network_mode: host}
+                  app:
+                    image: bb:1
+                    network_mode: host
+                    depends_on: {migrate: {condition: service_completed_successfully}}
+                    deploy: {update_config: {monitor: 1s}}
+                """.formatted(script));
+    }
+
+    /** Asserts that switching to {@code mure stack deploy} would restart nothing. */
+    private static void assertUnchanged(MureCli mure, String file, String stack) {
+        assertThat(mure.run("stack", "deploy", "--plan", "--resolve-image", "changed", "-c", file, stack).succeeded()
+                .lines())
+                .isNotEmpty().allMatch(line -> line.startsWith("unchanged"));
+    }
+}

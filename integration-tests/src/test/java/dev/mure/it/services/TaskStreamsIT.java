@@ -1,0 +1,178 @@
+package dev.mure.it.services;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.mure.it.SharedCluster;
+import dev.mure.lab.CliResult;
+import dev.mure.lab.FreePorts;
+import dev.mure.lab.LocalCluster;
+import dev.mure.lab.ManagerNode;
+import dev.mure.lab.MureCli;
+import dev.mure.lab.MureProcess;
+import dev.mure.lab.RunningCli;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** Tests logs, exec and port forwarding while managers, agents and clients are killed. */
+@Tag("long-2")
+class TaskStreamsIT {
+
+    private static final Duration TIMEOUT = Duration.ofMinutes(1);
+
+    @RegisterExtension
+    static final SharedCluster SHARED = SharedCluster.pooled();
+
+    /** Each task prints consecutive numbers, so that both a gap and a duplicate line are detected. */
+    @Test
+    void followedLogHasNoGapsOrDuplicatesAcrossAManagerFailure() {
+        LocalCluster cluster = SHARED.get();
+        MureCli mure = cluster.cli();
+        mure.run("service", "create", "--name", "count", "--replicas", "3", "counting:1").succeeded();
+        RunningCli follower = mure.start("service", "logs", "--follow", "count");
+        awaitMoreLines(mure, 50);
+
+        ManagerNode connectedManager = cluster.managers().getFirst();
+        connectedManager.process().kill();
+        awaitMoreLines(mure, 100);
+        connectedManager.process().start();
+        mure.run("service", "rm", "count").succeeded();
+
+        CliResult followed = follower.await(TIMEOUT);
+        assertThat(followed.exitCode()).as("%s", followed.err()).isZero();
+        Map<String, List<String>> byTask = followed.out()
+                .lines()
+                .map(line -> line.split(" +\\| ", 2))
+                // A shell that is stopped may report that its sleep was terminated.
+                .filter(parts -> !parts[1].equals("Terminated"))
+                .collect(Collectors.groupingBy(parts -> parts[0], TreeMap::new,
+                        Collectors.mapping(parts -> parts[1], Collectors.toList())));
+        assertThat(byTask.keySet()).hasSize(3).allMatch(task -> task.matches("count\\.[123]\\.\\w{12}@\\w+"));
+        assertThat(byTask.values()).allSatisfy(
+                lines -> assertThat(lines).hasSizeGreaterThan(50)
+                        .isEqualTo(IntStream.rangeClosed(1, lines.size()).mapToObj(Integer::toString).toList()));
+    }
+
+    /** Waits until each task has written the given number of additional lines. */
+    private static void awaitMoreLines(MureCli mure, int lines) {
+        int before = minLineCount(mure);
+        await().atMost(TIMEOUT).until(() -> minLineCount(mure) > before + lines);
+    }
+
+    private static int minLineCount(MureCli mure) {
+        return mure.run("service", "logs", "--raw", "--tail", "1", "count").succeeded().lines()
+                .mapToInt(Integer::parseInt).min().orElse(0);
+    }
+
+    /**
+     * Applies to all commands. A command that changes something then reports the outcome as unknown, instead of
+     * claiming success.
+     */
+    @Test
+    void commandExitsWhenItsReaderIsGone() {
+        MureCli mure = SHARED.get().cli();
+        CliResult created = mure.runForFirstLine("service", "create", "--name", "talk", "--update-monitor", "1h",
+                "talking:1");
+        assertThat(created.err()).startsWith("mure: the output pipe was closed: the operation continues in background, use 'mure"
+                + " service ps ").endsWith("\nexit code 4\n");
+        awaitExecReady(mure, "talk");
+
+        CliResult followed = mure.runForFirstLine("service", "logs", "--follow", "--raw", "talk");
+        assertThat(followed.out()).isEqualTo("x".repeat(99) + "\n");
+        assertThat(followed.err()).isEqualTo("exit code 0\n");
+
+        CliResult command = mure.runForFirstLine("exec", "talk", "yes", "100004");
+        assertThat(command.out()).isEqualTo("100004\n");
+        assertThat(command.err()).isEqualTo("exit code 0\n");
+        awaitProcessesGone("100004");
+    }
+
+    @Test
+    void forwardsALocalPortToATask() throws IOException {
+        MureCli mure = SHARED.get().cli();
+        int port = FreePorts.next();
+        mure.run("service", "create", "--name", "shout", "--env", "PORT=" + port, "--publish",
+                "mode=host,target=80,published=" + port, "shouting:1").succeeded();
+
+        int localPort = FreePorts.next();
+        RunningCli forward = mure.start("forward", "shout", localPort + ":80");
+        for (int i = 0; i < 3; i++) {
+            try (Socket socket = connect(localPort)) {
+                socket.getOutputStream().write(("hello " + i).getBytes(StandardCharsets.US_ASCII));
+                socket.shutdownOutput();
+                assertThat(socket.getInputStream().readAllBytes()).asString().isEqualTo("HELLO " + i);
+            }
+        }
+        forward.interrupt();
+        assertThat(forward.await(TIMEOUT).exitCode()).isEqualTo(130);
+
+        assertThat(mure.run("forward", "shout", "81").err())
+                .isEqualTo("mure: port 81 of the task can't be reached from its node\n");
+    }
+
+    private static Socket connect(int port) {
+        return await().atMost(TIMEOUT).ignoreExceptions()
+                .until(() -> new Socket(InetAddress.getLoopbackAddress(), port), Objects::nonNull);
+    }
+
+    @Test
+    void execLeavesNoProcessesWhenClientManagerOrAgentDies() {
+        LocalCluster cluster = SHARED.get();
+        MureCli mure = cluster.cli();
+        mure.run("service", "create", "--name", "web", "redis:3.0.6").succeeded();
+
+        RunningCli client = startLongCommand(mure, "100001");
+        client.kill();
+        awaitProcessesGone("100001");
+
+        RunningCli throughKilledManager = startLongCommand(mure, "100002");
+        ManagerNode manager = cluster.managers().getFirst();
+        manager.process().kill();
+        awaitProcessesGone("100002");
+        CliResult lost = throughKilledManager.await(TIMEOUT);
+        assertThat(lost.exitCode()).isEqualTo(4);
+        assertThat(lost.err()).startsWith("mure: the connection to the command was lost, which terminated it");
+        manager.process().start();
+
+        RunningCli throughKilledAgent = startLongCommand(mure, "100003");
+        cluster.agents().forEach(MureProcess::kill);
+        throughKilledAgent.await(TIMEOUT);
+        cluster.agents().forEach(MureProcess::start);
+        awaitProcessesGone("100003");
+    }
+
+    /** Starts a command that would run for about a day and spawns a child process. */
+    private static RunningCli startLongCommand(MureCli mure, String seconds) {
+        awaitExecReady(mure, "web");
+        RunningCli command = mure.start("exec", "web.1", "sh", "-c", "sleep " + seconds + " & sleep " + seconds);
+        await().atMost(TIMEOUT).until(() -> countProcesses(seconds) == 2);
+        return command;
+    }
+
+    private static void awaitExecReady(MureCli mure, String service) {
+        await().atMost(TIMEOUT).untilAsserted(() -> assertThat(mure.run("exec", service, "true").exitCode()).isZero());
+    }
+
+    private static void awaitProcessesGone(String seconds) {
+        await("the command's processes are gone").atMost(TIMEOUT).until(() -> countProcesses(seconds) == 0);
+    }
+
+    private static long countProcesses(String seconds) {
+        return ProcessHandle.allProcesses()
+                .filter(process -> process.info().command().filter(name -> name.matches(".*/(sleep|yes)")).isPresent()
+                        && process.info().arguments().filter(arguments -> arguments[0].equals(seconds)).isPresent())
+                .count();
+    }
+}

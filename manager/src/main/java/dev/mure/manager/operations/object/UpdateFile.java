@@ -1,0 +1,120 @@
+package dev.mure.manager.operations.object;
+
+import com.google.protobuf.Timestamp;
+import dev.mure.manager.operations.LabelChange;
+import dev.mure.manager.operations.NextState;
+import dev.mure.manager.operations.ObjectLookup;
+import dev.mure.manager.operations.service.PinnedFiles;
+import dev.mure.manager.operations.service.ResolvedImage;
+import dev.mure.manager.operations.service.ServiceViews;
+import dev.mure.manager.operations.service.UpdateService;
+import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.DecisionResult;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.spec.FileReference;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.FileVersion;
+import dev.mure.v1.ImageChoice;
+import dev.mure.v1.Label;
+import dev.mure.v1.Mutation;
+import dev.mure.v1.NamedObject;
+import dev.mure.v1.NamedObject.KindCase;
+import dev.mure.v1.Service;
+import dev.mure.v1.ServiceSpec;
+import dev.mure.v1.UpdateFileRequest;
+import dev.mure.v1.UpdateFileResponse;
+import dev.mure.v1.UpdateServiceRequest;
+import dev.mure.v1.UpdateServiceResponse;
+import dev.mure.v1.UpdatedService;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Updates the content of a secret or config: creates a new version under the same name, and updates each service whose
+ * spec refers to an older version. Identical content creates no new version, but services that were rolled back to an
+ * older one are still updated. A change of labels alone modifies the current version and affects no service. Not a
+ * record, because a record's {@code toString} would expose the content.
+ */
+public final class UpdateFile implements Decision<UpdateFileResponse> {
+
+    private final String id;
+    private final UpdateFileRequest request;
+
+    public UpdateFile(String id, UpdateFileRequest request) {
+        this.id = id;
+        this.request = request;
+    }
+
+    @Override
+    public DecisionResult<UpdateFileResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
+        KindCase kind = FileKinds.of(request.getKind());
+        NamedObject previous = ObjectLookup.newest(pending, kind, request.getFile());
+        requireExpectedVersion(kind, previous);
+        boolean keepsContent =
+                request.getData().isEmpty() && request.getAddLabelsCount() + request.getRemoveLabelsCount() > 0;
+        FileVersion current = version(previous);
+        FileVersion content = keepsContent
+                ? current
+                : current.toBuilder().setData(request.getData()).setFirstCreatedAt(firstCreatedAt(previous)).build();
+        FileValidation.check(kind, previous.getName(), content);
+        List<Label> labels = new LabelChange(request.getRemoveLabelsList(), request.getAddLabelsList())
+                .applyTo(FileReference.kindName(kind) + ' ' + previous.getName(), previous.getLabelsList());
+        boolean sameContent = current.getData().equals(content.getData());
+        boolean sameLabels = labels.equals(previous.getLabelsList());
+        List<Mutation> mutations = new ArrayList<>();
+        NamedObject.Builder next = previous.toBuilder().clearMeta().clearLabels().addAllLabels(labels);
+        if (!sameContent) {
+            mutations.add(CreateFile.put(next.setId(id), kind, content));
+        } else if (!sameLabels) {
+            mutations.add(CreateFile.put(next, kind, current));
+        }
+        UpdateFileResponse.Builder response = UpdateFileResponse.newBuilder()
+                .setId(sameContent ? previous.getId() : id)
+                .setUnchanged(sameContent && sameLabels);
+        ClusterState withVersion = NextState.of(pending, mutations, nowMillis);
+        ServiceViews views = new ServiceViews(withVersion);
+        List<Service> users = keepsContent
+                ? List.of()
+                : pending.services().stream().sorted(Comparator.comparing(Service::getName)).toList();
+        for (Service service : users) {
+            ServiceSpec spec = views.spec(service);
+            ServiceSpec updatedSpec = PinnedFiles.withVersion(spec, kind, previous.getName(), response.getId());
+            if (!service.getRemoved() && !updatedSpec.equals(spec)) {
+                DecisionResult<UpdateServiceResponse> update = new UpdateService(UpdateServiceRequest.newBuilder()
+                        .setService(service.getId())
+                        .setSpecVersion(service.getSpecVersion())
+                        .setSpec(updatedSpec)
+                        .setImageChoice(ImageChoice.IMAGE_CHOICE_KEEP)
+                        .build(), ResolvedImage.NONE).decide(withVersion, nowMillis);
+                mutations.addAll(update.mutations());
+                response.addServices(UpdatedService.newBuilder()
+                        .setId(service.getId())
+                        .setName(service.getName())
+                        .setRevision(update.response().getRevision()));
+            }
+        }
+        return new DecisionResult<>(mutations, Optional.empty(),
+                response.setIndex(NextState.index(pending, mutations)).build());
+    }
+
+    private void requireExpectedVersion(KindCase kind, NamedObject current) throws RejectedException {
+        if (request.getVersion() != 0 && request.getVersion() != current.getMeta().getVersion()) {
+            throw new RejectedException(RejectedException.Kind.CONFLICT,
+                    "update out of sequence: " + FileReference.kindName(kind) + ' '
+                            + current.getName() + " is at version " + current.getMeta().getVersion() + ", not "
+                            + Long.toUnsignedString(request.getVersion()) + ": read it again and retry the change");
+        }
+    }
+
+    public static FileVersion version(NamedObject object) {
+        return object.hasSecret() ? object.getSecret() : object.getConfig();
+    }
+
+    /** Returns the creation time of the first version with this name. */
+    public static Timestamp firstCreatedAt(NamedObject object) {
+        FileVersion version = version(object);
+        return version.hasFirstCreatedAt() ? version.getFirstCreatedAt() : object.getMeta().getCreatedAt();
+    }
+}

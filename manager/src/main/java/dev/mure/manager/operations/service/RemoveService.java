@@ -1,0 +1,48 @@
+package dev.mure.manager.operations.service;
+
+import dev.mure.manager.operations.ObjectLookup;
+import dev.mure.manager.planning.ServiceLogins;
+import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.DecisionResult;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.Mutation;
+import dev.mure.v1.RemoveServiceResponse;
+import dev.mure.v1.Service;
+import dev.mure.v1.SetDesiredState;
+import dev.mure.v1.Task;
+import dev.mure.v1.TaskState;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Marks a service as removed, which frees its name immediately, and sets its tasks' desired state to REMOVE. Tasks
+ * beyond the first few hundred are left to the planners, which remove them in batches.
+ */
+public record RemoveService(String reference) implements Decision<RemoveServiceResponse> {
+
+    private static final int MAX_TASKS_PER_TRANSACTION = 500;
+
+    @Override
+    public DecisionResult<RemoveServiceResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
+        Service service = ObjectLookup.service(pending, reference);
+        List<Mutation> mutations = new ArrayList<>();
+        mutations.add(Mutation.newBuilder().setPutService(service.toBuilder().setRemoved(true)).build());
+        pending.tasksOfService(service.getId()).stream()
+                .filter(task -> task.getDesired().getState() != TaskState.TASK_STATE_REMOVE)
+                .limit(MAX_TASKS_PER_TRANSACTION)
+                .map(RemoveService::remove)
+                .forEach(mutations::add);
+        mutations.addAll(ServiceLogins.removeAll(pending, service.getId()));
+        return new DecisionResult<>(mutations, Optional.empty(),
+                RemoveServiceResponse.newBuilder().setId(service.getId()).setIndex(pending.index() + 1).build());
+    }
+
+    private static Mutation remove(Task task) {
+        return Mutation.newBuilder()
+                .setSetDesiredState(
+                        SetDesiredState.newBuilder().setTaskId(task.getId()).setState(TaskState.TASK_STATE_REMOVE))
+                .build();
+    }
+}

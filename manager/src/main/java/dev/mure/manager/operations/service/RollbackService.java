@@ -1,0 +1,86 @@
+package dev.mure.manager.operations.service;
+
+import dev.mure.manager.operations.NextState;
+import dev.mure.manager.operations.ObjectLookup;
+import dev.mure.manager.planning.CurrentSpec;
+import dev.mure.manager.planning.rollout.Rollback;
+import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.DecisionResult;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.TaskStates;
+import dev.mure.v1.Mutation;
+import dev.mure.v1.Revision;
+import dev.mure.v1.RollbackServiceRequest;
+import dev.mure.v1.RollbackServiceResponse;
+import dev.mure.v1.Service;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Makes an older revision current again. Without a revision number, the target is the newest stable revision, not
+ * simply the previous one. First checks that the cluster can still run the target.
+ */
+public record RollbackService(RollbackServiceRequest request) implements Decision<RollbackServiceResponse> {
+
+    private static final String MESSAGE = "manually requested rollback";
+
+    @Override
+    public DecisionResult<RollbackServiceResponse> decide(ClusterState pending, long nowMillis)
+            throws RejectedException {
+        Service service = ObjectLookup.service(pending, request.getService());
+        if (request.getSpecVersion() != 0 && request.getSpecVersion() != service.getSpecVersion()) {
+            throw UpdateService.outOfSequence(service, request.getSpecVersion());
+        }
+        if (service.hasJob()) {
+            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "service " + service.getName()
+                    + " is a job and can't be rolled back: update it to run it again");
+        }
+        Revision target = target(pending, service);
+        if (target.getNumber() == service.getRevision()) {
+            return alreadyCurrent(pending, service);
+        }
+        RevisionRequirements.require(pending, service, target);
+        Service recorded =
+                service.toBuilder().setPrevious(StoredSpec.previous(pending, service, target.getNumber())).build();
+        List<Mutation> mutations = Rollback.to(pending, recorded, target, MESSAGE, nowMillis);
+        return new DecisionResult<>(mutations, Optional.empty(), response(service, target.getNumber())
+                .setIndex(NextState.index(pending, mutations))
+                .build());
+    }
+
+    private Revision target(ClusterState pending, Service service) throws RejectedException {
+        if (request.getToRevision() != 0) {
+            return ObjectLookup.revision(pending, service, request.getToRevision());
+        }
+        return Rollback.target(pending, service)
+                .orElseThrow(() -> new RejectedException(RejectedException.Kind.FAILED_PRECONDITION,
+                        "service " + service.getName()
+                                + " has no stable revision to roll back to: specify a retained revision ("
+                                + ObjectLookup.formatRetainedRevisions(pending, service) + ") as to_revision (--to)"));
+    }
+
+    /**
+     * Handles a target that is already the current revision. Slots that do not run it yet are left to the existing
+     * rollout.
+     */
+    private static DecisionResult<RollbackServiceResponse> alreadyCurrent(ClusterState pending, Service service)
+            throws RejectedException {
+        CurrentSpec current = new CurrentSpec(pending, service);
+        boolean allUpToDate = pending.tasksOfService(service.getId())
+                .stream()
+                .filter(TaskStates::isDesired)
+                .allMatch(current::isUpToDate);
+        if (!allUpToDate) {
+            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "service " + service.getName()
+                    + " is already moving to revision " + service.getRevision()
+                    + ": resume its rollout, or specify another revision as to_revision (--to)");
+        }
+        return DecisionResult.unchanged(
+                response(service, service.getRevision()).setUnchanged(true).setIndex(pending.index()).build());
+    }
+
+    private static RollbackServiceResponse.Builder response(Service service, long revision) {
+        return RollbackServiceResponse.newBuilder().setId(service.getId()).setRevision(revision);
+    }
+}

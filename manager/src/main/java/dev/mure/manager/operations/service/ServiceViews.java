@@ -1,0 +1,191 @@
+package dev.mure.manager.operations.service;
+
+import dev.mure.manager.operations.SentFields;
+import dev.mure.manager.planning.CurrentSpec;
+import dev.mure.manager.planning.EffectiveTaskState;
+import dev.mure.manager.planning.Slot;
+import dev.mure.manager.planning.explain.ClosedPorts;
+import dev.mure.manager.planning.explain.RolloutViews;
+import dev.mure.manager.planning.explain.SlotName;
+import dev.mure.manager.planning.explain.TaskCells;
+import dev.mure.manager.planning.explain.TaskProblem;
+import dev.mure.manager.planning.rollout.Rollback;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.Cell;
+import dev.mure.v1.DockerServiceView;
+import dev.mure.v1.DockerSpec;
+import dev.mure.v1.Node;
+import dev.mure.v1.PreviousSpec;
+import dev.mure.v1.Revision;
+import dev.mure.v1.SentField;
+import dev.mure.v1.Service;
+import dev.mure.v1.ServiceProgress;
+import dev.mure.v1.ServiceSpec;
+import dev.mure.v1.ServiceView;
+import dev.mure.v1.Task;
+import dev.mure.v1.TaskSpec;
+import dev.mure.v1.TaskView;
+import java.util.List;
+import java.util.Optional;
+
+/** Builds the API views of services and tasks by joining the objects of one state. */
+public final class ServiceViews {
+
+    private final ClusterState state;
+    private final TaskProblem problems;
+
+    public ServiceViews(ClusterState state) {
+        this.state = state;
+        this.problems = new TaskProblem(state);
+    }
+
+    /** Returns the spec as a client would send it. */
+    public ServiceSpec spec(Service service) {
+        return StoredSpec.of(service)
+                .setTask(state.currentRevision(service).map(Revision::getTask).orElse(TaskSpec.getDefaultInstance()))
+                .build();
+    }
+
+    public ServiceView service(Service service) {
+        int desired = desiredTasks(service);
+        int running = runningTasks(service);
+        ServiceView.Builder view = ServiceView.newBuilder()
+                .setId(service.getId())
+                .setMeta(service.getMeta())
+                .setSpecVersion(service.getSpecVersion())
+                .setSpec(spec(service))
+                .setRevision(service.getRevision())
+                .setDesiredTasks(desired)
+                .setRunningTasks(running)
+                .setTrouble(running < desired
+                        ? firstProblem(service)
+                        : desired == 0 ? problems.noNodesReason(service) : ClosedPorts.describe(state, service))
+                .setRollbackTarget(Rollback.target(state, service).map(Revision::getNumber).orElse(0L));
+        if (service.hasJob()) {
+            int completed = completedSlots(service);
+            view.setCompletedTasks(completed)
+                    .setJobRun(new CurrentSpec(state, service).run())
+                    .setDesiredTasks(service.hasGlobal() ? desired - completed : service.getJob().getMaxConcurrent())
+                    .setTrouble(completed < desired ? firstProblem(service) : "");
+        }
+        state.rollout(service.getId()).ifPresent(view::setRollout);
+        state.currentRevision(service).ifPresent(revision -> addWarnings(view, revision));
+        return view.build();
+    }
+
+    /** Returns the view with the task spec of the given revision instead of the current one. */
+    public ServiceView service(Service service, Revision revision) {
+        ServiceView.Builder view = service(service).toBuilder();
+        view.getSpecBuilder().setTask(revision.getTask());
+        addWarnings(view, revision);
+        return view.build();
+    }
+
+    private static void addWarnings(ServiceView.Builder view, Revision revision) {
+        view.clearWarnings().addAllWarnings(AnonymousVolumes.onUpdate(view.getSpec(), revision.getImageDetails()));
+    }
+
+    /** Adds the fields that only the Docker API shows. */
+    public ServiceView forDocker(Service service, ServiceView view) {
+        Optional<Revision> current = state.currentRevision(service);
+        DockerServiceView.Builder docker = DockerServiceView.newBuilder()
+                .setCurrent(dockerSpec(spec(service), current, SentFields.of(service, current).fields()));
+        PreviousSpec previous = service.getPrevious();
+        if (!service.hasPrevious()) {
+            // Older versions did not record the previous spec.
+            Rollback.target(state, service).ifPresent(target -> docker.setPrevious(dockerSpec(
+                    StoredSpec.of(service).setTask(target.getTask()).build(), Optional.of(target), List.of())));
+        } else if (previous.getNextRevision() == service.getRevision()) {
+            state.revision(service.getId(), previous.getRevision()).ifPresent(revision -> docker.setPrevious(dockerSpec(
+                    previous.getSpec().toBuilder()
+                            .setTask(TaskPolicies.withPolicies(revision.getTask(), previous.getSpec().getTask()))
+                            .build(),
+                    Optional.of(revision), previous.getSentFieldsList())));
+            docker.setUpdatedLast(previous.hasUpdatedClockMillis()
+                    && previous.getUpdatedClockMillis() >= view.getRollout().getStartedClockMillis());
+        }
+        return view.toBuilder().setDocker(docker).build();
+    }
+
+    private static DockerSpec dockerSpec(ServiceSpec spec, Optional<Revision> revision, List<SentField> sent) {
+        return DockerSpec.newBuilder()
+                .setSpec(spec)
+                .addAllSentFields(sent)
+                .setImageDigest(revision.map(Revision::getImageDigest).orElse(""))
+                .build();
+    }
+
+    /** Returns the problem of the first slot that has one; empty if there is none. */
+    private String firstProblem(Service service) {
+        for (Task task : representativeTasks(service)) {
+            String problem = problems.describeOrError(task);
+            if (!problem.isEmpty()) {
+                return SlotName.of(state, task) + ": " + problem;
+            }
+        }
+        return "";
+    }
+
+    private int completedSlots(Service service) {
+        CurrentSpec current = new CurrentSpec(state, service);
+        return (int) Slot.existingOf(state, service.getId())
+                .stream()
+                .filter(slot -> slot.tasks().stream().anyMatch(task -> current.isInCurrentRun(task)
+                        && EffectiveTaskState.hasSucceeded(state, task)))
+                .count();
+    }
+
+    /** Returns the desired number of tasks. A global service has one slot for each of its nodes. */
+    public int desiredTasks(Service service) {
+        return service.hasGlobal()
+                ? Slot.existingOf(state, service.getId()).size()
+                : service.getReplicated().getReplicas();
+    }
+
+    /** Counts the running tasks, excluding those on nodes that are down. */
+    public int runningTasks(Service service) {
+        return (int) state.tasksOfService(service.getId()).stream()
+                .filter(task -> EffectiveTaskState.isRunning(state, task)).count();
+    }
+
+    public TaskView task(Task task, Cell cell) {
+        Optional<Service> service = state.service(task.getServiceId());
+        return TaskView.newBuilder()
+                .setTask(task)
+                .setServiceName(service.map(Service::getName).orElse(""))
+                .setImage(state.revision(task.getServiceId(), task.getRevision())
+                        .map(revision -> revision.getTask().getContainer().getImage())
+                        .orElse(""))
+                .setNodeName(state.node(task.getNodeId()).map(Node::getName).orElse(""))
+                .setGlobal(service.filter(Service::hasGlobal).isPresent())
+                .setTrouble(problems.describe(task))
+                .setLost(EffectiveTaskState.isLost(state, task))
+                .setCell(cell)
+                .setJobRun(service.filter(Service::hasJob)
+                        .map(job -> CurrentSpec.run(state, job.getId(), task.getRevision()))
+                        .orElse(0L))
+                .setUpToDate(service.filter(owner -> new CurrentSpec(state, owner).isUpToDate(task)).isPresent())
+                .build();
+    }
+
+    public ServiceProgress progress(Service service, long nowMillis) {
+        TaskCells cells = new TaskCells(state, nowMillis);
+        ServiceProgress.Builder progress = ServiceProgress.newBuilder()
+                .setService(service(service))
+                .addAllTasks(representativeTasks(service).stream().map(task -> task(task, cells.ofRepresentative(task)))
+                        .toList())
+                .setIndex(state.index())
+                .setClockMillis(nowMillis);
+        state.rollout(service.getId())
+                .map(rollout -> new RolloutViews(state, nowMillis).of(service, rollout))
+                .ifPresent(progress::setRollout);
+        return progress.build();
+    }
+
+    /**
+     * Returns the task that represents each slot, in slot order. Slots whose tasks are all being removed are omitted.
+     */
+    private List<Task> representativeTasks(Service service) {
+        return Slot.allOf(state, service.getId()).stream().flatMap(slot -> slot.representative().stream()).toList();
+    }
+}

@@ -1,0 +1,85 @@
+package dev.mure.manager.operations.service;
+
+import dev.mure.manager.operations.SentFields;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.GlobalJobMode;
+import dev.mure.v1.GlobalMode;
+import dev.mure.v1.Job;
+import dev.mure.v1.PreviousSpec;
+import dev.mure.v1.ReplicatedJobMode;
+import dev.mure.v1.ReplicatedMode;
+import dev.mure.v1.Revision;
+import dev.mure.v1.Service;
+import dev.mure.v1.ServiceSpec;
+import dev.mure.v1.TaskSpec;
+import java.util.Optional;
+
+/**
+ * Converts between a spec and the parts of it that are stored in the service object. The task spec is stored in a
+ * revision.
+ */
+final class StoredSpec {
+
+    private StoredSpec() {}
+
+    /** Copies everything except the name and the task spec from a complete spec into the service. */
+    static Service.Builder copyInto(Service.Builder service, ServiceSpec spec) {
+        service.clearLabels()
+                .addAllLabels(spec.getLabelsList())
+                .setUpdate(spec.getUpdate())
+                .setRollback(spec.getRollback())
+                .clearMaxUnavailable()
+                .clearEndpoint();
+        if (spec.hasMaxUnavailable()) {
+            service.setMaxUnavailable(spec.getMaxUnavailable());
+        }
+        if (spec.hasEndpoint()) {
+            service.setEndpoint(spec.getEndpoint());
+        }
+        return switch (spec.getModeCase()) {
+            case REPLICATED, MODE_NOT_SET -> service.setReplicated(spec.getReplicated());
+            case GLOBAL -> service.setGlobal(spec.getGlobal());
+            case REPLICATED_JOB -> service
+                    .setReplicated(
+                            ReplicatedMode.newBuilder().setReplicas(spec.getReplicatedJob().getTotalCompletions()))
+                    .setJob(Job.newBuilder().setMaxConcurrent(spec.getReplicatedJob().getMaxConcurrent()));
+            case GLOBAL_JOB -> service.setGlobal(GlobalMode.getDefaultInstance()).setJob(Job.getDefaultInstance());
+        };
+    }
+
+    /** Returns the parts of the spec that the service holds; the inverse of {@link #copyInto}. */
+    static ServiceSpec.Builder of(Service service) {
+        ServiceSpec.Builder spec = ServiceSpec.newBuilder()
+                .setName(service.getName())
+                .addAllLabels(service.getLabelsList())
+                .setUpdate(service.getUpdate())
+                .setRollback(service.getRollback());
+        if (service.hasMaxUnavailable()) {
+            spec.setMaxUnavailable(service.getMaxUnavailable());
+        }
+        if (service.hasEndpoint()) {
+            spec.setEndpoint(service.getEndpoint());
+        }
+        if (service.hasJob()) {
+            spec.clearUpdate().clearRollback();
+            return service.hasGlobal()
+                    ? spec.setGlobalJob(GlobalJobMode.getDefaultInstance())
+                    : spec.setReplicatedJob(ReplicatedJobMode.newBuilder()
+                            .setMaxConcurrent(service.getJob().getMaxConcurrent())
+                            .setTotalCompletions(service.getReplicated().getReplicas()));
+        }
+        return service.hasGlobal() ? spec.setGlobal(service.getGlobal()) : spec.setReplicated(service.getReplicated());
+    }
+
+    /** Records the spec of a service that is about to change, and the revision that will then be current. */
+    static PreviousSpec.Builder previous(ClusterState state, Service service, long nextRevision) {
+        Optional<Revision> revision = state.currentRevision(service);
+        TaskSpec none = TaskSpec.getDefaultInstance();
+        return PreviousSpec.newBuilder()
+                .setSpec(of(service)
+                        .setTask(TaskPolicies.withPolicies(none, revision.map(Revision::getTask).orElse(none))))
+                .setRevision(service.getRevision())
+                .addAllSentFields(SentFields.of(service, revision).fields())
+                .setNextRevision(nextRevision);
+    }
+}

@@ -1,0 +1,41 @@
+package dev.mure.manager.operations.service;
+
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.Mutation;
+import dev.mure.v1.Service;
+import dev.mure.v1.TaskSpec;
+import java.util.List;
+
+/**
+ * Handles the fields of a task spec that do not affect the container: the restart policy and the stop grace period. A
+ * change to them applies immediately to running tasks, so it replaces no task and creates no revision, although every
+ * revision stores them.
+ */
+public final class TaskPolicies {
+
+    private TaskPolicies() {}
+
+    /** True if two task specs are equal except for their policies. */
+    public static boolean equalIgnoringPolicies(TaskSpec first, TaskSpec second) {
+        return withPolicies(first, second).equals(second);
+    }
+
+    /** Returns the task spec with the policies of another. */
+    public static TaskSpec withPolicies(TaskSpec task, TaskSpec policies) {
+        TaskSpec.Builder changed = task.toBuilder().setRestart(policies.getRestart());
+        changed.getContainerBuilder().setStopGracePeriod(policies.getContainer().getStopGracePeriod());
+        return changed.build();
+    }
+
+    /** Copies the policies of a spec into all retained revisions, so that a rollback does not change them. */
+    static List<Mutation> applyToRevisions(ClusterState state, Service service, TaskSpec policies) {
+        return state.revisionsOf(service.getId())
+                .stream()
+                .map(revision -> revision.toBuilder().setTask(withPolicies(revision.getTask(), policies)).build())
+                .filter(revision -> state.revision(service.getId(), revision.getNumber())
+                        .filter(revision::equals)
+                        .isEmpty())
+                .map(revision -> Mutation.newBuilder().setPutRevision(revision).build())
+                .toList();
+    }
+}

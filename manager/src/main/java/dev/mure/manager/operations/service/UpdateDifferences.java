@@ -1,0 +1,82 @@
+package dev.mure.manager.operations.service;
+
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.spec.SpecDefaults;
+import dev.mure.spec.SpecDifference;
+import dev.mure.v1.Difference;
+import dev.mure.v1.Mutation;
+import dev.mure.v1.Revision;
+import dev.mure.v1.Service;
+import dev.mure.v1.ServiceSpec;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** Computes the changes that an update makes, field by field. */
+public final class UpdateDifferences {
+
+    private UpdateDifferences() {}
+
+    /**
+     * Returns the differences of an update as human-readable lines.
+     *
+     * @param requested the new spec, with the ids of its secrets, configs and networks
+     * @param mutations the update's mutations
+     */
+    public static List<String> asLines(ClusterState state, Service service, ServiceSpec requested,
+            List<Mutation> mutations) {
+        String before = currentDigest(state, service);
+        return Stream.concat(specDifferences(state, service, requested).map(SpecDifference::format),
+                withMovedTag(mutations).map(revision -> "task.container.image: "
+                        + revision.getTask().getContainer().getImage() + " was pushed again: "
+                        + (before.isEmpty() ? "(no digest)" : before) + " -> " + revision.getImageDigest()))
+                .toList();
+    }
+
+    /** Returns the differences of an update as structured data. */
+    public static List<Difference> asData(ClusterState state, Service service, ServiceSpec requested,
+            List<Mutation> mutations) {
+        return Stream.concat(specDifferences(state, service, requested),
+                withMovedTag(mutations)
+                        .map(revision -> digestDifference(currentDigest(state, service), revision.getImageDigest())))
+                .toList();
+    }
+
+    /** Returns the differences between two revisions of a service; either may be the older one. */
+    public static List<Difference> between(ClusterState state, Revision from, Revision to) {
+        boolean digestChanged = (from.getTagMoved() || to.getTagMoved())
+                && !from.getImageDigest().equals(to.getImageDigest())
+                && from.getTask().getContainer().getImage().equals(to.getTask().getContainer().getImage());
+        return Stream.concat(SpecDifference.of(specWithNames(state, from), specWithNames(state, to)).stream(),
+                digestChanged
+                        ? Stream.of(digestDifference(from.getImageDigest(), to.getImageDigest()))
+                        : Stream.empty())
+                .toList();
+    }
+
+    private static ServiceSpec specWithNames(ClusterState state, Revision revision) {
+        return PinnedNetworks.withNames(state, ServiceSpec.newBuilder().setTask(revision.getTask()).build());
+    }
+
+    private static Stream<Difference> specDifferences(ClusterState state, Service service, ServiceSpec requested) {
+        ServiceSpec before = SpecDefaults.complete(new ServiceViews(state).spec(service));
+        return SpecDifference.of(PinnedNetworks.withNames(state, before),
+                PinnedNetworks.withNames(state, SpecDefaults.complete(requested, before))).stream();
+    }
+
+    /** Returns the new revisions whose tag now resolves to another image, a change that no spec shows. */
+    private static Stream<Revision> withMovedTag(List<Mutation> mutations) {
+        return mutations.stream().map(Mutation::getPutRevision).filter(Revision::getTagMoved);
+    }
+
+    private static String currentDigest(ClusterState state, Service service) {
+        return state.currentRevision(service).map(Revision::getImageDigest).orElse("");
+    }
+
+    private static Difference digestDifference(String before, String after) {
+        Difference.Builder difference = Difference.newBuilder().setField("image_digest");
+        if (!before.isEmpty()) {
+            difference.setBefore(before);
+        }
+        return (after.isEmpty() ? difference : difference.setAfter(after)).build();
+    }
+}

@@ -1,0 +1,312 @@
+package dev.mure.manager.operations.service;
+
+import dev.mure.manager.operations.NextState;
+import dev.mure.manager.operations.ObjectLookup;
+import dev.mure.manager.operations.RequestChecks;
+import dev.mure.manager.operations.SentFields;
+import dev.mure.manager.planning.CurrentSpec;
+import dev.mure.manager.planning.ImportPhases;
+import dev.mure.manager.planning.RolloutStates;
+import dev.mure.manager.planning.rollout.RolloutControl;
+import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.DecisionResult;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.spec.ExpandedSpec;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.TaskStates;
+import dev.mure.node.registry.ImageName;
+import dev.mure.spec.SpecDefaults;
+import dev.mure.spec.SpecValidation;
+import dev.mure.v1.ImageChoice;
+import dev.mure.v1.ImageDetails;
+import dev.mure.v1.IngressPort;
+import dev.mure.v1.Mutation;
+import dev.mure.v1.Node;
+import dev.mure.v1.NodeDescription;
+import dev.mure.v1.PortConfig;
+import dev.mure.v1.Revision;
+import dev.mure.v1.Rollout;
+import dev.mure.v1.Service;
+import dev.mure.v1.ServiceSpec;
+import dev.mure.v1.TaskSpec;
+import dev.mure.v1.UpdateConfig;
+import dev.mure.v1.UpdateServiceRequest;
+import dev.mure.v1.UpdateServiceResponse;
+import dev.mure.v1.UpdateServiceResponse.Effect;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * Replaces the spec of a service.
+ *
+ * <p>A changed task spec becomes a new revision; the rollout planner starts its rollout and takes over any unfinished
+ * one. Any other update resumes a paused rollout, as in Docker, unless the request opts out or only scales the service,
+ * which is unrelated to the paused update. A changed update policy also applies to a rollout in progress.
+ *
+ * @param image the resolved image; a digest that differs from the current revision's is a change like any other
+ * @param keepsRun true if a job continues its run regardless of what changes; otherwise it continues only if just its
+ *     placement changes
+ */
+public record UpdateService(UpdateServiceRequest request, ResolvedImage image,
+        boolean keepsRun) implements Decision<UpdateServiceResponse> {
+
+    public UpdateService(UpdateServiceRequest request, ResolvedImage image) {
+        this(request, image, false);
+    }
+
+    @Override
+    public DecisionResult<UpdateServiceResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
+        Service service = ObjectLookup.service(pending, request.getService());
+        requireExpectedVersion(service);
+        if (ImportPhases.isInProgress(service)) {
+            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "service " + service.getName()
+                    + " is being imported from Docker Swarm: let 'mure import' finish, or run it again");
+        }
+        RequestChecks.requireValid(() -> SpecValidation.check(request.getSpec()));
+        ServiceSpec before = SpecDefaults.complete(new ServiceViews(pending).spec(service));
+        ServiceSpec after = SpecDefaults.complete(
+                ResolvedSpec.of(pending, service.getId(), request.getSpec()), before);
+        requireSameIdentity(before, after);
+        ResolvedSpec.requireCompatibleVolumes(pending, before.getTask(), after.getTask());
+        RequestLogin login = RequestLogin.of(request);
+        login.validateFor(after.getTask());
+        String digest = pending.currentRevision(service).map(Revision::getImageDigest).orElse("");
+        boolean sameImage = image.digest().isEmpty() || image.digest().get().equals(digest);
+        if (!sameImage || !TaskPolicies.equalIgnoringPolicies(before.getTask(), after.getTask())) {
+            CurrentSpec current = new CurrentSpec(pending, service);
+            return keepsRun
+                    || (sameImage && current.continuesRun(TaskPolicies.withPolicies(after.getTask(), before.getTask())))
+                            ? newRevision(pending, service, after, login, digest, current.run(), List.of(),
+                                    nowMillis)
+                            : newRevision(pending, service, after, login, nextDigest(before, after, digest), 0,
+                                    List.of(),
+                                    nowMillis);
+        }
+        Optional<String> affectedNode = UnreachablePorts.findAffectedNode(pending, service, before, after);
+        return affectedNode.isPresent()
+                ? newRevision(pending, service,
+                        after.toBuilder().setTask(UnreachablePorts.forceReplacement(after.getTask())).build(),
+                        login, digest, 0, List.of(UnreachablePorts.warning(affectedNode.get())), nowMillis)
+                : updateInPlace(pending, service, before, after, login, nowMillis);
+    }
+
+    /** Returns the rejection for a service that was changed since the client read it. */
+    static RejectedException outOfSequence(Service service, long version) {
+        return new RejectedException(RejectedException.Kind.CONFLICT,
+                "update out of sequence: service " + service.getName()
+                        + " is at version " + service.getSpecVersion() + ", not " + Long.toUnsignedString(version)
+                        + ": read it again and retry the change");
+    }
+
+    private void requireExpectedVersion(Service service) throws RejectedException {
+        if (service.getSpecVersion() != request.getSpecVersion()) {
+            throw outOfSequence(service, request.getSpecVersion());
+        }
+        if (request.getIfRevision() != 0 && request.getIfRevision() != service.getRevision()) {
+            throw new RejectedException(RejectedException.Kind.CONFLICT,
+                    "if-revision: service " + service.getName() + " is at revision "
+                            + service.getRevision() + ", not " + Long.toUnsignedString(request.getIfRevision())
+                            + ": check what changed and retry the update");
+        }
+    }
+
+    private static void requireSameIdentity(ServiceSpec before, ServiceSpec after) throws RejectedException {
+        RequestChecks.require(after.getName().equals(before.getName()),
+                "renaming services is not supported: this one is called " + before.getName());
+        RequestChecks.require(after.getModeCase() == before.getModeCase(),
+                "service mode change is not allowed: remove the service and create it again");
+    }
+
+    /** Returns the image digest of a new revision; empty if its first task resolves the digest. */
+    private String nextDigest(ServiceSpec before, ServiceSpec after, String currentDigest) {
+        boolean kept = request.getImageChoice() == ImageChoice.IMAGE_CHOICE_KEEP
+                && ImageName.isSameImage(before.getTask().getContainer().getImage(),
+                        after.getTask().getContainer().getImage());
+        return image.digest().orElse(kept ? currentDigest : "");
+    }
+
+    /**
+     * @param continuesRun the job run that the revision continues; 0 for none
+     */
+    private DecisionResult<UpdateServiceResponse> newRevision(ClusterState pending, Service service, ServiceSpec after,
+            RequestLogin login, String digest, long continuesRun, List<String> warnings, long nowMillis) {
+        long number = 1 + pending.revisionsOf(service.getId()).stream()
+                .mapToLong(Revision::getNumber)
+                .reduce(service.getRevision(), Math::max);
+        SentFields sent = sentFields(pending, service, after, digest);
+        Revision revision = sent.storeIn(Revision.newBuilder())
+                .setServiceId(service.getId())
+                .setNumber(number)
+                .setTask(after.getTask())
+                .setImageDigest(digest)
+                .setContinuesRun(continuesRun)
+                .setTagMoved(CurrentSpec.hasTagMoved(pending.revisionsOf(service.getId()), after.getTask(), digest))
+                .setHostnameIsNodeName(
+                        ExpandedSpec.hostnameIsNodeName(pending.currentRevision(service), after.getTask()))
+                .build();
+        List<Mutation> mutations = new ArrayList<>(TaskPolicies.applyToRevisions(pending, service, after.getTask()));
+        mutations.add(Mutation.newBuilder().setPutRevision(
+                image.withDetails(revision, pending.currentRevision(service), request.getImageChoice())).build());
+        mutations.add(putService(pending, service, after, sent, number, nowMillis));
+        mutations.addAll(login.storeMutations(service.getId()));
+        return result(pending, service, Effect.NEW_REVISION, number, mutations, warnings);
+    }
+
+    private DecisionResult<UpdateServiceResponse> updateInPlace(ClusterState pending, Service service,
+            ServiceSpec before,
+            ServiceSpec after, RequestLogin login, long nowMillis) throws RejectedException {
+        List<Mutation> mutations = new ArrayList<>();
+        boolean changed = !after.equals(before);
+        if (changed || request.hasSent()) {
+            Optional<Revision> current = pending.currentRevision(service);
+            SentFields sent = sentFields(pending, service, after, current.map(Revision::getImageDigest).orElse(""));
+            mutations.addAll(TaskPolicies.applyToRevisions(pending, service, after.getTask()));
+            current.filter(revision -> !sent.storeIn(revision.toBuilder()).build().equals(revision))
+                    .map(revision -> sent.storeIn(revision.toBuilder())
+                            .setTask(TaskPolicies.withPolicies(revision.getTask(), after.getTask())))
+                    .ifPresent(revision -> mutations.add(Mutation.newBuilder().setPutRevision(revision).build()));
+            mutations.add(putService(pending, service, after, sent, service.getRevision(), nowMillis));
+            updateRolloutPolicy(pending, service, before, after).ifPresent(mutations::add);
+        }
+        int specMutationCount = mutations.size();
+        boolean resumes =
+                !request.getKeepPaused() && pending.rollout(service.getId()).filter(RolloutStates::isPaused).isPresent()
+                        && (!changed || !onlyScales(before, after));
+        if (resumes) {
+            mutations.addAll(resume(NextState.of(pending, mutations, nowMillis), service.getId(), nowMillis));
+        }
+        boolean resumed = !changed && mutations.size() > specMutationCount;
+        mutations.addAll(login.storeMutations(service.getId()));
+        if (image.details().isPresent()) {
+            NextState.of(pending, mutations, nowMillis).currentRevision(service).flatMap(image::widenPlatforms)
+                    .ifPresent(widened -> mutations.add(Mutation.newBuilder().setPutRevision(widened).build()));
+        }
+        Effect effect = !changed && mutations.size() == specMutationCount ? Effect.UNCHANGED : Effect.SPEC_CHANGED;
+        return result(pending, service, resumed ? Effect.RESUMED : effect, service.getRevision(), mutations,
+                List.of());
+    }
+
+    /**
+     * Applies the new policy to an unfinished rollout, if the policy that the rollout uses (update or rollback) has
+     * changed.
+     */
+    private static Optional<Mutation> updateRolloutPolicy(ClusterState pending, Service service, ServiceSpec before,
+            ServiceSpec after) {
+        return pending.rollout(service.getId())
+                .filter(rollout -> RolloutStates.isInProgress(rollout) || RolloutStates.isPaused(rollout))
+                .filter(rollout -> !policyFor(rollout, after).equals(policyFor(rollout, before)))
+                .map(rollout -> rollout.toBuilder().setPolicy(policyFor(rollout, after)).build())
+                .map(rollout -> Mutation.newBuilder().setPutRollout(rollout).build());
+    }
+
+    private static UpdateConfig policyFor(Rollout rollout, ServiceSpec spec) {
+        return RolloutStates.isRollback(rollout) ? spec.getRollback() : spec.getUpdate();
+    }
+
+    private static boolean onlyScales(ServiceSpec before, ServiceSpec after) {
+        return after.toBuilder().setReplicated(before.getReplicated()).build().equals(before);
+    }
+
+    private static List<Mutation> resume(ClusterState state, String serviceId, long nowMillis)
+            throws RejectedException {
+        Service service = state.service(serviceId).orElseThrow();
+        return ControlRollout.mutationsOf(RolloutControl.resume(state, service, nowMillis));
+    }
+
+    /** Returns the details of the image that the service runs after the update. */
+    private ImageDetails imageDetails(ClusterState pending, Service service, long revision, List<Mutation> mutations) {
+        return image.details().or(() -> pending.revision(service.getId(), revision)
+                .or(() -> mutations.stream().map(Mutation::getPutRevision)
+                        .filter(put -> put.getNumber() == revision).findFirst())
+                .map(Revision::getImageDetails)).orElse(ImageDetails.getDefaultInstance());
+    }
+
+    /**
+     * An update that does not come through the Docker API keeps the record, which remains valid for the unchanged
+     * fields.
+     */
+    private SentFields sentFields(ClusterState pending, Service service, ServiceSpec after, String digest) {
+        if (request.hasSent()) {
+            return SentFields.of(pending, request.getSpec(), request.getSent(), after);
+        }
+        Optional<Revision> current = pending.currentRevision(service);
+        SentFields kept = SentFields.of(service, current);
+        return current.map(Revision::getImageDigest).equals(Optional.of(digest)) ? kept : kept.withoutImage();
+    }
+
+    private static Mutation putService(ClusterState pending, Service service, ServiceSpec after, SentFields sent,
+            long revision, long nowMillis) {
+        return Mutation.newBuilder()
+                .setPutService(StoredSpec.copyInto(sent.storeIn(service.toBuilder()), after)
+                        .setRevision(revision)
+                        .setPrevious(StoredSpec.previous(pending, service, revision).setUpdatedClockMillis(nowMillis)))
+                .build();
+    }
+
+    private DecisionResult<UpdateServiceResponse> result(ClusterState pending, Service service, Effect effect,
+            long revision, List<Mutation> mutations, List<String> warnings) {
+        return new DecisionResult<>(mutations, Optional.empty(), UpdateServiceResponse.newBuilder()
+                .setId(service.getId())
+                .setEffect(effect)
+                .setRevision(revision)
+                .setIndex(NextState.index(pending, mutations))
+                .addAllWarnings(image.warnings())
+                .addAllWarnings(AnonymousVolumes.onUpdate(request.getSpec(),
+                        imageDetails(pending, service, revision, mutations)))
+                .addAllWarnings(warnings)
+                .addAllWarnings(SpecWarnings.of(request.getSpec()))
+                .addAllWarnings(PinnedNetworks.sharedAliases(pending, service.getId(), request.getSpec()))
+                .build());
+    }
+
+    /**
+     * Detects new target ports at which running tasks cannot be reached, because some runtimes open ports only when a task
+     * starts.
+     */
+    private static final class UnreachablePorts {
+
+        private record Target(boolean udp, int port) {}
+
+        private UnreachablePorts() {}
+
+        /** Returns the name of a node with such a task; empty if no task has to be replaced. */
+        static Optional<String> findAffectedNode(ClusterState state, Service service, ServiceSpec before,
+                ServiceSpec after) {
+            return targets(before).containsAll(targets(after))
+                    ? Optional.empty()
+                    : state.tasksOfService(service.getId())
+                            .stream()
+                            .filter(TaskStates::occupiesNode)
+                            .flatMap(task -> state.node(task.getNodeId()).stream())
+                            .filter(node -> opensPortsOnlyAtStart(node.getDescription()))
+                            .map(Node::getName)
+                            .sorted()
+                            .findFirst();
+        }
+
+        private static Set<Target> targets(ServiceSpec spec) {
+            return spec.getEndpoint().getPortsList().stream().map(UnreachablePorts::target).collect(Collectors.toSet());
+        }
+
+        private static Target target(IngressPort port) {
+            return new Target(port.getProtocol() == PortConfig.Protocol.UDP, port.getTargetPort());
+        }
+
+        private static boolean opensPortsOnlyAtStart(NodeDescription node) {
+            return node.getPortsAtStart() || node.getRuntime().equals("process");
+        }
+
+        /** Returns the task spec with a forced update, so that its tasks are replaced. */
+        static TaskSpec forceReplacement(TaskSpec task) {
+            return task.toBuilder().setForceUpdate(task.getForceUpdate() + 1).build();
+        }
+
+        static String warning(String node) {
+            return "publish: its tasks are replaced, since those on " + node
+                    + " can't be given another port while they run";
+        }
+    }
+}

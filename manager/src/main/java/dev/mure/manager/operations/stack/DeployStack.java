@@ -1,0 +1,102 @@
+package dev.mure.manager.operations.stack;
+
+import dev.mure.manager.operations.NextState;
+import dev.mure.manager.operations.RequestChecks;
+import dev.mure.manager.operations.service.ResolvedImage;
+import dev.mure.manager.planning.IdSource;
+import dev.mure.manager.planning.StateTime;
+import dev.mure.manager.planning.stack.ReadySteps;
+import dev.mure.manager.planning.stack.StackStates;
+import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.DecisionResult;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.spec.StackValidation;
+import dev.mure.v1.DeployStackRequest;
+import dev.mure.v1.DeployStackResponse;
+import dev.mure.v1.NamedObject;
+import dev.mure.v1.RolloutState;
+import dev.mure.v1.Stack;
+import dev.mure.v1.StackRollout;
+import dev.mure.v1.StackSpec;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Validates a stack's spec against the cluster, creates its networks, secrets and configs, and starts the rollout of
+ * its services. A deployment that replaces an unfinished one rolls back to the state from before that one. Not a
+ * record, because a record's {@code toString} would expose secrets.
+ */
+public final class DeployStack implements Decision<DeployStackResponse> {
+
+    private final DeployStackRequest request;
+    private final Map<String, ResolvedImage> images;
+    private final IdSource ids;
+    private final String author;
+
+    /**
+     * Creates the decision for one deployment.
+     *
+     * @param images the resolved images, by service name
+     * @param author the caller that requested the deployment
+     */
+    public DeployStack(DeployStackRequest request, Map<String, ResolvedImage> images, IdSource ids, String author) {
+        this.request = request;
+        this.images = images;
+        this.ids = ids;
+        this.author = author;
+    }
+
+    @Override
+    public DecisionResult<DeployStackResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
+        StackSpec spec = request.getStack();
+        checkStructure(spec);
+        Optional<NamedObject> existing = StackMembers.findRecord(pending, spec.getName());
+        Stack current = existing.map(NamedObject::getStack)
+                .filter(stack -> StackStates.isInProgress(stack.getRollout())
+                        || !StackMembers.services(pending, spec.getName()).isEmpty())
+                .orElse(Stack.getDefaultInstance());
+        boolean replaces = StackStates.isInProgress(current.getRollout());
+        StackRollout unfinished = replaces ? current.getRollout() : StackRollout.getDefaultInstance();
+
+        TransactionBuilder transaction = new TransactionBuilder(pending, nowMillis);
+        DeployStackResponse.Builder response = DeployStackResponse.newBuilder();
+        StackRollout.Builder rollout = StackRollout.newBuilder()
+                .setIndex(pending.index() + 1)
+                .setState(RolloutState.ROLLOUT_STATE_UPDATING)
+                .setAuthor(author)
+                .setStartedAt(StateTime.wallTime(pending, nowMillis))
+                .addAllReplacedFileIds(unfinished.getReplacedFileIdsList())
+                .addAllNewObjectIds(unfinished.getNewObjectIdsList());
+        new StackObjects(transaction, ids, rollout, response).apply(spec);
+        FileConsumers consumers = new FileConsumers(transaction.state(), rollout.getReplacedFileIdsList());
+        rollout.addAllSteps(
+                new StackPlanBuilder(transaction, ids, images, consumers, response).build(request,
+                        StackStates.deployed(current),
+                        unfinished));
+
+        Stack.Builder next = Stack.newBuilder().setRollout(rollout);
+        StackStates.lastCompleted(current).ifPresent(next::setPrevious);
+        boolean hasChanges = replaces || rollout.getReplacedFileIdsCount() > 0
+                || rollout.getStepsList().stream().anyMatch(ReadySteps::isUnfinished);
+        // Also store the stack if only its dependencies or deployed settings change, or to confirm the state after a
+        // rollback as the desired one.
+        if (hasChanges || current.getRollout().getState() != RolloutState.ROLLOUT_STATE_COMPLETED
+                || !StackStates.dependencies(current).equals(StackStates.dependencies(next.build()))
+                || !StackStates.deployed(current).equals(StackStates.deployed(next.build()))) {
+            String id = existing.map(NamedObject::getId).orElseGet(ids::next);
+            ReconcileStack.begin(transaction, ids,
+                    NamedObject.newBuilder().setId(id).setName(spec.getName()).setStack(next).build());
+            response.addAllWarnings(JobWarnings.of(transaction.state(),
+                    transaction.state().object(id).orElseThrow().getStack().getRollout(), nowMillis));
+        }
+        return new DecisionResult<>(transaction.mutations(), Optional.empty(), response
+                .setRolloutIndex(hasChanges ? rollout.getIndex() : 0)
+                .setIndex(NextState.index(pending, transaction.mutations()))
+                .build());
+    }
+
+    public static void checkStructure(StackSpec spec) throws RejectedException {
+        RequestChecks.requireValid(() -> StackValidation.checkStructure(spec));
+    }
+}

@@ -1,0 +1,84 @@
+package dev.mure.manager.operations.stack;
+
+import dev.mure.features.NewFields;
+import dev.mure.manager.operations.service.PinnedFiles;
+import dev.mure.manager.operations.service.ResolvedImage;
+import dev.mure.manager.operations.service.ServiceViews;
+import dev.mure.manager.operations.service.UpdateService;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.spec.FileReference;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.NamedObject;
+import dev.mure.v1.Revision;
+import dev.mure.v1.Service;
+import dev.mure.v1.ServiceSpec;
+import java.util.Comparator;
+import java.util.List;
+
+/** Finds the services in the whole cluster that use a secret or config that a deployment has replaced. */
+final class FileConsumers {
+
+    private static final int CONTINUED_RUNS_LEVEL =
+            NewFields.of(Revision.newBuilder().setContinuesRun(1).build()).level();
+
+    private final ClusterState state;
+    private final List<NamedObject> current;
+
+    /**
+     * @param replacedIds the ids of any versions of the replaced secrets and configs
+     */
+    FileConsumers(ClusterState state, List<String> replacedIds) {
+        this.state = state;
+        this.current = replacedIds.stream()
+                .flatMap(id -> state.object(id).stream())
+                .flatMap(file -> state.objectNamed(file.getKindCase(), file.getName()).stream())
+                .distinct()
+                .toList();
+    }
+
+    /** Returns the ids of the current versions. */
+    List<String> currentIds() {
+        return current.stream().map(NamedObject::getId).toList();
+    }
+
+    /** Returns the services that refer to a version other than the current one, ordered by name. */
+    List<Service> outdatedServices() {
+        return current.isEmpty()
+                ? List.of()
+                : state.services().stream()
+                        .filter(service -> !service.getRemoved() && !outdatedFiles(service).isEmpty())
+                        .sorted(Comparator.comparing(Service::getName))
+                        .toList();
+    }
+
+    List<FileReference> outdatedFiles(Service service) {
+        return state.currentRevision(service).stream()
+                .flatMap(revision -> FileReference.in(revision.getTask()))
+                .filter(used -> current.stream().anyMatch(
+                        file -> used.refersTo(file.getKindCase(), file.getName()) && !used.id().equals(file.getId())))
+                .distinct()
+                .toList();
+    }
+
+    /**
+     * Updates a job to the current versions without running it again, because its owner decides when it runs and its
+     * work cannot be rolled back. Returns false if an older manager does not support that.
+     */
+    boolean updateJob(TransactionBuilder transaction, Service job) throws RejectedException {
+        if (!transaction.state().canUseLevel(CONTINUED_RUNS_LEVEL)) {
+            return false;
+        }
+        ServiceSpec spec = withCurrentVersions(new ServiceViews(transaction.state()).spec(job));
+        transaction.add(new UpdateService(StepApplier.request(job, spec).build(), ResolvedImage.NONE, true));
+        return true;
+    }
+
+    /** Returns the spec with the current versions. */
+    ServiceSpec withCurrentVersions(ServiceSpec spec) {
+        ServiceSpec result = spec;
+        for (NamedObject file : current) {
+            result = PinnedFiles.withVersion(result, file.getKindCase(), file.getName(), file.getId());
+        }
+        return result;
+    }
+}

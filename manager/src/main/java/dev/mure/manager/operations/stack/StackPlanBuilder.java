@@ -1,0 +1,331 @@
+package dev.mure.manager.operations.stack;
+
+import dev.mure.docker.StackLabel;
+import dev.mure.manager.operations.ObjectLookup;
+import dev.mure.manager.operations.RequestChecks;
+import dev.mure.manager.operations.service.RemoveService;
+import dev.mure.manager.operations.service.RequestLogin;
+import dev.mure.manager.operations.service.ResolvedImage;
+import dev.mure.manager.operations.service.ServiceViews;
+import dev.mure.manager.operations.service.UpdateDifferences;
+import dev.mure.manager.planning.IdSource;
+import dev.mure.manager.planning.stack.JobRuns;
+import dev.mure.manager.planning.stack.ManualChanges;
+import dev.mure.manager.planning.stack.OmittedServices;
+import dev.mure.manager.planning.stack.ResourceHandovers;
+import dev.mure.manager.planning.stack.StackOrder;
+import dev.mure.manager.planning.stack.StackRollbackPlan;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.spec.FileReference;
+import dev.mure.manager.state.spec.TaskNetworks;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.node.registry.ImageName;
+import dev.mure.spec.StackValidation;
+import dev.mure.v1.DeployStackRequest;
+import dev.mure.v1.DeployStackResponse;
+import dev.mure.v1.DeployedSettings;
+import dev.mure.v1.Revision;
+import dev.mure.v1.Service;
+import dev.mure.v1.ServiceSpec;
+import dev.mure.v1.ServiceVersion;
+import dev.mure.v1.StackChange;
+import dev.mure.v1.StackChange.Effect;
+import dev.mure.v1.StackRollout;
+import dev.mure.v1.StackService;
+import dev.mure.v1.StackSpec;
+import dev.mure.v1.StackStep;
+import dev.mure.v1.StackStep.Progress;
+import dev.mure.v1.TaskSpec;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+
+/**
+ * Plans the step for each service of a stack by applying all of them to a copy of the state. The steps run later, but
+ * every rejection has to surface now.
+ */
+final class StackPlanBuilder {
+
+    private final TransactionBuilder transaction;
+    private final TransactionBuilder dryRun;
+    private final IdSource ids;
+    private final Map<String, ResolvedImage> images;
+    private final FileConsumers consumers;
+    private final DeployStackResponse.Builder response;
+    private final Set<String> warnings = new LinkedHashSet<>();
+
+    /**
+     * Creates a builder for one deployment.
+     *
+     * @param images the resolved images, by service name
+     * @param response receives the planned change of each service
+     */
+    StackPlanBuilder(TransactionBuilder transaction, IdSource ids, Map<String, ResolvedImage> images,
+            FileConsumers consumers,
+            DeployStackResponse.Builder response) {
+        this.transaction = transaction;
+        this.dryRun = transaction.branch();
+        this.ids = ids;
+        this.images = images;
+        this.consumers = consumers;
+        this.response = response;
+    }
+
+    /**
+     * Builds the steps.
+     *
+     * @param deployed the records of earlier deployments, by service name
+     * @param unfinished the rollout that this one replaces; the services that it has touched still have to become
+     *     healthy or be rolled back
+     */
+    List<StackStep> build(DeployStackRequest request, Map<String, DeployedSettings> deployed, StackRollout unfinished)
+            throws RejectedException {
+        Set<String> inactive = Set.copyOf(request.getInactiveServicesList());
+        String stack = request.getStack().getName();
+        requireWithinSizeLimit(request.getStack(), unfinished);
+        Map<String, StackStep.Builder> steps = new LinkedHashMap<>();
+        Function<String, StackStep.Builder> step =
+                name -> steps.computeIfAbsent(name, StackStep.newBuilder()::setServiceName);
+        for (StackService service : request.getStack().getServicesList()) {
+            step.apply(service.getSpec().getName())
+                    .setNext(desiredVersion(stack, service))
+                    .addAllDependsOn(new TreeSet<>(service.getDependsOnList()));
+        }
+        for (Service service : StackMembers.services(transaction.state(), stack)) {
+            if (!steps.containsKey(service.getName())) {
+                step.apply(service.getName()).setGoes(!inactive.contains(service.getName())
+                        && (request.getPrune() || isFailedJob(service, deployed)));
+            }
+        }
+        steps.forEach((name, candidate) -> Optional.ofNullable(deployed.get(name)).ifPresent(candidate::setDeployed));
+        Set<String> definedServices = steps.values().stream().filter(StackStep.Builder::hasNext)
+                .map(StackStep.Builder::getServiceName).collect(Collectors.toSet());
+        unfinished.getStepsList().stream().filter(StackStep::getTouched)
+                .forEach(earlier -> carryOver(earlier, step.apply(earlier.getServiceName()), definedServices));
+        List<StackStep> ownSteps = steps.values().stream().map(StackStep.Builder::build)
+                .filter(candidate -> transaction.state().serviceByName(candidate.getServiceName())
+                        .map(service -> StackLabel.belongsTo(service.getLabelsList(), stack)).orElse(true))
+                .toList();
+        checkOmitted(OmittedServices.conflicts(transaction.state(), ownSteps, inactive));
+        for (Service consumer : consumers.outdatedServices()) {
+            StackStep.Builder existing = steps.get(consumer.getName());
+            if (existing != null && (existing.hasNext() || existing.getGoes())) {
+                continue;
+            }
+            if (consumer.hasJob()) {
+                updateJob(consumer);
+            } else {
+                step.apply(consumer.getName()).setFilesOnly(true);
+            }
+        }
+
+        List<StackStep> planned = new ArrayList<>();
+        for (StackStep draft : ordered(steps.values().stream().map(StackStep.Builder::build).toList())) {
+            try {
+                planned.add(draft.getFilesOnly() ? planFilesOnlyStep(draft) : planStep(stack, draft, inactive));
+            } catch (RejectedException rejection) {
+                throw rejection.withPrefix("service " + ObjectLookup.formatReference(draft.getServiceName()));
+            }
+        }
+        response.addAllWarnings(warnings);
+        return planned;
+    }
+
+    /** A rollback keeps a failed job for its log, but only until the next deployment. */
+    private boolean isFailedJob(Service service, Map<String, DeployedSettings> deployed) {
+        return JobRuns.isAbandoned(transaction.state(), service,
+                deployed.getOrDefault(service.getName(), DeployedSettings.getDefaultInstance()))
+                && !JobRuns.isRunning(transaction.state(), service);
+    }
+
+    private void checkOmitted(List<OmittedServices.Conflict> conflicts) throws RejectedException {
+        for (OmittedServices.Conflict conflict : conflicts) {
+            String line = "service " + ObjectLookup.formatReference(conflict.service()) + ": " + conflict.message();
+            RequestChecks.require(!conflict.fatal(), line);
+            warnings.add(line);
+        }
+    }
+
+    /** Updates a job that is not in the stack's files. It needs no step, because nothing is started. */
+    private void updateJob(Service job) throws RejectedException {
+        if (consumers.updateJob(transaction, job)) {
+            response.addChangesBuilder().setKind("service").setName(job.getName()).setEffect(Effect.CHANGED)
+                    .setReason(usageReason(job) + "; the job is not run again");
+            return;
+        }
+        consumers.outdatedFiles(job).forEach(file -> warnings.add("job " + job.getName() + " keeps the old content of "
+                + file + ", since a manager is older or unreachable: 'mure " + FileReference.kindName(file.kind()) + " update "
+                + file.name() + " FILE' runs it with the new content"));
+    }
+
+    private String usageReason(Service consumer) {
+        return "it uses "
+                + consumers.outdatedFiles(consumer).stream().map(FileReference::toString)
+                        .collect(Collectors.joining(", "));
+    }
+
+    private StackStep planFilesOnlyStep(StackStep draft) throws RejectedException {
+        ClusterState before = dryRun.state();
+        Optional<Service> consumer = before.serviceByName(draft.getServiceName())
+                .filter(service -> !consumers.outdatedFiles(service).isEmpty());
+        if (consumer.isEmpty()) {
+            return draft;
+        }
+        new StepApplier(dryRun, ids).updateFiles(draft.toBuilder(), consumers, false);
+        response.addChangesBuilder().setKind("service").setName(draft.getServiceName()).setEffect(Effect.CHANGED)
+                .setReason(usageReason(consumer.get()))
+                .addAllDifferences(UpdateDifferences.asLines(before, consumer.get(),
+                        consumers.withCurrentVersions(new ServiceViews(before).spec(consumer.get())), List.of()));
+        return draft.toBuilder().setProgress(Progress.WAITING).build();
+    }
+
+    private void requireWithinSizeLimit(StackSpec stack, StackRollout unfinished) throws RejectedException {
+        long requested = stack.getServicesList().stream().mapToLong(StackService::getSerializedSize).sum();
+        long earlier = unfinished.getStepsList().stream().mapToLong(step -> step.getBefore().getSerializedSize()).sum();
+        long current = StackMembers.services(transaction.state(), stack.getName()).stream()
+                .map(new ServiceViews(transaction.state())::spec).mapToLong(ServiceSpec::getSerializedSize).sum();
+        // Discount stored specs, which have their defaults filled in: a stack that was accepted once must be accepted
+        // again.
+        long bytes = Math.max(requested, Math.max(earlier, current) * 2 / 3);
+        RequestChecks.requireValid(() -> StackValidation.checkSize(stack.getName(), bytes));
+    }
+
+    private ServiceVersion desiredVersion(String stack, StackService service) {
+        ServiceSpec spec = service.getSpec().toBuilder()
+                .clearLabels()
+                .addAllLabels(StackLabel.withStack(service.getSpec().getLabelsList(), stack))
+                .build();
+        // A temporary problem on the nodes must not detach a service from its network.
+        boolean attached = transaction.state().serviceByName(spec.getName())
+                .filter(existing -> !TaskNetworks.of(transaction.state(), existing).isEmpty()).isPresent();
+        DefaultNetwork unsupported =
+                DefaultNetwork.of(spec).ifUnsupportedOn(attached ? List.of() : transaction.state().nodes());
+        warnings.addAll(unsupported.warning());
+        ServiceVersion.Builder version = ServiceVersion.newBuilder().setSpec(unsupported.removeFrom(spec));
+        if (service.hasRegistryLogin()) {
+            version.setRegistryLogin(service.getRegistryLogin());
+        }
+        return version.build();
+    }
+
+    /**
+     * Carries a touched step of the unfinished rollout over into this one.
+     *
+     * @param definedServices the services in the stack's files
+     */
+    private void carryOver(StackStep earlier, StackStep.Builder step, Set<String> definedServices) {
+        boolean filesOnly = StackRollbackPlan.changedOnlyFiles(earlier);
+        if (filesOnly && (step.hasNext() || step.getGoes())) {
+            // The new step records the whole spec; a rollback then corrects the versions of its secrets.
+            return;
+        }
+        step.setTouched(true).setFilesOnly(filesOnly).setClockMillis(transaction.nowMillis());
+        if (earlier.hasBefore()) {
+            step.setBefore(earlier.getBefore());
+        }
+        Optional<Service> service = transaction.state().serviceByName(step.getServiceName());
+        if (service.isPresent() && (step.hasNext() || step.getFilesOnly())) {
+            step.setProgress(Progress.UNDER_WAY).setRevision(service.get().getRevision());
+        }
+        if (step.hasNext() && !earlier.hasBefore()) {
+            earlier.getTakesOverFromList().stream().filter(predecessor -> !definedServices.contains(predecessor))
+                    .forEach(step::addTakesOverFrom);
+        }
+    }
+
+    private List<StackStep> ordered(List<StackStep> steps) throws RejectedException {
+        StackOrder order = StackOrder.of(ResourceHandovers.annotate(transaction.state(), steps));
+        RequestChecks.require(order.cycle().isEmpty(), "ports: these services would wait for each other, since one"
+                + " gets a port that another has now: " + String.join(", ", order.cycle())
+                + ": deploy once without that port");
+        return order.steps();
+    }
+
+    private StackStep planStep(String stack, StackStep draft, Set<String> inactive) throws RejectedException {
+        StackStep.Builder step = draft.toBuilder();
+        Optional<Service> current = dryRun.state().serviceByName(step.getServiceName());
+        if (!step.hasNext() && current.isEmpty()) {
+            return draft;
+        }
+        StackChange.Builder change = response.addChangesBuilder().setKind("service").setName(step.getServiceName());
+        if (step.getGoes()) {
+            dryRun.add(new RemoveService(current.orElseThrow().getId()));
+            change.setEffect(Effect.REMOVED);
+        } else if (!step.hasNext()) {
+            change.setEffect(Effect.LEFT)
+                    .setReason(inactive.contains(step.getServiceName()) ? "its profile is not active" : "");
+            return draft;
+        } else if (current.isEmpty()) {
+            applyResolvedImage(step);
+            warn(step, new StepApplier(dryRun, ids).create(step.getNext()).getWarningsList());
+            if (step.hasDeployed()) {
+                warn(step, List.of("was removed by hand, and the deployment creates it again"));
+            }
+            step.getNextBuilder().setDeployed(ManualChanges.record(
+                    new ServiceViews(dryRun.state())
+                            .spec(dryRun.state().serviceByName(step.getServiceName()).orElseThrow()),
+                    step.getNext().getSpec().getReplicated().hasReplicas()));
+            change.setEffect(Effect.CREATED);
+        } else if (planUpdate(stack, step, current.get(), change)) {
+            change.setEffect(Effect.CHANGED);
+        } else {
+            return step.setDeployed(step.getNext().getDeployed()).clearNext().build();
+        }
+        return step.setProgress(Progress.WAITING).build();
+    }
+
+    private boolean planUpdate(String stack, StackStep.Builder step, Service current, StackChange.Builder change)
+            throws RejectedException {
+        if (!StackLabel.belongsTo(current.getLabelsList(), stack)) {
+            throw new RejectedException(RejectedException.Kind.ALREADY_EXISTS, "exists and belongs to "
+                    + StackMembers.describeOwner(current.getLabelsList()) + ": use another name, or remove it");
+        }
+        ClusterState before = dryRun.state();
+        TaskSpec task = step.getNext().getSpec().getTask();
+        if (!applyResolvedImage(step)) {
+            before.currentRevision(current)
+                    .filter(revision -> ImageName.isSameImage(revision.getTask().getContainer().getImage(),
+                            task.getContainer().getImage()))
+                    .ifPresent(revision -> keepImage(revision, step.getNextBuilder()));
+        }
+        boolean hasChanges =
+                new ServiceUpdateDryRun(dryRun, ids, current, lines -> warn(step, lines)).run(step, change);
+
+        // New registry credentials do not change the service, and are not rolled back.
+        RequestLogin login = StepApplier.login(step.getNext());
+        login.validateFor(task);
+        transaction.add(login.storeMutations(current.getId()));
+        step.getNextBuilder().clearRegistryLogin();
+        return hasChanges;
+    }
+
+    private static void keepImage(Revision current, ServiceVersion.Builder next) {
+        next.setImageDigest(current.getImageDigest());
+        if (current.hasImageDetails()) {
+            next.setImageDetails(current.getImageDetails());
+        }
+    }
+
+    /** Copies the resolved digest and details into the step; returns false if the image was not resolved. */
+    private boolean applyResolvedImage(StackStep.Builder step) {
+        ResolvedImage image = images.get(step.getServiceName());
+        if (image == null) {
+            return false;
+        }
+        warn(step, image.warnings());
+        image.digest().ifPresent(step.getNextBuilder()::setImageDigest);
+        image.details().ifPresent(step.getNextBuilder()::setImageDetails);
+        return true;
+    }
+
+    private void warn(StackStep.Builder step, List<String> lines) {
+        lines.forEach(line -> warnings.add("service " + step.getServiceName() + ": " + line));
+    }
+}

@@ -1,0 +1,215 @@
+package dev.mure.manager.operations.stack;
+
+import dev.mure.manager.planning.IdSource;
+import dev.mure.manager.planning.StateTime;
+import dev.mure.manager.planning.stack.JobWaits;
+import dev.mure.manager.planning.stack.ReadySteps;
+import dev.mure.manager.planning.stack.StackRollbackPlan;
+import dev.mure.manager.planning.stack.StackStates;
+import dev.mure.manager.planning.stack.StepEvaluator;
+import dev.mure.manager.planning.stack.StepStatus;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.spec.FileReference;
+import dev.mure.v1.NamedObject;
+import dev.mure.v1.RolloutState;
+import dev.mure.v1.Service;
+import dev.mure.v1.ServiceSpec;
+import dev.mure.v1.StackRollout;
+import dev.mure.v1.StackStep;
+import dev.mure.v1.StackStep.Progress;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Advances a stack's rollout as far as currently possible: marks services that became healthy as done, starts the steps
+ * that were waiting for them, and starts a rollback on failure. A step that is done stays done, like a completed
+ * update.
+ */
+record StackRolloutRound(TransactionBuilder transaction, IdSource ids, StackRollout.Builder rollout) {
+
+    private static final Logger log = LoggerFactory.getLogger(StackRolloutRound.class);
+
+    /**
+     * Steps beyond this size are left for the next round, so that the log entry has space for the stack object itself.
+     */
+    private static final int MAX_BYTES_PER_ROUND = 128 << 10;
+
+    void advance() {
+        evaluateSteps();
+        startReadySteps();
+        if (rollout.getStepsList().stream().noneMatch(ReadySteps::isUnfinished)) {
+            finish();
+        }
+    }
+
+    /**
+     * @param reason the message for the user
+     */
+    void startRollback(String reason) {
+        Set<String> withdrawn = new HashSet<>(rollout.getReplacedFileIdsList());
+        withdrawn.addAll(new FileConsumers(transaction.state(), rollout.getReplacedFileIdsList()).currentIds());
+        for (String id : rollout.getReplacedFileIdsList().reversed()) {
+            transaction.state().object(id).filter(NamedObject::getSuperseded)
+                    .ifPresent(file -> transaction.put(file.toBuilder().setSuperseded(false).build()));
+        }
+        List<StackStep> steps =
+                withConsumersOf(withdrawn, StackRollbackPlan.of(transaction.state(), rollout.getStepsList()));
+        rollout.clearSteps().addAllSteps(steps)
+                .setState(RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED)
+                .setMessage(reason)
+                .clearEndedAt()
+                .clearEndedClockMillis();
+    }
+
+    /**
+     * Adds and corrects steps so that no service keeps a withdrawn version of a secret or config, including services
+     * that were created since the deployment.
+     */
+    private List<StackStep> withConsumersOf(Set<String> withdrawn, List<StackStep> steps) {
+        Map<String, StackStep> byName = new LinkedHashMap<>();
+        FileConsumers consumers = new FileConsumers(transaction.state(), rollout.getReplacedFileIdsList());
+        for (StackStep step : steps) {
+            StackStep.Builder corrected = step.toBuilder();
+            ServiceSpec before = step.getBefore().getSpec();
+            if (FileReference.in(before.getTask()).map(FileReference::id).anyMatch(withdrawn::contains)) {
+                corrected.getBeforeBuilder().setSpec(consumers.withCurrentVersions(before));
+            }
+            byName.put(step.getServiceName(), corrected.build());
+        }
+        for (Service consumer : consumers.outdatedServices()) {
+            StackStep step = byName.getOrDefault(consumer.getName(),
+                    StackStep.newBuilder().setServiceName(consumer.getName()).build());
+            if (ReadySteps.isUnfinished(step)
+                    || consumers.outdatedFiles(consumer).stream().map(FileReference::id)
+                            .noneMatch(withdrawn::contains)) {
+                continue;
+            }
+            if (!consumer.hasJob()) {
+                byName.put(consumer.getName(),
+                        step.toBuilder().setFilesOnly(true).setProgress(Progress.WAITING).build());
+            } else if (!step.getTouched()) {
+                restoreFiles(consumers, consumer);
+            }
+        }
+        return List.copyOf(byName.values());
+    }
+
+    private void restoreFiles(FileConsumers consumers, Service job) {
+        try {
+            boolean _ = consumers.updateJob(transaction, job);
+        } catch (RejectedException rejection) {
+            // Nothing runs with the withdrawn content, so this must not block the rollback.
+            log.warn("Cannot restore the secrets and configs of job {}: {}", job.getName(), rejection.getMessage());
+        }
+    }
+
+    private void evaluateSteps() {
+        Map<String, StepStatus> statuses =
+                StepEvaluator.evaluate(transaction.state(), rollout.build(), transaction.nowMillis());
+        for (StackStep.Builder step : rollout.getStepsBuilderList()) {
+            StepStatus status = statuses.get(step.getServiceName());
+            if (status != null && status.kind() == StepStatus.Kind.HEALTHY) {
+                step.setProgress(Progress.DONE).setClockMillis(transaction.nowMillis());
+            } else if (status != null && status.kind() == StepStatus.Kind.FAILED) {
+                fail(step, status);
+                return;
+            }
+        }
+    }
+
+    private void startReadySteps() {
+        boolean rollingBack = StackStates.isRollback(rollout);
+        List<StackStep> steps = List.copyOf(rollout.getStepsList());
+        JobWaits jobs = new JobWaits(transaction.state(), rollout, transaction.nowMillis());
+        ReadySteps readySteps = new ReadySteps(transaction.state(), rollout, jobs);
+        List<Integer> due = IntStream.range(0, steps.size())
+                .filter(i -> steps.get(i).getProgress() == Progress.WAITING
+                        && readySteps.awaitedServices(steps.get(i)).isEmpty())
+                .boxed()
+                .toList();
+        if (!waitForJobs(jobs,
+                due.stream().flatMap(i -> jobs.blockingJob(steps.get(i)).stream()).collect(Collectors.toSet()))) {
+            return;
+        }
+        FileConsumers consumers = new FileConsumers(transaction.state(), rollout.getReplacedFileIdsList());
+        for (int i : due) {
+            StackStep.Builder step = rollout.getStepsBuilder(i);
+            if (transaction.bytes() >= MAX_BYTES_PER_ROUND || jobs.blockingJob(steps.get(i)).isPresent()) {
+                continue;
+            }
+            try {
+                if (step.getFilesOnly()) {
+                    new StepApplier(transaction, ids).updateFiles(step, consumers, rollingBack);
+                } else {
+                    new StepApplier(transaction, ids).apply(step, rollingBack);
+                }
+            } catch (RejectedException rejection) {
+                fail(step,
+                        new StepStatus(StepStatus.Kind.FAILED, step.getServiceName() + ": " + rejection.getMessage()));
+                return;
+            }
+        }
+    }
+
+    /**
+     * Maintains a deadline for each job that blocks a step. Returns false if a deadline has passed and failed the
+     * deployment. That deadline stays in the step, so that the rollback does not wait a second time.
+     */
+    private boolean waitForJobs(JobWaits jobs, Set<String> awaited) {
+        boolean rollingBack = StackStates.isRollback(rollout);
+        for (StackStep.Builder step : rollout.getStepsBuilderList()) {
+            boolean overdue = JobWaits.isOverdue(step, transaction.nowMillis());
+            if (!awaited.contains(step.getServiceName())) {
+                if (!(rollingBack && overdue)) {
+                    step.clearWaitDeadlineClockMillis();
+                }
+            } else if (overdue) {
+                fail(step, new StepStatus(StepStatus.Kind.FAILED, JobWarnings.overdueMessage(step.getServiceName())));
+                return false;
+            } else if (step.getWaitDeadlineClockMillis() == 0) {
+                step.setWaitDeadlineClockMillis(jobs.deadline(step.build(), transaction.nowMillis()));
+            }
+        }
+        return true;
+    }
+
+    /** Starts the rollback. During a rollback, only this step fails and the others continue. */
+    private void fail(StackStep.Builder step, StepStatus status) {
+        if (!StackStates.isRollback(rollout)) {
+            rollout.setFailedService(step.getServiceName());
+            status.failure().ifPresent(rollout::setFailure);
+            startRollback(status.message());
+            return;
+        }
+        if (!hasFailedStep()) {
+            rollout.setMessage(rollout.getMessage() + "; during rollback: " + status.message());
+        }
+        step.setProgress(Progress.FAILED);
+    }
+
+    private boolean hasFailedStep() {
+        return rollout.getStepsList().stream().anyMatch(step -> step.getProgress() == Progress.FAILED);
+    }
+
+    private void finish() {
+        rollout.setEndedClockMillis(transaction.nowMillis())
+                .setEndedAt(StateTime.wallTime(transaction.state(), transaction.nowMillis()));
+        if (!StackStates.isRollback(rollout)) {
+            rollout.setState(RolloutState.ROLLOUT_STATE_COMPLETED);
+        } else if (hasFailedStep()) {
+            rollout.setState(RolloutState.ROLLOUT_STATE_ROLLBACK_PAUSED);
+        } else {
+            for (String id : rollout.getNewObjectIdsList()) {
+                transaction.state().object(id).ifPresent(object -> StackObjects.removeIfUnused(transaction, object));
+            }
+            rollout.setState(RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED);
+        }
+    }
+}

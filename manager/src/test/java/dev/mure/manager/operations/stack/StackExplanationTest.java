@@ -1,0 +1,108 @@
+package dev.mure.manager.operations.stack;
+
+import static dev.mure.manager.operations.stack.StackScenario.port;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.tuple;
+
+import dev.mure.docker.StackLabel;
+import dev.mure.manager.api.common.SpecSamples;
+import dev.mure.manager.api.control.SubjectLookup;
+import dev.mure.manager.operations.service.CreateService;
+import dev.mure.manager.operations.service.RemoveService;
+import dev.mure.manager.operations.service.RequestLogin;
+import dev.mure.manager.operations.service.ResolvedImage;
+import dev.mure.manager.planning.explain.Explanations;
+import dev.mure.manager.planning.explain.ManagerObservations;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.v1.Explanation;
+import dev.mure.v1.ServiceSpec;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+/** Tests {@code mure explain STACK}. */
+class StackExplanationTest {
+
+    private final StackScenario shop = new StackScenario();
+
+    @Test
+    void aHealthyStackHasNothingToExplain() throws Exception {
+        shop.service("web", "web:1").deploySuccessfully();
+        create(SpecSamples.redis("other", "crash:1").toBuilder());
+        shop.advance(20);
+
+        assertThat(explain("shop")).isEmpty();
+        assertThatThrownBy(() -> explain("shoq")).hasMessage("no such service, stack, node or task: shoq");
+    }
+
+    @Test
+    void aRunningDeploymentListsItsUnfinishedServices() throws Exception {
+        shop.service("db", "hang:1").service("web", "web:1", "db").deploy();
+        shop.advance(20);
+
+        assertThat(explain("shop")).extracting(Explanation::getName, Explanation::getCause)
+                .containsExactly(tuple("shop", "deployment-running"), tuple("shop_db.1", "start-slow"));
+        assertThat(explain("shop").getFirst().getDetailsList())
+                .containsExactly("shop_db: in progress", "shop_web: waiting");
+    }
+
+    @Test
+    void explainsThatADeploymentWaitsForARunningJob() throws Exception {
+        shop.service("migrate", "job:1", StackScenario.job()).deploy();
+        shop.advance(2).service("migrate", "job:2", StackScenario.job()).deploy();
+
+        assertThat(explain("shop").getFirst().getDetailsList())
+                .containsExactly("shop_migrate: waiting for its run to finish");
+    }
+
+    @Test
+    void aFailedFirstDeploymentIsExplainedAfterItsServicesAreGone() throws Exception {
+        shop.service("web", "crash:1").deploy();
+        shop.runToEnd();
+
+        assertThat(explain("shop")).singleElement().satisfies(explanation -> {
+            assertThat(explanation.getSubject()).isEqualTo(Explanation.Subject.STACK);
+            assertThat(explanation.getSummary()).startsWith("was rolled back: shop_web");
+            assertThat(explanation.getStep()).isEqualTo("fix shop_web, then deploy again");
+        });
+    }
+
+    @Test
+    void aRequestedRollbackIsExplainedOnlyWhileItIsBlocked() throws Exception {
+        shop.service("web", "web:1", port(80)).deploySuccessfully();
+        shop.service("web", "web:2").deploySuccessfully();
+        create(port(80).apply(SpecSamples.redis("other", "other:1").toBuilder()));
+        shop.rollBack();
+        shop.runToEnd();
+
+        assertThat(explain("shop")).extracting(Explanation::getCause, Explanation::getCommand)
+                .containsExactly(tuple("deployment-rollback-failed", "mure stack rollback shop"));
+
+        shop.decide(new RemoveService("other"));
+        shop.rollBack();
+        shop.runToEnd();
+
+        assertThat(explain("shop")).isEmpty();
+    }
+
+    @Test
+    void findsAStackDeployedByTheDockerCliByItsLabel() throws Exception {
+        create(SpecSamples.redis("blog_web", "crash:1").toBuilder()
+                .addAllLabels(StackLabel.withStack(List.of(), "blog")));
+        shop.advance(20);
+
+        assertThat(explain("blog")).isNotEmpty().allMatch(explanation -> explanation.getName().startsWith("blog_web."));
+    }
+
+    private void create(ServiceSpec.Builder spec) throws RejectedException {
+        shop.decide(
+                new CreateService(spec.getName(), spec.build(), new RequestLogin(Optional.empty()),
+                        ResolvedImage.NONE));
+    }
+
+    private List<Explanation> explain(String subject) throws RejectedException {
+        return SubjectLookup.find(shop.state(), subject)
+                .explain(new Explanations(shop.state(), shop.cluster.now(), ManagerObservations.HEALTHY));
+    }
+}

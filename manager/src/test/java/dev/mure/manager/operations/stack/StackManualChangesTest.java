@@ -1,0 +1,191 @@
+package dev.mure.manager.operations.stack;
+
+import static dev.mure.manager.operations.stack.StackScenario.port;
+import static dev.mure.manager.operations.stack.StackScenario.replicas;
+import static dev.mure.v1.RolloutState.ROLLOUT_STATE_COMPLETED;
+import static dev.mure.v1.RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.params.provider.Arguments.arguments;
+
+import com.google.protobuf.ByteString;
+import dev.mure.manager.api.common.SpecSamples;
+import dev.mure.manager.operations.object.UpdateFile;
+import dev.mure.manager.operations.service.RemoveService;
+import dev.mure.v1.FileKind;
+import dev.mure.v1.Label;
+import dev.mure.v1.NamedObject;
+import dev.mure.v1.NamedObject.KindCase;
+import dev.mure.v1.RestartPolicy;
+import dev.mure.v1.ServiceSpec;
+import dev.mure.v1.StackStep;
+import dev.mure.v1.UpdateFileRequest;
+import java.util.List;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** Tests deployments over services that were scaled or changed manually. */
+class StackManualChangesTest {
+
+    private static final String OVERWRITE_WARNING = "service shop_web: the deployment overwrites what was changed by hand: ";
+
+    private final StackScenario shop = new StackScenario();
+
+    private static UnaryOperator<ServiceSpec.Builder> declaredReplicas(@Nullable Integer replicas) {
+        return replicas == null ? spec -> spec : replicas(replicas);
+    }
+
+    private static UnaryOperator<ServiceSpec.Builder> env(String... variables) {
+        return spec -> {
+            spec.getTaskBuilder().getContainerBuilder().clearEnv().addAllEnv(List.of(variables));
+            return spec;
+        };
+    }
+
+    private int replicaCount() {
+        return shop.storedService("web").getReplicated().getReplicas();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        // replicas in the previous file, scaled manually to, replicas in this file, resulting replicas, warning
+        // expected
+        " , 5,  , 5, false",
+        " , 0,  , 0, false",
+        " , 5, 3, 3, true",
+        " , 5, 5, 5, false",
+        "3, 5, 3, 3, true",
+        "3, 5,  , 1, true",
+        "1, 5,  , 1, true",
+        "3, 3,  , 1, false",
+        "3, 3, 4, 4, false"})
+    void keepsManuallyScaledReplicasUnlessAFileDeclaredThem(@Nullable Integer previous, int scaled, @Nullable Integer current,
+            int expectedReplicas, boolean expectWarning) throws Exception {
+        shop.service("web", "web:1", declaredReplicas(previous)).deploySuccessfully().updateManually("web", replicas(scaled)).advance(1);
+
+        List<String> warnings = shop.service("web", "web:2", declaredReplicas(current)).deploy().getWarningsList();
+
+        assertThat(shop.runToEnd()).isEqualTo(ROLLOUT_STATE_COMPLETED);
+        assertThat(replicaCount()).isEqualTo(expectedReplicas);
+        assertThat(warnings)
+                .isEqualTo(
+                        expectWarning ? List.of(OVERWRITE_WARNING + "replicated.replicas: " + scaled + " -> " + expectedReplicas) : List.of());
+    }
+
+    @Test
+    void anOtherwiseUnchangedDeploymentBecomesTheBaseline() throws Exception {
+        shop.service("web", "web:1", replicas(1)).deploySuccessfully().service("web", "web:1").deploySuccessfully();
+
+        shop.updateManually("web", replicas(5)).deploySuccessfully();
+
+        assertThat(replicaCount()).isEqualTo(5);
+    }
+
+    @Test
+    void aRolledBackDeploymentDoesNotBecomeTheBaseline() throws Exception {
+        shop.service("web", "web:1").deploySuccessfully().updateManually("web", replicas(5));
+        shop.service("web", "crash:2", replicas(2)).deploy();
+        assertThat(shop.runToEnd()).isEqualTo(ROLLOUT_STATE_ROLLBACK_COMPLETED);
+
+        shop.service("web", "web:3").deploySuccessfully();
+
+        assertThat(replicaCount()).isEqualTo(5);
+    }
+
+    @Test
+    void aDeploymentByAnOlderReleaseCountsAsDeclaringNoReplicas() throws Exception {
+        shop.service("web", "web:1", replicas(3)).deploySuccessfully();
+        NamedObject.Builder stored = shop.state().objectNamed(KindCase.STACK, "shop").orElseThrow().toBuilder();
+        stored.getStackBuilder().getRolloutBuilder().getStepsBuilderList().forEach(StackStep.Builder::clearDeployed);
+        shop.cluster.put(stored.clearMeta().build());
+
+        assertThat(shop.service("web", "web:2").deploy().getWarningsList()).isEmpty();
+        assertThat(replicaCount()).isEqualTo(3);
+    }
+
+    @Test
+    void manualScalingSurvivesADeploymentAndItsRollback() throws Exception {
+        shop.service("db", "db:1").service("web", "web:1", "db").deploySuccessfully();
+        shop.service("db", "db:2").service("web", "web:2", "db").deploy();
+
+        shop.updateManually("web", replicas(2)).runToEnd();
+        assertThat(shop.runningImages()).isEqualTo("db=db:2 web=web:2,web:2");
+
+        shop.updateManually("web", replicas(3)).advance(1).rollBack();
+        assertThat(shop.runToEnd()).isEqualTo(ROLLOUT_STATE_ROLLBACK_COMPLETED);
+        assertThat(shop.runningImages()).isEqualTo("db=db:1 web=web:1,web:1,web:1");
+    }
+
+    static Stream<Arguments> manualChanges() {
+        UnaryOperator<ServiceSpec.Builder> image = spec -> {
+            spec.getTaskBuilder().getContainerBuilder().setImage("web:hotfix");
+            return spec;
+        };
+        UnaryOperator<ServiceSpec.Builder> label = spec -> spec.addLabels(Label.newBuilder().setKey("a").setValue("b"));
+        UnaryOperator<ServiceSpec.Builder> delay = spec -> {
+            spec.getTaskBuilder().getRestartBuilder().setDelay(SpecSamples.seconds(9));
+            return spec;
+        };
+        return Stream.of(
+                arguments(image, "task.container.image: web:hotfix -> web:2"),
+                arguments(label, "labels.a: b -> (none)"),
+                arguments(delay, "task.restart.delay: 9s -> 5s"),
+                arguments(port(80), "endpoint.ports: 80:80/tcp -> (none)"),
+                arguments(env("A=1", "PASSWORD=word"), "task.container.env.PASSWORD"),
+                arguments(env("A=2"), "task.container.env.A"),
+                arguments(env(), "task.container.env.A"));
+    }
+
+    @ParameterizedTest
+    @MethodSource("manualChanges")
+    void warnsOfExactlyTheManualChangesThatAreOverwritten(UnaryOperator<ServiceSpec.Builder> change, String expectedChange)
+            throws Exception {
+        shop.service("web", "web:1", env("A=1")).deploySuccessfully().updateManually("web", change).advance(10);
+
+        assertThat(shop.service("web", "web:2", env("A=1", "B=2")).deploy().getWarningsList())
+                .containsExactly(OVERWRITE_WARNING + expectedChange);
+        assertThat(shop.advance(10).service("web", "web:3").deploy().getWarningsList()).isEmpty();
+    }
+
+    @Test
+    void warnsOfOverwrittenConfigContentAndOfARecreatedService() throws Exception {
+        shop.service("db", "db:1").service("web", "web:1").config("site", "one", "web").deploySuccessfully();
+        shop.decide(new RemoveService("shop_db"));
+        shop.decide(new UpdateFile("version", UpdateFileRequest.newBuilder().setKind(FileKind.FILE_KIND_CONFIG)
+                .setFile("shop_site").setData(ByteString.copyFromUtf8("two")).build()));
+
+        assertThat(shop.advance(10).deploy().getWarningsList()).containsExactly(
+                "service shop_db: was removed by hand, and the deployment creates it again",
+                OVERWRITE_WARNING + "the content of config shop_site");
+    }
+
+    @Test
+    void aRollbackIsNotAManualChange() throws Exception {
+        shop.service("web", "web:1").config("site", "one", "web").deploySuccessfully();
+        shop.service("web", "web:2", replicas(2)).config("site", "two", "web").deploySuccessfully().rollBack();
+        shop.runToEnd();
+
+        assertThat(shop.deploy().getWarningsList()).isEmpty();
+    }
+
+    @Test
+    void doesNotInterruptARunStartedByAnExternalScheduler() throws Exception {
+        shop.service("api", "api:1").service("web", "cron:1", spec -> {
+            spec.getTaskBuilder().getRestartBuilder().setCondition(RestartPolicy.Condition.NONE);
+            return replicas(0).apply(spec);
+        }).deploySuccessfully().updateManually("web", replicas(1)).advance(2);
+
+        assertThat(shop.service("api", "api:2").deploy().getWarningsList()).singleElement().asString()
+                .contains("shop_web", "run in progress");
+        assertThat(shop.advance(10).runningImages()).isEqualTo("api=api:2 web=cron:1");
+
+        assertThat(shop.completeJob("web").deploy().getWarningsList())
+                .containsExactly(OVERWRITE_WARNING + "replicated.replicas: 1 -> 0");
+        assertThat(replicaCount()).isZero();
+    }
+}

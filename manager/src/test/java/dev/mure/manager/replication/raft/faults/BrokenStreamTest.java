@@ -1,0 +1,56 @@
+package dev.mure.manager.replication.raft.faults;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mure.manager.replication.raft.CommitOutcome;
+import dev.mure.manager.replication.raft.LeaderTerm;
+import dev.mure.manager.replication.raft.RaftMember;
+import dev.mure.manager.replication.raft.TestCluster;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Guards against a Ratis bug: by default it records the entries that a follower is about to append, and retains that
+ * record if the connection breaks midway. A heartbeat then finds the entries there, the leader assumes that it has sent
+ * everything, and the follower lags until the next write. Each break triggers this with a small probability, so the
+ * test causes many.
+ */
+@Timeout(120)
+@Tag("long-1")
+class BrokenStreamTest {
+
+    private static final int ROUNDS = 40;
+    private static final int WRITES_PER_ROUND = 50;
+
+    @TempDir
+    Path dir;
+
+    @Test
+    void aFollowerCatchesUpAfterRepeatedAppendStreamFailures() throws Exception {
+        try (TestCluster cluster = TestCluster.of(dir, 3)) {
+            RaftMember follower = cluster.followers().getFirst();
+            for (int round = 0; round < ROUNDS; round++) {
+                cluster.network().breakEvery(2 + round % 5, follower.peerId());
+                writeMany(cluster.leader().openTerm().orElseThrow());
+                cluster.network().stopBreaking();
+                cluster.awaitConvergence();
+            }
+        }
+    }
+
+    private static void writeMany(LeaderTerm term) throws Exception {
+        List<CompletableFuture<CommitOutcome>> outcomes = new ArrayList<>();
+        for (int write = 0; write < WRITES_PER_ROUND; write++) {
+            outcomes.add(term.submit(TestCluster.put(term, "node" + write, "value")));
+        }
+        for (CompletableFuture<CommitOutcome> outcome : outcomes) {
+            assertThat(TestCluster.awaitOutcome(outcome)).isInstanceOf(CommitOutcome.Applied.class);
+        }
+    }
+}

@@ -91,8 +91,8 @@ class ControlClientTest {
     void followsAStreamByTheTypeOfItsRequestAndResumesAtTheNextManager() throws IOException {
         WatchEventsResponse first = WatchEventsResponse.newBuilder().setIndex(5).build();
         WatchEventsResponse second = WatchEventsResponse.newBuilder().setIndex(6).build();
-        StubHttpManager dying = unix("a").answer("WatchEvents", StubHttpManager.stream(List.of(first), ""));
-        StubHttpManager alive = unix("b").answer("WatchEvents", StubHttpManager.stream(List.of(second), "{}"));
+        StubHttpManager dying = unix("a").respond("WatchEvents", StubHttpManager.stream(List.of(first), ""));
+        StubHttpManager alive = unix("b").respond("WatchEvents", StubHttpManager.stream(List.of(second), "{}"));
         List<WatchEventsResponse> received = new ArrayList<>();
 
         client(dying.address(), alive.address()).streams().follow(
@@ -106,9 +106,9 @@ class ControlClientTest {
 
     @Test
     void doesNotRetryAWriteWhoseRequestIdWasEvicted() throws IOException {
-        StubHttpManager evicted = unix("a").answer("CreateService", raw("HTTP/1.1 500 X\r\n\r\n"
+        StubHttpManager evicted = unix("a").respond("CreateService", raw("HTTP/1.1 500 X\r\n\r\n"
                 + "{\"code\":\"unknown\",\"details\":[{\"type\":\"mure.v1.AnswerForgotten\"}]}"));
-        StubHttpManager other = unix("b").answer("CreateService", CREATED);
+        StubHttpManager other = unix("b").respond("CreateService", CREATED);
         ControlClient client = client(evicted.address(), other.address());
 
         assertThatExceptionOfType(CommandException.class)

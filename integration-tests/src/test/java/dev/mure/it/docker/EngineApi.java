@@ -149,7 +149,7 @@ public final class EngineApi {
             int size = Integer.parseInt(tar.substring(124, 135).toStringUtf8().strip(), 8);
             return tar.substring(512, 512 + size).toStringUtf8();
         } catch (IOException e) {
-            throw new UncheckedIOException(response, e);
+            throw new UncheckedIOException(archivePath, e);
         }
     }
 

@@ -3,7 +3,7 @@ package dev.mure.it;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.client.MureClient;
-import dev.mure.lab.LocalCluster;
+import dev.mure.lab.ClusterHarness;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.locks.LockSupport;
@@ -30,7 +30,7 @@ public final class AcknowledgedWrites implements AutoCloseable {
         this.writer = Thread.ofVirtual().name("writes-" + prefix).start(this::writeLoop);
     }
 
-    public static AcknowledgedWrites start(LocalCluster cluster, String prefix) {
+    public static AcknowledgedWrites start(ClusterHarness cluster, String prefix) {
         return new AcknowledgedWrites(cluster.control(), prefix);
     }
 

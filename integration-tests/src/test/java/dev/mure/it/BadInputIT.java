@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.mure.client.transport.HttpConnection.Request;
 import dev.mure.client.transport.HttpConnection.Response;
 import dev.mure.lab.CliResult;
-import dev.mure.lab.LocalCluster;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.MureProcess;
 import dev.mure.v1.ServiceView;
 import dev.mure.v1.TaskView;
@@ -54,7 +54,7 @@ class BadInputIT {
     private record VisibleState(List<ServiceView> services, List<TaskView> tasks) {
 
         static VisibleState capture() {
-            LocalCluster cluster = SHARED.get();
+            ClusterHarness cluster = SHARED.get();
             return new VisibleState(cluster.control().services(), cluster.control().tasks());
         }
     }
@@ -144,7 +144,7 @@ class BadInputIT {
 
     @Test
     void rejectsAWriteWithoutALeader() {
-        LocalCluster cluster = SHARED.get();
+        ClusterHarness cluster = SHARED.get();
         VisibleState before = VisibleState.capture();
         // Kill the leader first, so that it cannot have accepted the write.
         List<MureProcess> killed = List.of(cluster.awaitLeader().process(), cluster.follower().process());
@@ -156,7 +156,7 @@ class BadInputIT {
                 .startsWith("mure: ").contains("2 of 3 managers are unreachable");
 
         killed.forEach(MureProcess::start);
-        cluster.awaitComplete();
+        cluster.awaitReady();
         assertThat(cluster.control().services()).extracting(ServiceView::getId)
                 .isEqualTo(before.services().stream().map(ServiceView::getId).toList());
     }

@@ -6,13 +6,13 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.mure.client.MureClient;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
 import dev.mure.lab.FreePorts;
-import dev.mure.lab.LocalCluster;
 import dev.mure.lab.ManagerNode;
 import dev.mure.lab.MureCli;
 import dev.mure.lab.SteppedClock;
-import dev.mure.lab.TestFolder;
+import dev.mure.lab.internal.TestDirectory;
 import dev.mure.v1.ControlGrpc;
 import dev.mure.v1.ExecRequest;
 import dev.mure.v1.RolloutState;
@@ -53,12 +53,12 @@ class ClientExamplesIT {
     static final SharedCluster SHARED = SharedCluster.ofProcesses(ClusterShape.of(3, 1)
             .with(SteppedClock.isPossible() ? Set.of(ClusterShape.Equipment.CLOCK) : Set.of()));
 
-    private final TestFolder home = TestFolder.create();
+    private final TestDirectory home = TestDirectory.create();
     private ExternalProject project;
 
     @BeforeAll
     static void openHttpPorts() {
-        LocalCluster cluster = SHARED.get();
+        ClusterHarness cluster = SHARED.get();
         for (ManagerNode manager : cluster.managers()) {
             int port = FreePorts.next();
             HTTP_PORTS.put(manager.name(), port);
@@ -122,8 +122,8 @@ class ClientExamplesIT {
 
     private void assertFollowsAnUpdate(String language, Function<ManagerNode, String> address, String... files)
             throws IOException, InterruptedException {
-        LocalCluster cluster = SHARED.get();
-        cluster.clear();
+        ClusterHarness cluster = SHARED.get();
+        cluster.reset();
         // The delay holds the update after its first task until the leader has been killed.
         cluster.control().create(Specs.withDelay(Specs.service("web", "redis:3.0.6", 2), 300_000));
         ObservedService web = new ObservedService(cluster, "web");
@@ -185,7 +185,7 @@ class ClientExamplesIT {
     @Test
     void renewsACertificateUntilItIsRevoked() throws IOException {
         assumeTrue(SteppedClock.isPossible(), "there is no C compiler");
-        LocalCluster cluster = SHARED.get();
+        ClusterHarness cluster = SHARED.get();
         Path file = project.directory().resolve("reader.pem");
         cluster.cli()
                 .run("swarm", "client-certificate", "--renewable", "--valid", "1h", "-o", file.toString(), "reader")
@@ -202,7 +202,7 @@ class ClientExamplesIT {
 
             cluster.cli().type("mure swarm client-certificate --revoke "
                     + "$(mure swarm client-certificate --list -q | tail -n 1)").succeeded();
-            cluster.awaitComplete();
+            cluster.awaitReady();
             assertThat(renewalCli.type(renew).err()).contains("the certificate of reader was revoked");
             assertThatThrownBy(mure::nodes).hasMessage("PERMISSION_DENIED: the certificate of reader was revoked");
 

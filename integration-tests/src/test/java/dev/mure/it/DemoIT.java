@@ -7,7 +7,7 @@ import dev.mure.lab.CliResult;
 import dev.mure.lab.MureCli;
 import dev.mure.lab.RunningCli;
 import dev.mure.lab.SystemProcess;
-import dev.mure.lab.TestFolder;
+import dev.mure.lab.internal.TestDirectory;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -33,7 +33,7 @@ class DemoIT {
      * Inherited by every process that the demo starts, except the tasks, which are recognized by the demo's directory.
      */
     private final String marker = "demo-" + UUID.randomUUID();
-    private final TestFolder home = TestFolder.create();
+    private final TestDirectory home = TestDirectory.create();
     private final MureCli mure = MureCli.withoutCluster(home).with("MURE_IT_MARK", marker);
 
     @AfterEach

@@ -6,8 +6,8 @@ import static org.awaitility.Awaitility.await;
 import dev.mure.it.docker.EngineContainer;
 import dev.mure.it.golden.DockerTable;
 import dev.mure.it.golden.GoldenText;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
-import dev.mure.lab.LocalCluster;
 import dev.mure.lab.MureCli;
 import dev.mure.v1.RolloutState;
 import dev.mure.v1.Task;
@@ -33,7 +33,7 @@ class DockerTutorialIT {
 
     @Test
     void updatesRedisAndRecoversFromABadImage() {
-        LocalCluster cluster = SHARED.get();
+        ClusterHarness cluster = SHARED.get();
         MureCli mure = cluster.cli();
         ObservedService redis = new ObservedService(cluster, "redis");
 
@@ -59,13 +59,13 @@ class DockerTutorialIT {
         assertEngineMatchesState();
 
         mure.run("service", "rm", "redis").succeeded();
-        await("no container is left").atMost(LocalCluster.SETTLE_LIMIT).pollInterval(Duration.ofMillis(100))
+        await("no container is left").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).pollInterval(Duration.ofMillis(100))
                 .untilAsserted(() -> assertThat(containers()).isEmpty());
     }
 
     /** Asserts that every running task has a running container, and that every container belongs to a known task. */
     private static void assertEngineMatchesState() {
-        await("the engine holds what the state says").atMost(LocalCluster.SETTLE_LIMIT)
+        await("the engine holds what the state says").atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
                 .pollInterval(Duration.ofMillis(100)).untilAsserted(() -> {
                     List<Task> tasks = SHARED.get().control().tasks().stream().map(TaskView::getTask).toList();
                     assertThat(runningContainers()).extracting(EngineContainer::taskId).containsExactlyInAnyOrderElementsOf(

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.mure.lab.CliResult;
-import dev.mure.lab.LocalCluster;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ManagerNode;
 import dev.mure.lab.MureCli;
 import dev.mure.lab.RunningCli;
@@ -31,7 +31,7 @@ class EventsIT {
     /** Each update sets the next replica count, so that both a lost and a duplicated event are detected. */
     @Test
     void eventStreamSurvivesALeaderFailureWithoutGapsOrDuplicates() {
-        LocalCluster cluster = SHARED.get();
+        ClusterHarness cluster = SHARED.get();
         ManagerNode leader = cluster.awaitLeader();
         MureCli mure = cluster.cli();
         String leaderFirst = Stream.concat(Stream.of(leader), cluster.managers().stream())
@@ -46,16 +46,16 @@ class EventsIT {
         for (int replicas = 1; replicas <= CHANGES; replicas++) {
             if (replicas == CHANGES / 2) {
                 String previousEvent = "update=" + (replicas - 1) + " ";
-                await().atMost(TIMEOUT).until(() -> subscriber.written().contains(previousEvent));
+                await().atMost(TIMEOUT).until(() -> subscriber.output().contains(previousEvent));
                 leader.process().kill();
             }
             mure.run("service", "update", "--detach", "--constraint-add", "node.labels.none==" + replicas, "--replicas",
                     Integer.toString(replicas), SERVICE).succeeded();
         }
         mure.run("service", "rm", SERVICE).succeeded();
-        await().atMost(TIMEOUT).until(() -> subscriber.written().contains("remove"));
+        await().atMost(TIMEOUT).until(() -> subscriber.output().contains("remove"));
         leader.process().start();
-        cluster.awaitComplete();
+        cluster.awaitReady();
 
         subscriber.interrupt();
         CliResult streamed = subscriber.await(TIMEOUT);

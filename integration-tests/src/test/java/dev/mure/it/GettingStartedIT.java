@@ -5,10 +5,10 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.mure.it.cluster.NamespaceNetwork;
-import dev.mure.lab.LocalCluster;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.MureCli;
 import dev.mure.lab.MureProcess;
-import dev.mure.lab.TestFolder;
+import dev.mure.lab.internal.TestDirectory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -28,14 +28,14 @@ import org.junit.jupiter.params.provider.CsvSource;
 class GettingStartedIT {
 
     private final List<MureProcess> processes = new ArrayList<>();
-    private TestFolder directory;
+    private TestDirectory directory;
     private NamespaceNetwork network;
     private Path hostsFile;
 
     @BeforeEach
     void createHosts() throws IOException {
         assumeTrue(NamespaceNetwork.isSupported(), "hosts of their own need root and iproute2");
-        directory = TestFolder.create();
+        directory = TestDirectory.create();
         network = NamespaceNetwork.create();
         hostsFile = Files.writeString(directory.path().resolve("hosts"),
                 "127.0.0.1 localhost\n" + network.host("first").address() + " mure_manager\n");
@@ -54,7 +54,7 @@ class GettingStartedIT {
     @CsvSource({"'', 10.77.0.1:7370", "--advertise mure_manager, mure_manager:7370"})
     void hostsJoinWithThePrintedCommandsAndRestartWithoutFlags(String flags, String address) {
         start("first", "manager --init --election-timeout 1000 " + flags);
-        await("how others join").atMost(LocalCluster.SETTLE_LIMIT).untilAsserted(() -> assertThat(processes.getFirst()
+        await("how others join").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).untilAsserted(() -> assertThat(processes.getFirst()
                 .log()).contains("swarm join-token worker' here").doesNotContain("MURETKN"));
 
         start("second", joinCommand("manager") + " --election-timeout 1000");
@@ -66,7 +66,7 @@ class GettingStartedIT {
         processes.forEach(MureProcess::terminate);
         start("first", "manager");
         start("second", "manager");
-        await("both managers").atMost(LocalCluster.SETTLE_LIMIT).pollInterval(Duration.ofSeconds(1))
+        await("both managers").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).pollInterval(Duration.ofSeconds(1))
                 .untilAsserted(() -> assertThat(runCli("swarm", "status")).contains("2 of 2 managers online", address));
     }
 
@@ -77,7 +77,7 @@ class GettingStartedIT {
     }
 
     private void awaitNodes(String... nodes) {
-        await(String.join(", ", nodes)).atMost(LocalCluster.SETTLE_LIMIT).pollInterval(Duration.ofSeconds(1))
+        await(String.join(", ", nodes)).atMost(ClusterHarness.CONVERGENCE_TIMEOUT).pollInterval(Duration.ofSeconds(1))
                 .untilAsserted(() -> assertThat(runCli("node", "ls", "--format",
                         "{{.Status}} {{.Hostname}} {{.ManagerStatus}}").lines().map(String::strip))
                         .containsExactlyInAnyOrder(
@@ -85,14 +85,14 @@ class GettingStartedIT {
     }
 
     private String runCli(String... arguments) {
-        String socket = "unix://" + directory.folder("first").resolve("mure.sock");
+        String socket = "unix://" + directory.subdirectory("first").resolve("mure.sock");
         return MureCli.withoutCluster(directory).run(Stream.concat(Stream.of("--host", socket), Stream.of(arguments))
                 .toArray(String[]::new)).out();
     }
 
     private void start(String node, String arguments) {
         List<String> command = new ArrayList<>(List.of(arguments.strip().split(" ")));
-        command.addAll(List.of("--data-dir", directory.folder(node).toString()));
+        command.addAll(List.of("--data-dir", directory.subdirectory(node).toString()));
         if (!command.contains("--name") && arguments.contains("--")) {
             command.addAll(List.of("--name", node));
         }

@@ -3,9 +3,9 @@ package dev.mure.it;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.mure.lab.LocalCluster;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.SystemProcess;
-import dev.mure.lab.TestFolder;
+import dev.mure.lab.internal.TestDirectory;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.UUID;
@@ -35,7 +35,7 @@ class JunitTestkitIT {
     @Test
     void runsTheDocumentedTestAndRetainsLogsOnlyForFailures() throws Exception {
         String marker = UUID.randomUUID().toString();
-        try (TestFolder home = TestFolder.create(); ExternalProject project = new ExternalProject(home.path())) {
+        try (TestDirectory home = TestDirectory.create(); ExternalProject project = new ExternalProject(home.path())) {
             project.copyCodeBlocks("fault-testing.md", "pom.xml", "src/test/java/DyingLeaderTest.java");
             Files.writeString(project.directory().resolve("src/test/java/FailingTest.java"), FAILING_TEST);
             project.export("MURE_IT_MARK", marker);
@@ -48,7 +48,7 @@ class JunitTestkitIT {
                     logs.toString());
             assertThat(logs.resolve("FailingTest/fails/m1.log")).isNotEmptyFile();
             assertThat(logs.resolve("DyingLeaderTest")).doesNotExist();
-            await("no process is left").atMost(LocalCluster.SETTLE_LIMIT)
+            await("no process is left").atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
                     .until(() -> SystemProcess.all().stream().noneMatch(process -> process.mentions(marker)));
             assertThat(Pattern.compile("uses (/\\S+)").matcher(project.output()).results()).hasSize(2)
                     .allSatisfy(match -> assertThat(Path.of(match.group(1))).doesNotExist());

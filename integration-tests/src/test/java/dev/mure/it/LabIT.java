@@ -7,14 +7,14 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import dev.mure.lab.CliResult;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.FreePorts;
-import dev.mure.lab.LocalCluster;
 import dev.mure.lab.MureCli;
 import dev.mure.lab.ProcessSignals;
 import dev.mure.lab.SmallDisk;
 import dev.mure.lab.SystemCommand;
 import dev.mure.lab.SystemProcess;
-import dev.mure.lab.TestFolder;
+import dev.mure.lab.internal.TestDirectory;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -33,7 +33,7 @@ class LabIT {
             List.of("setpriv", "--reuid=65534", "--regid=65534", "--clear-groups");
 
     private final String name = "it-" + UUID.randomUUID();
-    private final TestFolder home = TestFolder.create();
+    private final TestDirectory home = TestDirectory.create();
     private MureCli mure = MureCli.withoutCluster(home).with("MURE_LAB", name);
 
     @AfterEach
@@ -46,8 +46,8 @@ class LabIT {
     @Test
     void faultsWorkWithoutRootAndSigkillLeavesNothingBehind() {
         // Drop privileges, unless the current user is not root or the build is unreadable for other users.
-        if (mure.behind(AS_NOBODY).run("--version").exitCode() == 0) {
-            mure = mure.behind(AS_NOBODY);
+        if (mure.withWrapper(AS_NOBODY).run("--version").exitCode() == 0) {
+            mure = mure.withWrapper(AS_NOBODY);
         }
         JsonObject started = json("start --managers 3 --agents 2");
         assertThat(lab("start").err()).contains("is already running");
@@ -102,7 +102,7 @@ class LabIT {
     }
 
     private void awaitCleanup(JsonObject started) {
-        await().atMost(LocalCluster.SETTLE_LIMIT).untilAsserted(() -> assertThat(SystemProcess.all())
+        await().atMost(ClusterHarness.CONVERGENCE_TIMEOUT).untilAsserted(() -> assertThat(SystemProcess.all())
                 .filteredOn(process -> process.mentions(name)).extracting(SystemProcess::commandLine).isEmpty());
         assertThat(Path.of(started.get("logs").getAsString()).getParent()).doesNotExist();
         assertThat(SystemCommand.run(List.of("cat", "/proc/mounts"))).doesNotContain(name);
@@ -117,6 +117,6 @@ class LabIT {
     }
 
     private CliResult script(String text) {
-        return mure.piping(text).start("lab", "run", "-").await(TIMEOUT);
+        return mure.withInput(text).start("lab", "run", "-").await(TIMEOUT);
     }
 }

@@ -8,7 +8,7 @@ import com.google.gson.JsonParser;
 import dev.mure.client.transport.HttpConnection.Request;
 import dev.mure.client.transport.HttpConnection.Response;
 import dev.mure.it.cluster.ScrapedMetrics;
-import dev.mure.lab.LocalCluster;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ManagerNode;
 import dev.mure.v1.Label;
 import dev.mure.v1.RequestId;
@@ -34,9 +34,9 @@ class ObservabilityIT {
 
     @Test
     void metricsOfAllManagersAreConsistent() {
-        LocalCluster cluster = SHARED.get();
+        ClusterHarness cluster = SHARED.get();
         ManagerNode leader = cluster.awaitLeader();
-        await("one leads and the others are up to date").atMost(LocalCluster.SETTLE_LIMIT).untilAsserted(() -> {
+        await("one leads and the others are up to date").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).untilAsserted(() -> {
             ScrapedMetrics leaderMetrics = ScrapedMetrics.of(leader);
             double sessions = 0;
             for (ManagerNode manager : cluster.managers()) {
@@ -61,11 +61,11 @@ class ObservabilityIT {
 
     @Test
     void managerWithoutQuorumReportsWhyItIsNotReady() {
-        LocalCluster cluster = SHARED.get();
+        ClusterHarness cluster = SHARED.get();
         ManagerNode survivor = cluster.follower();
         List<ManagerNode> others = cluster.managers().stream().filter(manager -> !manager.equals(survivor)).toList();
         others.forEach(other -> other.process().kill());
-        await("it says so").atMost(LocalCluster.SETTLE_LIMIT).untilAsserted(() -> {
+        await("it says so").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).untilAsserted(() -> {
             Response response = get(survivor, "/health/ready");
             assertThat(response.status()).isEqualTo(503);
             JsonObject health = JsonParser.parseString(response.text()).getAsJsonObject();
@@ -79,7 +79,7 @@ class ObservabilityIT {
 
     @Test
     void forwardedRequestIsLoggedByBothManagers() throws IOException {
-        LocalCluster cluster = SHARED.get();
+        ClusterHarness cluster = SHARED.get();
         ManagerNode leader = cluster.awaitLeader();
         ManagerNode follower = cluster.follower();
         String id = UUID.randomUUID().toString();
@@ -89,7 +89,7 @@ class ObservabilityIT {
                 .addAddLabels(Label.newBuilder().setKey("asked").setValue("through a follower"))
                 .build();
         follower.control().withoutRetries().control().updateNode(request);
-        await("both have told it").atMost(LocalCluster.SETTLE_LIMIT).untilAsserted(() -> {
+        await("both have told it").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).untilAsserted(() -> {
             String leaderLine = logLine(leader, id);
             assertThat(leaderLine).contains(
                     "Control/UpdateNode of an operator on a manager's machine, forwarded by another manager: OK in ");

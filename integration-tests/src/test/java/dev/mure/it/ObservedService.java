@@ -3,7 +3,7 @@ package dev.mure.it;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.mure.lab.LocalCluster;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.v1.RolloutState;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
@@ -22,7 +22,7 @@ import java.util.stream.Collectors;
  *
  * @param name the service name
  */
-public record ObservedService(LocalCluster cluster, String name) {
+public record ObservedService(ClusterHarness cluster, String name) {
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
 
@@ -40,7 +40,7 @@ public record ObservedService(LocalCluster cluster, String name) {
 
     /** Waits until {@code count} tasks of the revision are running and no other task is desired. */
     public void awaitRunning(long revision, int count) {
-        await(name + " runs " + count + " tasks of revision " + revision).atMost(LocalCluster.SETTLE_LIMIT)
+        await(name + " runs " + count + " tasks of revision " + revision).atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
                 .pollDelay(Duration.ZERO).pollInterval(POLL_INTERVAL)
                 .untilAsserted(() -> {
                     List<Task> live = tasks().stream().filter(ObservedService::isDesired).toList();
@@ -51,7 +51,7 @@ public record ObservedService(LocalCluster cluster, String name) {
 
     /** Waits until {@code count} tasks of a job have completed. */
     public void awaitCompleted(int count) {
-        await(name + " has done its work " + count + " times").atMost(LocalCluster.SETTLE_LIMIT)
+        await(name + " has done its work " + count + " times").atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
                 .pollDelay(Duration.ZERO).pollInterval(POLL_INTERVAL)
                 .untilAsserted(() -> assertThat(tasks())
                         .filteredOn(task -> task.getStatus().getState() == TaskState.TASK_STATE_COMPLETE)
@@ -60,7 +60,7 @@ public record ObservedService(LocalCluster cluster, String name) {
 
     /** Waits until every task that was asked to stop has reached a terminal state. */
     public void awaitStoppedTasksExited() {
-        await(name + " has stopped what it replaced").atMost(LocalCluster.SETTLE_LIMIT)
+        await(name + " has stopped what it replaced").atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
                 .pollDelay(Duration.ZERO).pollInterval(POLL_INTERVAL)
                 .untilAsserted(() -> assertThat(tasks()).filteredOn(task -> !isDesired(task))
                         .allMatch(task -> task.getStatus().getState().compareTo(TaskState.TASK_STATE_RUNNING) > 0));
@@ -68,14 +68,14 @@ public record ObservedService(LocalCluster cluster, String name) {
 
     /** Waits until a task matches the condition, and returns the first match. */
     public Task awaitTask(String description, Predicate<Task> condition) {
-        return await(description).atMost(LocalCluster.SETTLE_LIMIT).pollDelay(Duration.ZERO).pollInterval(POLL_INTERVAL)
+        return await(description).atMost(ClusterHarness.CONVERGENCE_TIMEOUT).pollDelay(Duration.ZERO).pollInterval(POLL_INTERVAL)
                 .until(() -> tasks().stream().filter(condition).findFirst(), java.util.Optional::isPresent)
                 .orElseThrow();
     }
 
     /** Waits until the rollout reaches the given state. */
     public void awaitRollout(RolloutState state) {
-        await("rollout of " + name + " is " + state).atMost(LocalCluster.SETTLE_LIMIT)
+        await("rollout of " + name + " is " + state).atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
                 .pollDelay(Duration.ZERO).pollInterval(POLL_INTERVAL)
                 .untilAsserted(() -> assertThat(rolloutState()).isEqualTo(state));
     }
@@ -121,8 +121,8 @@ public record ObservedService(LocalCluster cluster, String name) {
     }
 
     /** Waits until the host runs exactly the tasks that are running according to the state. */
-    public static void assertProcessesMatchState(LocalCluster cluster) {
-        await("the machine runs what the state says").atMost(LocalCluster.SETTLE_LIMIT).pollDelay(Duration.ZERO)
+    public static void assertProcessesMatchState(ClusterHarness cluster) {
+        await("the machine runs what the state says").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).pollDelay(Duration.ZERO)
                 .pollInterval(POLL_INTERVAL).untilAsserted(() -> {
                     List<String> running = cluster.control().tasks().stream().map(TaskView::getTask)
                             .filter(ObservedService::isRunning).map(Task::getId).toList();

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.lab.CliResult;
 import dev.mure.lab.MureCli;
-import dev.mure.lab.TestFolder;
+import dev.mure.lab.internal.TestDirectory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,7 +21,7 @@ class ReferenceIT {
 
     private static final Path REFERENCE = Path.of("../docs/reference");
 
-    private final TestFolder home = TestFolder.create();
+    private final TestDirectory home = TestDirectory.create();
     private final MureCli mure = MureCli.withoutCluster(home);
 
     @AfterEach
@@ -31,7 +31,7 @@ class ReferenceIT {
 
     @Test
     void checkedInReferenceIsUpToDate() throws IOException {
-        Path generated = home.folder("reference");
+        Path generated = home.subdirectory("reference");
         mure.run("reference", generated.toString()).succeeded();
 
         String advice = "docs/reference is out of date. This writes it anew: ./mure reference docs/reference";
@@ -46,7 +46,7 @@ class ReferenceIT {
 
     @Test
     void manPagesAndCompletionCoverManagerAndAgent() {
-        Path man = home.folder("man");
+        Path man = home.subdirectory("man");
         mure.run("reference", "--man", man.toString()).succeeded();
 
         assertThat(man.resolve("mure-manager.1")).content().contains("force\\-new\\-cluster", ".SH EXIT STATUS");

@@ -2,6 +2,7 @@ package dev.mure.it;
 
 import dev.mure.it.cluster.TestImages;
 import dev.mure.lab.AgentRuntime;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
 import dev.mure.lab.Lab;
 import dev.mure.lab.LocalCluster;
@@ -37,7 +38,7 @@ public final class SharedCluster
     private final Supplier<AgentRuntime> runtime;
     private final Supplier<? extends Network> network;
     private final boolean pooled;
-    private @Nullable LocalCluster cluster;
+    private @Nullable ClusterHarness cluster;
     private boolean failed;
 
     private SharedCluster(ClusterShape shape, Supplier<AgentRuntime> runtime, Supplier<? extends Network> network,
@@ -83,14 +84,14 @@ public final class SharedCluster
         return new SharedCluster(shape.withElectionTimeout(Lab.ELECTION_TIMEOUT), runtime, network, false);
     }
 
-    public LocalCluster get() {
+    public ClusterHarness get() {
         return Objects.requireNonNull(cluster);
     }
 
     @Override
     public void beforeAll(ExtensionContext context) {
-        LocalCluster idle = pooled ? pool(context).clusters.poll() : null;
-        cluster = idle == null ? LocalCluster.start(shape, runtime.get(), network.get()) : idle;
+        ClusterHarness idle = pooled ? pool(context).clusters.poll() : null;
+        cluster = idle == null ? ClusterHarness.start(shape, runtime.get(), network.get()) : idle;
         TestImages.addTo(cluster);
     }
 
@@ -102,7 +103,7 @@ public final class SharedCluster
     @Override
     public void handleTestExecutionException(ExtensionContext context, Throwable failure) throws Throwable {
         failed = true;
-        FailureLogs.attach(get(), context, failure);
+        FailureLogs.attach(new LocalCluster(get()), context, failure);
         throw failure;
     }
 
@@ -114,7 +115,7 @@ public final class SharedCluster
         boolean reusable = false;
         try {
             if (pooled && !failed) {
-                cluster.clear();
+                cluster.reset();
                 reusable = true;
             }
         } finally {
@@ -134,11 +135,11 @@ public final class SharedCluster
     /** Idle clusters. JUnit closes the pool after all tests have finished. */
     static final class ClusterPool implements AutoCloseable {
 
-        private final Queue<LocalCluster> clusters = new ConcurrentLinkedQueue<>();
+        private final Queue<ClusterHarness> clusters = new ConcurrentLinkedQueue<>();
 
         @Override
         public void close() {
-            clusters.forEach(LocalCluster::close);
+            clusters.forEach(ClusterHarness::close);
         }
     }
 }

@@ -3,7 +3,7 @@ package dev.mure.it;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.mure.lab.LocalCluster;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ManagerNode;
 import dev.mure.lab.MureCli;
 import dev.mure.lab.RunningCli;
@@ -40,7 +40,7 @@ class TopIT {
     @RegisterExtension
     static final SharedCluster SHARED = SharedCluster.pooled();
 
-    private final LocalCluster cluster = SHARED.get();
+    private final ClusterHarness cluster = SHARED.get();
     private Path keys;
     private @Nullable RunningCli running;
 
@@ -59,13 +59,13 @@ class TopIT {
 
     private RunningCli startTop(MureCli user) {
         running = user.with("KEYS", keys.toString()).with("TERM", "xterm").with("SHELL", "/bin/sh")
-                .with("NO_COLOR", "1").behind(List.of("setsid", "sh", "-c", TERMINAL_WRAPPER, "sh")).start("top");
+                .with("NO_COLOR", "1").withWrapper(List.of("setsid", "sh", "-c", TERMINAL_WRAPPER, "sh")).start("top");
         awaitScreen(running, "q quit");
         return running;
     }
 
     private static void awaitScreen(RunningCli top, String pattern) {
-        await().atMost(TIMEOUT).untilAsserted(() -> assertThat(top.written()).containsPattern(pattern));
+        await().atMost(TIMEOUT).untilAsserted(() -> assertThat(top.output()).containsPattern(pattern));
     }
 
     private static List<String> valuesOf(String output, String key) {
@@ -101,7 +101,7 @@ class TopIT {
     void restoresTheTerminalOnSigterm() {
         RunningCli top = startTop(cluster.cli());
 
-        ProcessHandle.of(Long.parseLong(valuesOf(top.written(), "pid").getFirst())).orElseThrow().destroy();
+        ProcessHandle.of(Long.parseLong(valuesOf(top.output(), "pid").getFirst())).orElseThrow().destroy();
 
         assertTerminalRestored(top, 143);
     }

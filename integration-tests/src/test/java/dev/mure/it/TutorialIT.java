@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import dev.mure.it.golden.DockerTable;
 import dev.mure.it.golden.GoldenText;
 import dev.mure.lab.CliResult;
-import dev.mure.lab.LocalCluster;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.MureCli;
 import dev.mure.lab.RunningCli;
 import dev.mure.v1.Task;
@@ -34,7 +34,7 @@ class TutorialIT {
 
     @Test
     void appliesRollingUpdatesToAService() {
-        LocalCluster cluster = SHARED.get();
+        ClusterHarness cluster = SHARED.get();
         listNodes();
         createService();
         List<Task> before = new ObservedService(cluster, "redis").tasks();
@@ -66,7 +66,7 @@ class TutorialIT {
 
     private void updateService() {
         RunningCli update = mure.start("service", "update", "--image", "redis:3.0.7", "redis");
-        await("some tasks run the new image and some the old").atMost(LocalCluster.SETTLE_LIMIT)
+        await("some tasks run the new image and some the old").atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
                 .pollInterval(Duration.ofMillis(200))
                 .untilAsserted(() -> assertThat(runningImages()).contains("redis:3.0.6", "redis:3.0.7"));
         golden("inspect-updating").assertMatches(inspect());
@@ -90,7 +90,7 @@ class TutorialIT {
         assertThat(DockerTable.parse(ps()).column("ERROR")).contains("\"task: non-zero exit (1)\"");
         assertThat(runningImages()).as("what the pause protects").containsExactly("redis:3.0.7", "redis:3.0.7");
 
-        SHARED.get().steering().repairBadImage();
+        SHARED.get().taskControl().repairBadImage();
         List<String> lines = mure.run("service", "update", "redis").succeeded().lines().toList();
         assertThat(lines.getFirst()).isEqualTo("redis");
         assertThat(lines.getLast()).isEqualTo("verify: Service redis converged");
@@ -110,7 +110,7 @@ class TutorialIT {
     private void removeService() {
         assertThat(mure.run("service", "rm", "redis").succeeded()).isEqualTo("redis\n");
         assertThat(DockerTable.parse(mure.run("service", "ls").succeeded()).rows()).isEmpty();
-        await("all tasks are gone").atMost(LocalCluster.SETTLE_LIMIT).pollInterval(Duration.ofMillis(100))
+        await("all tasks are gone").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).pollInterval(Duration.ofMillis(100))
                 .untilAsserted(() -> {
                     assertThat(SHARED.get().taskProcesses()).isEmpty();
                     assertThat(SHARED.get().control().tasks()).isEmpty();

@@ -1,11 +1,13 @@
 package dev.mure.lab;
 
+import dev.mure.lab.internal.Internal;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
 /** The runtime with which a cluster's agents run tasks. */
+@Internal
 public sealed interface AgentRuntime {
 
     /** Runs tasks as plain processes. */

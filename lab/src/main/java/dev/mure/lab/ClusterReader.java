@@ -8,6 +8,7 @@ import dev.mure.client.transport.Retries;
 import dev.mure.client.transport.RetryBudget;
 import dev.mure.lab.control.ControlException;
 import dev.mure.lab.control.ManagerApi;
+import dev.mure.lab.internal.Internal;
 import dev.mure.v1.CertificateRole;
 import dev.mure.v1.Consistency;
 import dev.mure.v1.GetClusterRequest;
@@ -26,8 +27,9 @@ import java.util.List;
 
 /**
  * A minimal read-only client for starting and watching a cluster, without gRPC. Tries the managers in order until one
- * responds. Use {@link LocalCluster#control} for everything else.
+ * responds. Use {@link ClusterHarness#control} for everything else.
  */
+@Internal
 public final class ClusterReader {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(60);

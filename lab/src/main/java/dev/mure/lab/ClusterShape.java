@@ -1,5 +1,6 @@
 package dev.mure.lab;
 
+import dev.mure.lab.internal.Internal;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -15,6 +16,7 @@ import java.util.stream.Stream;
  * @param managerFlags flags for every manager, in addition to those for its identity and addresses
  * @param equipment the test facilities that every node gets
  */
+@Internal
 public record ClusterShape(List<String> managers, List<String> agents, List<String> managerFlags,
         Set<Equipment> equipment) {
 

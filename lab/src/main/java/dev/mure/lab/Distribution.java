@@ -1,13 +1,19 @@
 package dev.mure.lab;
 
+import dev.mure.lab.internal.Internal;
+import java.io.BufferedInputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipInputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,9 +22,12 @@ import org.jspecify.annotations.Nullable;
  * @param launcher the path of {@code bin/mure}
  * @param environment environment variables for each of its processes
  */
+@Internal
 public record Distribution(Path launcher, Map<String, String> environment) {
 
     private static final long TRAINING_TIMEOUT_SECONDS = 600;
+    private static final String BUNDLED_PROGRAMS = "mure-programs.zip";
+    private static final int MIN_JDK_VERSION = 25;
 
     /** Cached per JVM, because preparing it takes seconds. */
     private static @Nullable Distribution ofThisBuild;
@@ -30,7 +39,7 @@ public record Distribution(Path launcher, Map<String, String> environment) {
     public static synchronized Distribution ofThisBuild() {
         if (ofThisBuild == null) {
             ofThisBuild = Optional.ofNullable(System.getProperty("mure.dist")).map(Distribution::in)
-                    .or(BundledPrograms::unpack).orElseGet(() -> in("../cli/target/mure"));
+                    .or(Distribution::unpackBundled).orElseGet(() -> in("../cli/target/mure"));
         }
         return ofThisBuild;
     }
@@ -90,5 +99,46 @@ public record Distribution(Path launcher, Map<String, String> environment) {
             Thread.currentThread().interrupt();
             throw new IllegalStateException(e);
         }
+    }
+
+    /**
+     * Unpacks the manager, agent and CLI from the {@code mure-programs} artifact into a directory that is deleted when
+     * this JVM exits; returns empty if the artifact is absent. They are packaged as a resource, so that none of their
+     * libraries is on the class path.
+     */
+    private static Optional<Distribution> unpackBundled() {
+        InputStream resource = Distribution.class.getClassLoader().getResourceAsStream(BUNDLED_PROGRAMS);
+        if (resource == null) {
+            return Optional.empty();
+        }
+        try (ZipInputStream zip = new ZipInputStream(new BufferedInputStream(resource))) {
+            Path directory = ClusterDirectory.create("mure-programs-").path();
+            for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
+                Path file = directory.resolve(entry.getName()).normalize();
+                if (!entry.isDirectory() && file.startsWith(directory)) {
+                    Files.createDirectories(file.getParent());
+                    Files.copy(zip, file);
+                }
+            }
+            Path launcher = Files.setPosixFilePermissions(directory.resolve("bin/mure"),
+                    PosixFilePermissions.fromString("rwx------"));
+            if (!Files.isExecutable(launcher)) {
+                throw new LabFailure("no program may run in " + ClusterDirectory.PARENT
+                        + ": unpack Mure's archive, and name it with -Dmure.dist=DIR");
+            }
+            return Optional.of(new Distribution(launcher, jdkEnvironment()));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /**
+     * Points the launcher to this JVM's JDK, which may be known only to the build tool. If that JDK is too old, the
+     * launcher searches for another.
+     */
+    private static Map<String, String> jdkEnvironment() {
+        return Runtime.version().feature() >= MIN_JDK_VERSION
+                ? Map.of("JAVA_HOME", System.getProperty("java.home"))
+                : Map.of();
     }
 }

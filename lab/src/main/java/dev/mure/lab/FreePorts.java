@@ -1,5 +1,6 @@
 package dev.mure.lab;
 
+import dev.mure.lab.internal.Internal;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -11,6 +12,7 @@ import java.util.Set;
  * Allocates unused ports. They are below the ephemeral range, so that the port of a killed process is still free when
  * the process is restarted.
  */
+@Internal
 public final class FreePorts {
 
     private static final int MIN_PORT = 12_000;

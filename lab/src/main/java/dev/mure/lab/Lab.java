@@ -1,6 +1,7 @@
 package dev.mure.lab;
 
 import dev.mure.lab.ClusterShape.Equipment;
+import dev.mure.lab.internal.Internal;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.HashMap;
@@ -9,8 +10,7 @@ import java.util.Set;
 
 /**
  * Starts a cluster with every kind of fault injection that this host and user permit: a network that can be
- * partitioned,
- * clocks that can be stepped and, for root, disks that can be filled.
+ * partitioned, clocks that can be stepped and, for root, disks that can be filled.
  *
  * <pre>{@code
  * try (LocalCluster cluster = Lab.start(3, 1)) {
@@ -19,11 +19,20 @@ import java.util.Set;
  * }
  * }</pre>
  */
+@SuppressWarnings("InlineMeSuggester")
 public final class Lab {
 
     /** Limited because each manager and each agent is a JVM. */
-    public static final int MOST_MANAGERS = 7;
-    public static final int MOST_AGENTS = 20;
+    public static final int MAX_MANAGERS = 7;
+    public static final int MAX_AGENTS = 20;
+
+    /** @deprecated Use {@link #MAX_MANAGERS}. */
+    @Deprecated
+    public static final int MOST_MANAGERS = MAX_MANAGERS;
+
+    /** @deprecated Use {@link #MAX_AGENTS}. */
+    @Deprecated
+    public static final int MOST_AGENTS = MAX_AGENTS;
 
     /** Longer than the default, because all processes share one host's CPUs, so a manager may be scheduled late. */
     public static final Duration ELECTION_TIMEOUT = Duration.ofMillis(500);
@@ -38,17 +47,20 @@ public final class Lab {
 
     /** Starts a cluster, and returns when all managers and agents are ready. */
     public static LocalCluster start(int managers, int agents) {
-        return start(managers, agents, Distribution.ofThisBuild(), ClusterFolder.create("mure-test-"));
+        return new LocalCluster(
+                startHarness(managers, agents, Distribution.ofThisBuild(), ClusterDirectory.create("mure-test-")));
     }
 
     /**
      * Starts a cluster from the given distribution in the given directory, which is closed if the cluster fails to
      * start.
      */
-    public static LocalCluster start(int managers, int agents, Distribution distribution, ClusterFolder directory) {
-        Network network = new RelayNetwork(directory.folder("hosts"));
+    @Internal
+    public static ClusterHarness startHarness(int managers, int agents, Distribution distribution,
+            ClusterDirectory directory) {
+        Network network = new RelayNetwork(directory.subdirectory("hosts"));
         try {
-            return LocalCluster.start(shape(managers, agents), new AgentRuntime.Processes(), network,
+            return ClusterHarness.start(shape(managers, agents), new AgentRuntime.Processes(), network,
                     RECORDING_AOT_CACHES ? distribution : withFastStartup(distribution), directory);
         } catch (RuntimeException | LabFailure e) {
             try (network; directory) {
@@ -57,10 +69,16 @@ public final class Lab {
         }
     }
 
+    /** @deprecated Use {@link #start(int, int)}, or the internal {@link #startHarness}. */
+    @Deprecated
+    public static LocalCluster start(int managers, int agents, Distribution distribution, ClusterFolder directory) {
+        return new LocalCluster(startHarness(managers, agents, distribution, directory));
+    }
+
     private static ClusterShape shape(int managers, int agents) {
-        if (managers < 1 || managers > MOST_MANAGERS || agents < 0 || agents > MOST_AGENTS) {
+        if (managers < 1 || managers > MAX_MANAGERS || agents < 0 || agents > MAX_AGENTS) {
             throw new IllegalArgumentException(managers + " managers and " + agents + " agents: expected 1 to "
-                    + MOST_MANAGERS + " and 0 to " + MOST_AGENTS);
+                    + MAX_MANAGERS + " and 0 to " + MAX_AGENTS);
         }
         Set<Equipment> equipment = EnumSet.of(Equipment.SESSION);
         if (!RECORDING_AOT_CACHES && SteppedClock.isPossible()) {

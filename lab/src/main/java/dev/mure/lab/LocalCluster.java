@@ -1,465 +1,113 @@
 package dev.mure.lab;
 
 import dev.mure.client.MureClient;
-import dev.mure.v1.CertificateRole;
-import dev.mure.v1.NodeView;
-import java.nio.file.Files;
+import dev.mure.lab.internal.Internal;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collection;
-import java.util.Collections;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.NoSuchElementException;
-import java.util.Optional;
 import java.util.SortedSet;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * A cluster of managers {@code m1}, {@code m2} … and agents {@code a1}, {@code a2} …, run as local processes in one
  * temporary directory. All of them and their tasks are killed when the cluster is closed or this JVM exits. Only one
- * thread at a time may modify the cluster.
+ * thread at a time may modify the cluster. Start one with {@link Lab#start(int, int)}.
  */
+@SuppressWarnings("InlineMeSuggester")
 public final class LocalCluster implements AutoCloseable {
 
-    /** Maximum time for a cluster to converge after a fault; far above the usual time. */
-    public static final Duration SETTLE_LIMIT = Duration.ofSeconds(45);
+    /** @deprecated Internal; see {@link ClusterHarness#CONVERGENCE_TIMEOUT}. */
+    @Deprecated
+    public static final Duration SETTLE_LIMIT = ClusterHarness.CONVERGENCE_TIMEOUT;
 
-    private static final Duration START_TIMEOUT = Duration.ofMinutes(3);
-    /** Long, because a JVM that records an AOT cache assembles it at exit. */
-    private static final Duration SHUTDOWN_TIMEOUT = Duration.ofMinutes(6);
+    private final ClusterHarness harness;
 
-    private final ClusterShape shape;
-    private final Distribution distribution;
-    private final ClusterFolder directory;
-    private final Network network;
-    private final NodeFactory nodeFactory;
-    private final ProcessImages images;
-    private final Steering steering;
-    private final Map<String, ManagerNode> managers = new LinkedHashMap<>();
-    private final Map<String, MureProcess> agents = new LinkedHashMap<>();
-    private int lastManagerNumber;
-
-    private LocalCluster(ClusterShape shape, AgentRuntime runtime, Network network, Distribution distribution,
-            ClusterFolder directory) {
-        this.shape = shape;
-        this.distribution = distribution;
-        this.network = network;
-        this.directory = directory;
-        this.nodeFactory = new NodeFactory(shape, runtime, network, distribution, directory);
-        this.images = new ProcessImages(directory.folder("images"), directory.folder("steering"));
-        this.steering = new Steering(directory.folder("steering"));
-        this.lastManagerNumber = shape.managers().size();
+    @Internal
+    public LocalCluster(ClusterHarness harness) {
+        this.harness = harness;
     }
 
-    /** Starts a cluster and waits until all nodes are ready. */
-    public static LocalCluster start(ClusterShape shape, AgentRuntime runtime) {
-        return start(shape, runtime, new Network.Loopback());
+    /** Returns the {@link ManagerNode#endpoint} of each manager. */
+    public List<String> endpoints() {
+        return harness.endpoints();
     }
 
-    /**
-     * Starts a cluster on the given network.
-     *
-     * @param network closed together with the cluster
-     */
-    public static LocalCluster start(ClusterShape shape, AgentRuntime runtime, Network network) {
-        return start(shape, runtime, network, Distribution.ofThisBuild());
-    }
-
-    /**
-     * Starts a cluster from the given distribution.
-     *
-     * @param distribution the initial version of all nodes, and the permanent version of the CLI
-     */
-    public static LocalCluster start(ClusterShape shape, AgentRuntime runtime, Network network,
-            Distribution distribution) {
-        ClusterFolder directory = ClusterFolder.create("mure-test-");
-        try {
-            return start(shape, runtime, network, distribution, directory);
-        } catch (RuntimeException | LabFailure e) {
-            try (network; directory) {
-                throw e;
-            }
-        }
-    }
-
-    /**
-     * Starts a cluster in the given directory. If the cluster fails to start, the caller must close the directory and
-     * the network.
-     */
-    public static LocalCluster start(ClusterShape shape, AgentRuntime runtime, Network network,
-            Distribution distribution, ClusterFolder directory) {
-        LocalCluster cluster = new LocalCluster(shape, runtime, network, distribution, directory);
-        try {
-            cluster.startAll();
-            return cluster;
-        } catch (RuntimeException | LabFailure e) {
-            throw new LabFailure("the cluster did not start: " + e.getMessage() + cluster.logs().tails(), e);
-        }
-    }
-
-    private void startAll() {
-        ManagerNode first = register(newManager(shape.managers().get(0), "--init"));
-        first.process().start();
-        Polling.until("the first manager", START_TIMEOUT, () -> {
-            first.process().requireAlive();
-            return first.isListening();
-        });
-        awaitLeader();
-        shape.managers().stream().skip(1)
-                .forEach(name -> register(newManager(name, "--join", first.address())).process().start());
-        shape.agents().forEach(name -> addAgent(name).start());
-        Polling.untilNone(START_TIMEOUT, () -> {
-            processes().forEach(MureProcess::requireAlive);
-            return firstUnmetCondition();
-        });
-    }
-
-    /** Adds another manager without starting it. */
-    public ManagerNode addManager(String... flags) {
-        return register(newManager("m" + ++lastManagerNumber, flags));
-    }
-
-    private ManagerNode register(ManagerNode manager) {
-        managers.put(manager.name(), manager);
-        return manager;
-    }
-
-    /** Drops a manager that is permanently gone. Its process must not be running. */
-    public void forget(ManagerNode manager) {
-        manager.process().requireDead();
-        managers.remove(manager.name());
-    }
-
-    /** Drops an agent that is permanently gone. Its process must not be running. */
-    public void forget(MureProcess agent) {
-        agent.requireDead();
-        agents.remove(agent.name());
-    }
-
-    /** Replaces a manager with one that has the same data directory and ports but other flags; does not start it. */
-    public ManagerNode withFlags(ManagerNode manager, String... flags) {
-        return register(manager(manager.name(), manager.grpcPort(), manager.raftPort(), flags));
-    }
-
-    /** Replaces a manager with one that has the same data directory but another gRPC port; does not start it. */
-    public ManagerNode withGrpcPort(ManagerNode manager, int port) {
-        return register(manager(manager.name(), port, manager.raftPort()));
-    }
-
-    /** Stops a manager gracefully, as for an upgrade, and restarts it from another distribution. */
-    public ManagerNode replaceBuild(ManagerNode manager, Distribution build) {
-        manager.process().terminate();
-        nodeFactory.install(manager.name(), build);
-        ManagerNode other = withFlags(manager);
-        other.process().start();
-        return other;
-    }
-
-    /**
-     * Stops an agent, restarts it from another distribution, and waits until it has a new session. Its tasks keep
-     * running.
-     */
-    public void replaceBuild(MureProcess agent, Distribution build) {
-        String previousSession = sessionId(agent.name());
-        nodeFactory.install(agent.name(), build);
-        MureProcess other = addAgent(agent.name());
-        agent.terminate();
-        other.start();
-        Polling.until("another session of " + agent.name(), START_TIMEOUT,
-                () -> !sessionId(agent.name()).equals(previousSession));
-    }
-
-    private String sessionId(String agent) {
-        return reader().nodes().stream().map(NodeView::getNode).filter(node -> node.getName().equals(agent))
-                .map(node -> node.getSession().getId()).findFirst().orElseThrow();
-    }
-
-    /**
-     * Creates a manager or agent with its own data directory, without starting it. This object never tracks it as a
-     * member, even if it joins.
-     */
-    public MureProcess stranger(String program, String name, List<String> flags) {
-        return program.equals("manager")
-                ? nodeFactory.createManager(name, FreePorts.next(), FreePorts.next(), flags, Map.of(), name).process()
-                : nodeFactory.createAgent(name, flags, Map.of());
-    }
-
-    /**
-     * Starts a standby manager on an agent's data directory. It waits until the node is promoted, and is not tracked as
-     * a member yet.
-     */
-    public ManagerNode standBy(String agent) {
-        ManagerNode standby = newManager(agent, "--standby", "--join", awaitLeader().address());
-        standby.process().start();
-        return standby;
-    }
-
-    /** Tracks the manager as a member from now on. */
-    public void promoted(ManagerNode manager) {
-        managers.put(manager.name(), manager);
-    }
-
-    /** Stops tracking the manager as a member; its process keeps running. */
-    public void demoted(ManagerNode manager) {
-        managers.remove(manager.name());
-    }
-
-    private ManagerNode newManager(String name, String... flags) {
-        return manager(name, FreePorts.next(), FreePorts.next(), flags);
-    }
-
-    private ManagerNode manager(String name, int grpcPort, int raftPort, String... flags) {
-        boolean joins = List.of(flags).contains("--join") && !List.of(flags).contains("--standby");
-        return nodeFactory.createManager(name, grpcPort, raftPort, List.of(flags),
-                joins ? tokenEnvironment(CertificateRole.CERTIFICATE_ROLE_MANAGER) : Map.of(),
-                agents.containsKey(name) ? name + "-manager" : name);
-    }
-
-    /** Passes the token in the environment, because other users of the host can see a command line. */
-    private Map<String, String> tokenEnvironment(CertificateRole role) {
-        return Map.of("MURE_JOIN_TOKEN", reader().joinToken(role));
-    }
-
-    /**
-     * Steps the clocks of all nodes, including nodes added later, like {@link SteppedClock#step}. Requires nodes with
-     * their own clocks.
-     */
-    public void stepClocks(Duration offset) {
-        nodeFactory.stepClocks(offset);
-    }
-
-    /** Returns a manager's disk. Requires managers with small disks. */
-    public SmallDisk disk(ManagerNode manager) {
-        return nodeFactory.disk(manager.name());
-    }
-
-    /** Returns a manager's clock. Requires nodes with their own clocks. */
-    public SteppedClock clock(ManagerNode manager) {
-        return clock(manager.name());
-    }
-
-    /** Returns any node's clock. Requires nodes with their own clocks. */
-    public SteppedClock clock(String node) {
-        requireNode(node);
-        return nodeFactory.clock(node);
-    }
-
-    /** Partitions the network between two groups of nodes, given by name. */
-    public void cut(Collection<String> sideA, Collection<String> sideB) {
-        Stream.concat(sideA.stream(), sideB.stream()).forEach(this::requireNode);
-        if (!Collections.disjoint(sideA, sideB)) {
-            throw new IllegalArgumentException("no node can be on both sides of a partition: " + sideA + " from " + sideB);
-        }
-        sideA.forEach(node -> sideB.forEach(other -> network.separate(node, other)));
-    }
-
-    /** Partitions a manager's node from all other nodes. */
-    public void cut(ManagerNode manager) {
-        cut(List.of(manager.name()), nodeNames().stream().filter(name -> !name.equals(manager.name())).toList());
-    }
-
-    /** Heals all partitions, frees the disks and resets the clocks. For processes, use {@link #restore}. */
-    public void heal() {
-        network.heal();
-        nodeFactory.clearFaults();
-    }
-
-    private List<String> nodeNames() {
-        return processes().stream().map(MureProcess::name).distinct().toList();
-    }
-
-    private void requireNode(String name) {
-        if (!nodeNames().contains(name)) {
-            throw unknown("node", name, nodeNames());
-        }
-    }
-
-    private static NoSuchElementException unknown(String kind, String name, Collection<String> known) {
-        return new NoSuchElementException("no " + kind + " " + name + " among " + known);
-    }
-
-    /** Adds and starts an agent, and waits until it is ready. */
-    public void join(String agent) {
-        addAgent(agent).start();
-        awaitComplete();
-    }
-
-    private MureProcess addAgent(String name) {
-        String addresses = managers.values().stream().map(ManagerNode::address).collect(Collectors.joining(","));
-        return addAgent(name, List.of("--join", addresses), tokenEnvironment(CertificateRole.CERTIFICATE_ROLE_WORKER));
-    }
-
-    private MureProcess addAgent(String name, List<String> flags, Map<String, String> environment) {
-        MureProcess agent = nodeFactory.createAgent(name, flags, environment);
-        agents.put(name, agent);
-        return agent;
-    }
-
-    /** Replaces an agent with one that has the current join token; does not start it. The agent must not be running. */
-    public MureProcess withFreshToken(MureProcess agent) {
-        agent.requireDead();
-        return addAgent(agent.name());
-    }
-
-    /**
-     * Simulates the loss of a host's system disk: wipes the agent's data directory, leaves its engine untouched, and
-     * joins the agent again.
-     */
-    public void installAnew(MureProcess agent) {
-        agent.kill();
-        TestFolder.empty(directory.folder(agent.name()));
-        withFreshToken(agent).start();
-    }
-
-    /** Replaces an agent with one that joins the given manager; does not start it. The agent must not be running. */
-    public MureProcess sentTo(MureProcess agent, ManagerNode manager) {
-        agent.requireDead();
-        return addAgent(agent.name(), List.of("--join", manager.address()), Map.of());
-    }
-
-    /**
-     * Replaces an agent with one configured like the packaged systemd unit; does not start it. The agent must not be
-     * running.
-     */
-    public MureProcess asService(MureProcess agent) {
-        agent.requireDead();
-        return addAgent(agent.name(), List.of(), Map.of("MURE_STAY_PARENT", "yes", "MURE_KEEP_CONNECTIONS", "1h"));
-    }
-
-    /** Returns the manager with this name. */
-    public ManagerNode manager(String name) {
-        return Optional.ofNullable(managers.get(name)).orElseThrow(() -> unknown("manager", name, managers.keySet()));
-    }
-
-    /** Returns all managers, including stopped ones. */
-    public List<ManagerNode> managers() {
-        return List.copyOf(managers.values());
-    }
-
-    /** Returns the CLI's {@code --host} value for the agent with this data directory. */
-    public String agentHost(String name) {
-        return "unix://" + directory.folder(name).resolve("agent.sock");
-    }
-
-    /** Returns the agent with this name. */
-    public MureProcess agent(String name) {
-        return Optional.ofNullable(agents.get(name)).orElseThrow(() -> unknown("agent", name, agents.keySet()));
-    }
-
-    /** Returns all agents, including stopped ones. */
-    public List<MureProcess> agents() {
-        return List.copyOf(agents.values());
+    /** Returns a file with an admin client certificate. The first call creates the file, which requires a leader. */
+    public Path certificate() {
+        return harness.certificate();
     }
 
     /**
      * Returns a Control API client that uses the socket of whichever manager responds. It does not have to be closed.
      */
     public MureClient control() {
-        return MureClient.local(managers.values().stream().map(ManagerNode::socket).toList());
-    }
-
-    /** Returns a reader that uses whichever manager responds. */
-    public ClusterReader reader() {
-        return new ClusterReader(managers.values().stream().map(ManagerNode::api).toList());
-    }
-
-    /** Returns the value of {@code MURE_HOST} that lists all managers. */
-    public String hosts() {
-        return managers.values().stream().map(ManagerNode::host).collect(Collectors.joining(","));
-    }
-
-    /** Returns the {@link ManagerNode#endpoint} of each manager. */
-    public List<String> endpoints() {
-        return managers.values().stream().map(ManagerNode::endpoint).toList();
-    }
-
-    /** Returns a file with an admin client certificate. The first call creates the file, which requires a leader. */
-    public Path certificate() {
-        Path file = directory.path().resolve("admin.pem");
-        if (!Files.exists(file)) {
-            cli().run("swarm", "client-certificate", "--role", "admin", "--output", file.toString(), "lab").succeeded();
-        }
-        return file;
+        return harness.control();
     }
 
     /** Returns a CLI configured with all managers. */
     public MureCli cli() {
-        return cli(hosts());
-    }
-
-    /** Returns a CLI with the given {@code MURE_HOST}. */
-    public MureCli cli(String hosts) {
-        return MureCli.of(distribution, directory.folder("home"), hosts);
-    }
-
-    /** Returns the CLI of another distribution, configured with all managers. */
-    public MureCli cli(Distribution build) {
-        return MureCli.of(build, directory.folder("home"), hosts());
-    }
-
-    /** Returns the cluster's directory, which contains {@code logs} and a data directory named after each node. */
-    public Path folder() {
-        return directory.path();
-    }
-
-    /** Returns the images that agents can run as plain processes. */
-    public ProcessImages images() {
-        return images;
-    }
-
-    /** Returns the control for tasks of the controllable images. */
-    public Steering steering() {
-        return steering;
-    }
-
-    /** Returns the process group leaders of the process runtime's running tasks, by task id. */
-    public Map<String, SortedSet<Long>> taskProcesses() {
-        return TaskProcesses.under(directory.path());
-    }
-
-    /** Returns the logs of all processes, for a failure report. */
-    public ClusterLogs logs() {
-        return new ClusterLogs(processes());
-    }
-
-    /** Waits until a running manager is the leader, and returns it. */
-    public ManagerNode awaitLeader() {
-        return Polling.untilPresent("a leader", START_TIMEOUT, this::runningLeader);
+        return harness.cli();
     }
 
     /** Same as {@link #awaitLeader}; reads better where no election is expected. */
     public ManagerNode leader() {
-        return awaitLeader();
+        return harness.leader();
     }
 
-    private Optional<ManagerNode> runningLeader() {
-        // Otherwise the exit of the only manager would be reported as a timeout.
-        if (managers.values().stream().noneMatch(manager -> manager.process().isAlive())) {
-            throw new LabFailure("no manager is running");
-        }
-        return reader().nodes().stream().filter(NodeView::getLeader)
-                .map(node -> manager(node.getNode().getName()))
-                .filter(manager -> manager.process().isAlive())
-                .findFirst();
+    /** Waits until a running manager is the leader, and returns it. */
+    public ManagerNode awaitLeader() {
+        return harness.awaitLeader();
     }
 
     /** Returns a running manager that is not the leader. */
     public ManagerNode follower() {
-        ManagerNode leader = awaitLeader();
-        return managers.values().stream().filter(manager -> !manager.equals(leader) && manager.process().isAlive())
-                .findFirst().orElseThrow();
+        return harness.follower();
     }
 
-    /** Waits until every manager is reachable and has applied what the leader has, and every agent is ready. */
-    public void awaitComplete() {
-        Polling.untilNone(START_TIMEOUT, this::firstUnmetCondition);
+    /** Returns the manager with this name. */
+    public ManagerNode manager(String name) {
+        return harness.manager(name);
     }
 
-    private Optional<String> firstUnmetCondition() {
-        return ClusterReadiness.firstUnmetCondition(reader(), managers(), agents.keySet());
+    /** Returns all managers, including stopped ones. */
+    public List<ManagerNode> managers() {
+        return harness.managers();
+    }
+
+    /** Returns the agent with this name. */
+    public MureProcess agent(String name) {
+        return harness.agent(name);
+    }
+
+    /** Returns all agents, including stopped ones. */
+    public List<MureProcess> agents() {
+        return harness.agents();
+    }
+
+    /** Partitions a manager's node from all other nodes. */
+    public void cut(ManagerNode manager) {
+        harness.cut(manager);
+    }
+
+    /** Partitions the network between two groups of nodes, given by name. */
+    public void cut(Collection<String> sideA, Collection<String> sideB) {
+        harness.cut(sideA, sideB);
+    }
+
+    /** Returns any node's clock. */
+    public SteppedClock clock(String node) {
+        return harness.clock(node);
+    }
+
+    /** Returns a manager's disk. Requires root. */
+    public SmallDisk disk(ManagerNode manager) {
+        return harness.disk(manager);
+    }
+
+    /** Heals all partitions, frees the disks and resets the clocks. For processes, use {@link #restore}. */
+    public void heal() {
+        harness.heal();
     }
 
     /**
@@ -467,47 +115,240 @@ public final class LocalCluster implements AutoCloseable {
      * are ready.
      */
     public void restore() {
-        steering.release();
-        for (MureProcess process : processes()) {
-            if (process.isAlive()) {
-                process.resume();
-            } else {
-                process.start();
-            }
-        }
-        awaitComplete();
+        harness.restore();
     }
 
-    /**
-     * Resets the cluster to its initial state, provided that the test only used services and killed or paused
-     * processes.
-     */
-    public void clear() {
-        restore();
-        control().services().forEach(service -> control().remove(service.getId()));
-        Polling.until("the tasks to exit", SETTLE_LIMIT, () -> reader().tasks().isEmpty() && taskProcesses().isEmpty());
-        steering.reset();
+    /** Returns the images that agents can run as plain processes. */
+    public ProcessImages images() {
+        return harness.images();
     }
 
-    /** Returns all managers and then all agents, including stopped ones. */
-    public List<MureProcess> processes() {
-        return Stream.concat(managers.values().stream().map(ManagerNode::process), agents.values().stream()).toList();
+    /** Returns the control for the tasks of the controllable {@link #images}. */
+    public TaskControl taskControl() {
+        return harness.taskControl();
     }
 
-    /** Sends SIGTERM to all managers and agents, and then waits until all have exited. */
-    public void terminate() {
-        processes().stream().filter(MureProcess::isAlive)
-                .forEach(process -> ProcessSignals.send("TERM", process.pid()));
-        Polling.until("managers and agents to exit", SHUTDOWN_TIMEOUT,
-                () -> processes().stream().noneMatch(MureProcess::isAlive));
+    /** Returns the logs of all processes, for a failure report. */
+    public ClusterLogs logs() {
+        return harness.logs();
     }
 
     @Override
     public void close() {
-        try (network; directory) {
-            // Closing the directory would also kill them, but would not wait until their ports are free.
-            agents.values().forEach(MureProcess::kill);
-            managers.values().forEach(ManagerNode::kill);
-        }
+        harness.close();
+    }
+
+    /** Returns the implementation. */
+    @Internal
+    public ClusterHarness harness() {
+        return harness;
+    }
+
+    // Released methods that are no longer part of the supported API.
+
+    /** @deprecated Use {@link #taskControl}. */
+    @Deprecated
+    public Steering steering() {
+        return new Steering(harness.taskControl());
+    }
+
+    /** @deprecated Use {@link Lab#start(int, int)}, or the internal {@link ClusterHarness#start}. */
+    @Deprecated
+    public static LocalCluster start(ClusterShape shape, AgentRuntime runtime) {
+        return new LocalCluster(ClusterHarness.start(shape, runtime));
+    }
+
+    /** @deprecated Use {@link Lab#start(int, int)}, or the internal {@link ClusterHarness#start}. */
+    @Deprecated
+    public static LocalCluster start(ClusterShape shape, AgentRuntime runtime, Network network) {
+        return new LocalCluster(ClusterHarness.start(shape, runtime, network));
+    }
+
+    /** @deprecated Use {@link Lab#start(int, int)}, or the internal {@link ClusterHarness#start}. */
+    @Deprecated
+    public static LocalCluster start(ClusterShape shape, AgentRuntime runtime, Network network, Distribution
+            distribution) {
+        return new LocalCluster(ClusterHarness.start(shape, runtime, network, distribution));
+    }
+
+    /** @deprecated Use {@link Lab#start(int, int)}, or the internal {@link ClusterHarness#start}. */
+    @Deprecated
+    public static LocalCluster start(ClusterShape shape, AgentRuntime runtime, Network network, Distribution
+            distribution, ClusterFolder directory) {
+        return new LocalCluster(ClusterHarness.start(shape, runtime, network, distribution, directory));
+    }
+
+    /** @deprecated Internal; see {@link ClusterHarness#addManager}. */
+    @Deprecated
+    public ManagerNode addManager(String... flags) {
+        return harness.addManager(flags);
+    }
+
+    /** @deprecated Internal; see {@link ClusterHarness#untrack}. */
+    @Deprecated
+    public void forget(ManagerNode manager) {
+        harness.untrack(manager);
+    }
+
+    /** @deprecated Internal; see {@link ClusterHarness#untrack}. */
+    @Deprecated
+    public void forget(MureProcess agent) {
+        harness.untrack(agent);
+    }
+
+    /** @deprecated Internal; see {@link ClusterHarness#withFlags}. */
+    @Deprecated
+    public ManagerNode withFlags(ManagerNode manager, String... flags) {
+        return harness.withFlags(manager, flags);
+    }
+
+    /** @deprecated Internal; see {@link ClusterHarness#withGrpcPort}. */
+    @Deprecated
+    public ManagerNode withGrpcPort(ManagerNode manager, int port) {
+        return harness.withGrpcPort(manager, port);
+    }
+
+    /** @deprecated Internal; see {@link ClusterHarness#restartFrom}. */
+    @Deprecated
+    public ManagerNode replaceBuild(ManagerNode manager, Distribution build) {
+        return harness.restartFrom(manager, build);
+    }
+
+    /** @deprecated Internal; see {@link ClusterHarness#restartFrom}. */
+    @Deprecated
+    public void replaceBuild(MureProcess agent, Distribution build) {
+        harness.restartFrom(agent, build);
+    }
+
+    /** @deprecated Internal; see {@link ClusterHarness#createUntracked}. */
+    @Deprecated
+    public MureProcess stranger(String program, String name, List<String> flags) {
+        return harness.createUntracked(program, name, flags);
+    }
+
+    /** @deprecated Internal; see {@link ClusterHarness#startStandby}. */
+    @Deprecated
+    public ManagerNode standBy(String agent) {
+        return harness.startStandby(agent);
+    }
+
+    /** @deprecated Internal; see {@link ClusterHarness#markPromoted}. */
+    @Deprecated
+    public void promoted(ManagerNode manager) {
+        harness.markPromoted(manager);
+    }
+
+    /** @deprecated Internal; see {@link ClusterHarness#markDemoted}. */
+    @Deprecated
+    public void demoted(ManagerNode manager) {
+        harness.markDemoted(manager);
+    }
+
+    /** @deprecated Internal; see {@link ClusterHarness#stepClocks}. */
+    @Deprecated
+    public void stepClocks(Duration offset) {
+        harness.stepClocks(offset);
+    }
+
+    /** @deprecated Use {@link #clock(String)}. */
+    @Deprecated
+    public SteppedClock clock(ManagerNode manager) {
+        return harness.clock(manager);
+    }
+
+    /** @deprecated Internal; see {@link ClusterHarness#join}. */
+    @Deprecated
+    public void join(String agent) {
+        harness.join(agent);
+    }
+
+    /** @deprecated Internal; see {@link ClusterHarness#withFreshToken}. */
+    @Deprecated
+    public MureProcess withFreshToken(MureProcess agent) {
+        return harness.withFreshToken(agent);
+    }
+
+    /** @deprecated Internal; see {@link ClusterHarness#reinstall}. */
+    @Deprecated
+    public void installAnew(MureProcess agent) {
+        harness.reinstall(agent);
+    }
+
+    /** @deprecated Internal; see {@link ClusterHarness#withJoinTarget}. */
+    @Deprecated
+    public MureProcess sentTo(MureProcess agent, ManagerNode manager) {
+        return harness.withJoinTarget(agent, manager);
+    }
+
+    /** @deprecated Internal; see {@link ClusterHarness#withSystemdSettings}. */
+    @Deprecated
+    public MureProcess asService(MureProcess agent) {
+        return harness.withSystemdSettings(agent);
+    }
+
+    /** @deprecated Internal; see {@link ClusterHarness#agentHost}. */
+    @Deprecated
+    public String agentHost(String name) {
+        return harness.agentHost(name);
+    }
+
+    /** @deprecated Internal; see {@link ClusterHarness#reader}. */
+    @Deprecated
+    public ClusterReader reader() {
+        return harness.reader();
+    }
+
+    /** @deprecated Internal; see {@link ClusterHarness#hosts}. */
+    @Deprecated
+    public String hosts() {
+        return harness.hosts();
+    }
+
+    /** @deprecated Internal; see {@link ClusterHarness#cli}. */
+    @Deprecated
+    public MureCli cli(String hosts) {
+        return harness.cli(hosts);
+    }
+
+    /** @deprecated Internal; see {@link ClusterHarness#cli}. */
+    @Deprecated
+    public MureCli cli(Distribution build) {
+        return harness.cli(build);
+    }
+
+    /** @deprecated Internal; see {@link ClusterHarness#directory}. */
+    @Deprecated
+    public Path folder() {
+        return harness.directory();
+    }
+
+    /** @deprecated Internal; see {@link ClusterHarness#taskProcesses}. */
+    @Deprecated
+    public Map<String, SortedSet<Long>> taskProcesses() {
+        return harness.taskProcesses();
+    }
+
+    /** @deprecated Internal; see {@link ClusterHarness#awaitReady}. */
+    @Deprecated
+    public void awaitComplete() {
+        harness.awaitReady();
+    }
+
+    /** @deprecated Internal; see {@link ClusterHarness#reset}. */
+    @Deprecated
+    public void clear() {
+        harness.reset();
+    }
+
+    /** @deprecated Internal; see {@link ClusterHarness#processes}. */
+    @Deprecated
+    public List<MureProcess> processes() {
+        return harness.processes();
+    }
+
+    /** @deprecated Internal; see {@link ClusterHarness#terminate}. */
+    @Deprecated
+    public void terminate() {
+        harness.terminate();
     }
 }

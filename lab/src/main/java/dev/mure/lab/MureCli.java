@@ -1,5 +1,7 @@
 package dev.mure.lab;
 
+import dev.mure.lab.internal.Internal;
+import dev.mure.lab.internal.TestDirectory;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.io.Writer;
@@ -13,6 +15,7 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /** Runs the command line client as a user would. */
+@SuppressWarnings("InlineMeSuggester")
 public final class MureCli {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
@@ -30,7 +33,8 @@ public final class MureCli {
     }
 
     /** Returns a CLI with no cluster configured. */
-    public static MureCli withoutCluster(TestFolder home) {
+    @Internal
+    public static MureCli withoutCluster(TestDirectory home) {
         return of(Distribution.ofThisBuild(), home.path(), "");
     }
 
@@ -55,12 +59,12 @@ public final class MureCli {
     }
 
     /** Returns a copy that pipes the string to the command's standard input. */
-    public MureCli piping(String text) {
+    public MureCli withInput(String text) {
         return new MureCli(distribution, environment, text, wrapper);
     }
 
     /** Returns a copy that prefixes each command line with a wrapper command, for example to run it as another user. */
-    public MureCli behind(List<String> wrapperCommand) {
+    public MureCli withWrapper(List<String> wrapperCommand) {
         return new MureCli(distribution, environment, input, wrapperCommand);
     }
 
@@ -73,6 +77,7 @@ public final class MureCli {
      * Runs a command and reads only the first line of its output. The last line of standard error reports the command's
      * exit code.
      */
+    @Internal
     public CliResult runForFirstLine(String... arguments) {
         List<String> command = new ArrayList<>(List.of("sh", "-c",
                 "{ \"$@\"; echo \"exit code $?\" >&2; } | head -n 1", "sh", distribution.launcher().toString()));
@@ -119,5 +124,23 @@ public final class MureCli {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+    }
+
+    /** @deprecated Internal; see {@link #withoutCluster(TestDirectory)}. */
+    @Deprecated
+    public static MureCli withoutCluster(TestFolder home) {
+        return withoutCluster(new TestDirectory(home.path()));
+    }
+
+    /** @deprecated Use {@link #withInput}. */
+    @Deprecated
+    public MureCli piping(String text) {
+        return withInput(text);
+    }
+
+    /** @deprecated Use {@link #withWrapper}. */
+    @Deprecated
+    public MureCli behind(List<String> wrapperCommand) {
+        return withWrapper(wrapperCommand);
     }
 }

@@ -1,5 +1,7 @@
 package dev.mure.lab;
 
+import dev.mure.lab.internal.Internal;
+import dev.mure.lab.internal.TestDirectory;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -16,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  * A manager or agent process that can be started, killed, paused and restarted. The output of all its runs is appended
  * to one file. Only one thread at a time may start or signal it.
  */
+@SuppressWarnings("InlineMeSuggester")
 public final class MureProcess {
 
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(20);
@@ -46,8 +49,9 @@ public final class MureProcess {
      * @param arguments the arguments of {@code mure}
      * @param hosts a file in the format of {@code /etc/hosts} with the names that the process can resolve
      */
+    @Internal
     public static MureProcess on(Network.Host host, String name, List<String> arguments, Path hosts,
-            TestFolder directory) {
+            TestDirectory directory) {
         Distribution distribution = Distribution.ofThisBuild();
         List<String> command = new ArrayList<>(host.launcher());
         command.add(distribution.launcher().toString());
@@ -165,5 +169,12 @@ public final class MureProcess {
             Thread.currentThread().interrupt();
             throw new IllegalStateException(e);
         }
+    }
+
+    /** @deprecated Internal; see {@link #on(Network.Host, String, List, Path, TestDirectory)}. */
+    @Deprecated
+    public static MureProcess on(Network.Host host, String name, List<String> arguments, Path hosts, TestFolder
+            directory) {
+        return on(host, name, arguments, hosts, new TestDirectory(directory.path()));
     }
 }

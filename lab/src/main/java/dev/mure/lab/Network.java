@@ -1,9 +1,11 @@
 package dev.mure.lab;
 
+import dev.mure.lab.internal.Internal;
 import java.time.Duration;
 import java.util.List;
 
 /** The network that connects the processes of a cluster. */
+@Internal
 public interface Network extends AutoCloseable {
 
     /**
@@ -30,8 +32,14 @@ public interface Network extends AutoCloseable {
     }
 
     /** Drops a percentage of the packets sent to a host. */
-    default void lose(String to, int percent) {
+    default void dropPackets(String to, int percent) {
         throw new UnsupportedOperationException("this network loses no packets");
+    }
+
+    /** @deprecated Use {@link #dropPackets}. */
+    @Deprecated
+    default void lose(String to, int percent) {
+        dropPackets(to, percent);
     }
 
     /** Limits a host's outgoing bandwidth, and drops packets that would be queued for more than half a second. */

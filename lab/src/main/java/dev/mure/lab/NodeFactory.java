@@ -19,7 +19,7 @@ final class NodeFactory {
     private final AgentRuntime runtime;
     private final Network network;
     private final Distribution distribution;
-    private final ClusterFolder directory;
+    private final ClusterDirectory directory;
     private final Map<String, SmallDisk> disks = new HashMap<>();
     private final Map<String, SteppedClock> clocks = new HashMap<>();
     /** The distributions of nodes that no longer run the initial one. */
@@ -27,7 +27,7 @@ final class NodeFactory {
     private Duration clockOffset = Duration.ZERO;
 
     NodeFactory(ClusterShape shape, AgentRuntime runtime, Network network, Distribution distribution,
-            ClusterFolder directory) {
+            ClusterDirectory directory) {
         this.shape = shape;
         this.runtime = runtime;
         this.network = network;
@@ -39,7 +39,7 @@ final class NodeFactory {
     ManagerNode createManager(String node, int grpcPort, int raftPort, List<String> flags,
             Map<String, String> extraEnvironment,
             String logName) {
-        Path dataDir = directory.folder(node);
+        Path dataDir = directory.subdirectory(node);
         if (shape.equipment().contains(Equipment.SMALL_DISK) && !disks.containsKey(node)) {
             disks.put(node, SmallDisk.mount(dataDir));
         }
@@ -57,7 +57,7 @@ final class NodeFactory {
 
     /** Creates an agent without starting it. */
     MureProcess createAgent(String node, List<String> flags, Map<String, String> extraEnvironment) {
-        List<String> allFlags = new ArrayList<>(runtime.flags(node, directory.folder("images")));
+        List<String> allFlags = new ArrayList<>(runtime.flags(node, directory.subdirectory("images")));
         allFlags.addAll(flags);
         return createProcess("agent", node, allFlags, extraEnvironment, node + "-agent");
     }
@@ -71,7 +71,7 @@ final class NodeFactory {
             command.add("setsid");
         }
         command.addAll(List.of(nodeDistribution.launcher().toString(), program, "--data-dir",
-                directory.folder(node).toString(),
+                directory.subdirectory(node).toString(),
                 "--name", node));
         command.addAll(flags);
         Map<String, String> environment = new HashMap<>(nodeDistribution.environment());
@@ -79,7 +79,7 @@ final class NodeFactory {
             environment.putAll(clock(node).environment());
         }
         environment.putAll(extraEnvironment);
-        return new MureProcess(node, command, environment, directory.folder("logs").resolve(logName + ".log"),
+        return new MureProcess(node, command, environment, directory.subdirectory("logs").resolve(logName + ".log"),
                 directory::start);
     }
 
@@ -96,7 +96,7 @@ final class NodeFactory {
     SteppedClock clock(String node) {
         requireClocks();
         return clocks.computeIfAbsent(node,
-                name -> SteppedClock.of(directory.folder("clocks").resolve(name), clockOffset));
+                name -> SteppedClock.of(directory.subdirectory("clocks").resolve(name), clockOffset));
     }
 
     void stepClocks(Duration offset) {
@@ -108,7 +108,7 @@ final class NodeFactory {
     private void requireClocks() {
         if (!shape.equipment().contains(Equipment.CLOCK)) {
             throw new LabFailure("these nodes have no clocks of their own, which need amd64 or aarch64 and a "
-                    + ClusterFolder.PARENT + " without noexec");
+                    + ClusterDirectory.PARENT + " without noexec");
         }
     }
 

@@ -1,11 +1,13 @@
 package dev.mure.lab;
 
+import dev.mure.lab.internal.Internal;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /** Waits for conditions that can only be observed by polling. */
+@Internal
 public final class Polling {
 
     private static final long POLL_INTERVAL_MILLIS = 50;

@@ -1,6 +1,7 @@
 package dev.mure.lab;
 
 import com.google.gson.Gson;
+import dev.mure.lab.internal.DemoWebServer;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
@@ -18,10 +19,10 @@ import java.util.regex.Pattern;
  *     {@code password};
  * <li>{@code web:broken}: exits immediately with code 1;
  * <li>{@code redis:3.0.6}, {@code redis:3.0.7}: run until they are asked to stop, then exit immediately;
- * <li>{@code redis:bad}: exits immediately with code 1, until {@link Steering#repairBadImage} is called;
- * <li>{@code steered:1}, {@code steered:2}: run until they are asked to stop, then exit when {@link Steering} allows
+ * <li>{@code redis:bad}: exits immediately with code 1, until {@link TaskControl#repairBadImage} is called;
+ * <li>{@code steered:1}, {@code steered:2}: run until they are asked to stop, then exit when {@link TaskControl} allows
  *     it;
- * <li>{@code ending:1}: exits by itself when {@link Steering#end} is called.
+ * <li>{@code ending:1}: exits by itself when {@link TaskControl#exit} is called.
  * </ul>
  */
 public final class ProcessImages {

@@ -1,11 +1,13 @@
 package dev.mure.lab;
 
+import dev.mure.lab.internal.Internal;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 
 /** Sends signals that {@link Process} does not support. */
+@Internal
 public final class ProcessSignals {
 
     private ProcessSignals() {}

@@ -1,5 +1,7 @@
 package dev.mure.lab;
 
+import dev.mure.lab.internal.DaemonThreads;
+import dev.mure.lab.internal.Internal;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
@@ -26,6 +28,7 @@ import java.util.Set;
  * <p>A partition holds back data and connection closes, and delivers them when it is healed. This is how dropped
  * packets appear over TCP: there is no error, and each side has to detect the silence by itself.
  */
+@Internal
 public final class RelayNetwork implements Network {
 
     private static final String LOOPBACK = "127.0.0.1";

@@ -1,5 +1,6 @@
 package dev.mure.lab;
 
+import dev.mure.lab.internal.DaemonThreads;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -12,6 +13,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
 /** A CLI command that runs concurrently with the test. */
+@SuppressWarnings("InlineMeSuggester")
 public final class RunningCli {
 
     private static final Executor READERS = task -> DaemonThreads.start("mure-output", task);
@@ -62,7 +64,7 @@ public final class RunningCli {
     }
 
     /** Returns the standard output so far. */
-    public String written() {
+    public String output() {
         return outBuffer.toString(StandardCharsets.UTF_8);
     }
 
@@ -78,5 +80,11 @@ public final class RunningCli {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+    }
+
+    /** @deprecated Use {@link #output}. */
+    @Deprecated
+    public String written() {
+        return output();
     }
 }

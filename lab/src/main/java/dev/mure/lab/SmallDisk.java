@@ -21,15 +21,15 @@ public final class SmallDisk {
 
     /** True if this process is permitted to mount one. */
     public static boolean isPossible() {
-        try (ClusterFolder probe = ClusterFolder.create("mure-disk-")) {
-            mount(probe.folder("disk"));
+        try (ClusterDirectory probe = ClusterDirectory.create("mure-disk-")) {
+            mount(probe.subdirectory("disk"));
             return true;
         } catch (LabFailure | UncheckedIOException e) {
             return false;
         }
     }
 
-    /** Mounts a disk on the directory. It is unmounted when the enclosing {@link ClusterFolder} is closed. */
+    /** Mounts a disk on the directory. It is unmounted when the enclosing {@link ClusterDirectory} is closed. */
     static SmallDisk mount(Path directory) {
         SystemCommand.run(
                 List.of("mount", "-t", "tmpfs", "-o", "mode=700,size=" + SIZE_BYTES, "tmpfs", directory.toString()));

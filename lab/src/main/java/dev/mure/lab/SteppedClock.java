@@ -31,7 +31,7 @@ public final class SteppedClock {
 
     /** True if the library exists for this architecture and can be loaded from the directory that holds clusters. */
     public static boolean isPossible() {
-        try (ClusterFolder probe = ClusterFolder.create("mure-clock-")) {
+        try (ClusterDirectory probe = ClusterDirectory.create("mure-clock-")) {
             List<String> command = new ArrayList<>(List.of("env"));
             of(probe.path().resolve("clock"), Duration.between(Instant.now(), Instant.parse("2000-07-01T00:00:00Z")))
                     .environment().forEach((name, value) -> command.add(name + "=" + value));

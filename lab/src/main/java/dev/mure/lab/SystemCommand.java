@@ -1,5 +1,6 @@
 package dev.mure.lab;
 
+import dev.mure.lab.internal.Internal;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -7,6 +8,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /** Runs host executables that a test needs. */
+@Internal
 public final class SystemCommand {
 
     private static final long TIMEOUT_SECONDS = 10;

@@ -1,5 +1,6 @@
 package dev.mure.lab;
 
+import dev.mure.lab.internal.Internal;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -7,7 +8,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
 
 /**
  * A live process on this host, as shown in {@code /proc}.
@@ -16,6 +21,7 @@ import java.util.Optional;
  * @param commandLine its executable and arguments, each terminated by NUL
  * @param leadsGroup true if it is the leader of its process group
  */
+@Internal
 public record SystemProcess(long pid, String environment, String commandLine, boolean leadsGroup) {
 
     private static final int MAX_READ_ATTEMPTS = 1_000;
@@ -35,6 +41,26 @@ public record SystemProcess(long pid, String environment, String commandLine, bo
             throw new UncheckedIOException(e);
         }
         return processes;
+    }
+
+    /**
+     * Returns the pids of the process group leaders of each process runtime task that has a live process, by task id.
+     * Other processes are omitted, because a task may start and stop them at will.
+     *
+     * @param directory the cluster's directory, which separates clusters that run concurrently on this host
+     */
+    static Map<String, SortedSet<Long>> taskLeaders(Path directory) {
+        Map<String, SortedSet<Long>> tasks = new TreeMap<>();
+        for (SystemProcess process : all()) {
+            String taskId = process.variable("MURE_TASK_ID");
+            if (!taskId.isEmpty() && process.environment().contains(directory + "/")) {
+                SortedSet<Long> leaders = tasks.computeIfAbsent(taskId, id -> new TreeSet<>());
+                if (process.leadsGroup()) {
+                    leaders.add(process.pid());
+                }
+            }
+        }
+        return tasks;
     }
 
     /**

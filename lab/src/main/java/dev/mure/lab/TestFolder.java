@@ -1,32 +1,18 @@
 package dev.mure.lab;
 
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
+import dev.mure.lab.internal.TestDirectory;
 import java.nio.file.Path;
-import java.util.Comparator;
-import java.util.stream.Stream;
 
-/** A temporary directory. Its path is short, because Unix socket paths are limited to about a hundred characters. */
+/** @deprecated Internal; see {@link TestDirectory}. */
+@Deprecated
 public record TestFolder(Path path) implements AutoCloseable {
 
-    /** Creates a temporary directory. */
     public static TestFolder create() {
-        try {
-            return new TestFolder(Files.createTempDirectory("mure-it-").toRealPath());
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+        return new TestFolder(TestDirectory.create().path());
     }
 
-    /** Returns a subdirectory, creating it if necessary. */
     public Path folder(String name) {
-        try {
-            return Files.createDirectories(path.resolve(name));
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+        return new TestDirectory(path).subdirectory(name);
     }
 
     @Override
@@ -34,28 +20,11 @@ public record TestFolder(Path path) implements AutoCloseable {
         delete(path);
     }
 
-    /** Deletes the content of a directory, but not the directory itself. */
     public static void empty(Path directory) {
-        try (Stream<Path> entries = Files.list(directory)) {
-            entries.forEach(TestFolder::delete);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+        TestDirectory.empty(directory);
     }
 
-    /** Deletes a directory recursively. Tolerates files that disappear concurrently. */
     public static void delete(Path directory) {
-        if (!Files.exists(directory)) {
-            return;
-        }
-        try (Stream<Path> files = Files.walk(directory)) {
-            for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-                Files.deleteIfExists(file);
-            }
-        } catch (NoSuchFileException e) {
-            delete(directory);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+        TestDirectory.delete(directory);
     }
 }

@@ -12,10 +12,10 @@ import org.junit.jupiter.api.Timeout;
 class ClusterDirectoryTest {
     @Test
     void killsItsOwnProcessesButNotOnesThatOnlyReferToItsPath() throws Exception {
-        ClusterFolder directory = ClusterFolder.create("mure-test-");
+        ClusterDirectory directory = ClusterDirectory.create("mure-test-");
         Process member = directory.start(new ProcessBuilder("cat"));
-        Process task = startWithEnv("MURE_TASK_DIR", directory.folder("a1").toString());
-        Process shell = startWithEnv("MURE_HOST", "unix://" + directory.folder("m1"));
+        Process task = startWithEnv("MURE_TASK_DIR", directory.subdirectory("a1").toString());
+        Process shell = startWithEnv("MURE_HOST", "unix://" + directory.subdirectory("m1"));
         Process neighbour = startWithEnv("MURE_TASK_DIR", directory.path() + "0/a1");
 
         directory.close();
@@ -28,14 +28,14 @@ class ClusterDirectoryTest {
 
     @Test
     void keepsItsFilesOnRequest() throws Exception {
-        ClusterFolder failed = ClusterFolder.create("mure-test-");
+        ClusterDirectory failed = ClusterDirectory.create("mure-test-");
         Process killed = failed.start(new ProcessBuilder("cat"));
 
         failed.leaveFiles();
 
         assertThat(killed.waitFor()).isEqualTo(137);
         assertThat(failed.path()).exists();
-        ClusterFolder.sweep(failed.path());
+        ClusterDirectory.sweep(failed.path());
         assertThat(failed.path()).doesNotExist();
     }
 

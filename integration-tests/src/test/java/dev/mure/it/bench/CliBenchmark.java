@@ -5,8 +5,8 @@ import dev.mure.it.CommandLineOptions;
 import dev.mure.it.Specs;
 import dev.mure.lab.AgentRuntime;
 import dev.mure.lab.CliResult;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
-import dev.mure.lab.LocalCluster;
 import java.util.List;
 
 /** Measures the wall time of {@code mure service ls} against a running cluster, from process start to exit. */
@@ -23,7 +23,7 @@ final class CliBenchmark implements Benchmark {
     public JsonObject run(CommandLineOptions options) {
         int count = options.number("--samples", 50);
         Measurements samples = new Measurements();
-        try (LocalCluster cluster = LocalCluster.start(ClusterShape.of(3, 1), new AgentRuntime.Processes())) {
+        try (ClusterHarness cluster = ClusterHarness.start(ClusterShape.of(3, 1), new AgentRuntime.Processes())) {
             for (int i = 1; i <= 5; i++) {
                 cluster.control().create(Specs.service("service-" + i, "redis:3.0.6", 1));
             }

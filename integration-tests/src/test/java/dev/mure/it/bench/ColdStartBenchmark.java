@@ -6,8 +6,8 @@ import dev.mure.it.CommandLineOptions;
 import dev.mure.it.Specs;
 import dev.mure.it.cluster.ScrapedMetrics;
 import dev.mure.lab.AgentRuntime;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
-import dev.mure.lab.LocalCluster;
 import dev.mure.lab.ManagerNode;
 import java.io.IOException;
 import java.time.Duration;
@@ -42,7 +42,7 @@ final class ColdStartBenchmark implements Benchmark {
         JsonObject json = new JsonObject();
         json.addProperty("measured", "start of 3 managers at once -> all ready, and -> a write acknowledged");
         json.addProperty("tasks", tasks);
-        try (LocalCluster cluster = LocalCluster.start(ClusterShape.of(3, 0), new AgentRuntime.Processes())) {
+        try (ClusterHarness cluster = ClusterHarness.start(ClusterShape.of(3, 0), new AgentRuntime.Processes())) {
             long startNanos = System.nanoTime();
             createTasks(cluster, tasks);
             json.addProperty("made_in_s", Measurements.rounded(secondsSince(startNanos)));
@@ -67,7 +67,7 @@ final class ColdStartBenchmark implements Benchmark {
         return json;
     }
 
-    private static void createTasks(LocalCluster cluster, int tasks) {
+    private static void createTasks(ClusterHarness cluster, int tasks) {
         for (int created = 0, service = 1; created < tasks; service++) {
             int replicas = Math.min(REPLICAS_PER_SERVICE, tasks - created);
             cluster.control().create(Specs.service("s" + service, "redis:3.0.6", replicas));
@@ -79,7 +79,7 @@ final class ColdStartBenchmark implements Benchmark {
         await("all tasks are there", () -> minTaskCount(cluster) >= tasks);
     }
 
-    private static double minTaskCount(LocalCluster cluster) throws IOException {
+    private static double minTaskCount(ClusterHarness cluster) throws IOException {
         double min = Double.MAX_VALUE;
         for (ManagerNode manager : cluster.managers()) {
             min = Math.min(min, ScrapedMetrics.of(manager).value("mure_state_objects{kind=\"task\"}"));

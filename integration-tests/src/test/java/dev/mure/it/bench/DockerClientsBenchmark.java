@@ -7,8 +7,8 @@ import dev.mure.it.CommandLineOptions;
 import dev.mure.it.Specs;
 import dev.mure.it.cluster.CpuTime;
 import dev.mure.lab.AgentRuntime;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
-import dev.mure.lab.LocalCluster;
 import dev.mure.lab.ManagerNode;
 import dev.mure.v1.ServiceSpec;
 import java.io.IOException;
@@ -39,7 +39,7 @@ final class DockerClientsBenchmark implements Benchmark {
         JsonObject json = new JsonObject();
         json.addProperty("measured", "processors that the leader needs for clients that wait for services");
         json.addProperty("clients", count);
-        try (LocalCluster cluster = LocalCluster.start(ClusterShape.of(3, 1), new AgentRuntime.Processes())) {
+        try (ClusterHarness cluster = ClusterHarness.start(ClusterShape.of(3, 1), new AgentRuntime.Processes())) {
             ManagerNode leader = cluster.awaitLeader();
             AtomicLong requests = new AtomicLong();
             List<Thread> clients = new ArrayList<>();

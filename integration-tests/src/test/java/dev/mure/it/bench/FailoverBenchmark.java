@@ -4,8 +4,8 @@ import com.google.gson.JsonObject;
 import dev.mure.it.CommandLineOptions;
 import dev.mure.it.Specs;
 import dev.mure.lab.AgentRuntime;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
-import dev.mure.lab.LocalCluster;
 import dev.mure.lab.ManagerNode;
 import dev.mure.lab.control.ControlException;
 import dev.mure.v1.CreateServiceRequest;
@@ -75,13 +75,13 @@ final class FailoverBenchmark implements Benchmark {
 
     /** Creates the interruption once the cluster is running. */
     private interface InterruptionFactory {
-        Interruption create(LocalCluster cluster) throws InterruptedException;
+        Interruption create(ClusterHarness cluster) throws InterruptedException;
     }
 
     private static JsonObject measure(String description, int agents, int kills, InterruptionFactory factory)
             throws IOException, InterruptedException {
         Measurements samples = new Measurements();
-        try (LocalCluster cluster = LocalCluster.start(ClusterShape.of(3, agents), new AgentRuntime.Processes())) {
+        try (ClusterHarness cluster = ClusterHarness.start(ClusterShape.of(3, agents), new AgentRuntime.Processes())) {
             Interruption interruption = factory.create(cluster);
             for (int i = 1; i <= kills; i++) {
                 ManagerNode leader = cluster.awaitLeader();
@@ -89,7 +89,7 @@ final class FailoverBenchmark implements Benchmark {
                 samples.add(elapsed);
                 BenchMain.progress(i + " of " + kills + ": " + elapsed.toMillis() + " ms");
                 leader.process().start();
-                cluster.awaitComplete();
+                cluster.awaitReady();
             }
         }
         JsonObject json = new JsonObject();

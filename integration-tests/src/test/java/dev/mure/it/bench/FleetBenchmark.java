@@ -10,8 +10,8 @@ import dev.mure.it.cluster.CpuTime;
 import dev.mure.it.cluster.ProcessMemory;
 import dev.mure.it.fleet.Fleet;
 import dev.mure.lab.AgentRuntime;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
-import dev.mure.lab.LocalCluster;
 import dev.mure.lab.ManagerNode;
 import dev.mure.v1.IngressPort;
 import dev.mure.v1.ServiceSpec;
@@ -64,7 +64,7 @@ final class FleetBenchmark implements Benchmark {
         // Linux divides CPU time evenly among sessions. Without a session per process, a manager's single GC thread
         // would queue behind the threads of all processes.
         ClusterShape shape = ClusterShape.of(3, 0).with(Set.of(ClusterShape.Equipment.SESSION));
-        try (LocalCluster cluster = LocalCluster.start(shape, new AgentRuntime.Processes());
+        try (ClusterHarness cluster = ClusterHarness.start(shape, new AgentRuntime.Processes());
                 Fleet fleet = new Fleet(cluster)) {
             Run run = new Run(cluster, fleet, tasks, json);
             fleet.growTo(agents);
@@ -86,7 +86,7 @@ final class FleetBenchmark implements Benchmark {
         return json;
     }
 
-    private record Run(LocalCluster cluster, Fleet fleet, int tasks, JsonObject json) {
+    private record Run(ClusterHarness cluster, Fleet fleet, int tasks, JsonObject json) {
 
         void deploy(boolean published) {
             ServiceSpec.Builder updated = Specs.service(UPDATED_SERVICE, "web:1", UPDATED_TASKS).toBuilder();

@@ -10,8 +10,8 @@ import dev.mure.it.docker.DockerEngine;
 import dev.mure.it.docker.EngineApi;
 import dev.mure.it.traffic.EngineHosts;
 import dev.mure.lab.AgentRuntime;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
-import dev.mure.lab.LocalCluster;
 import dev.mure.lab.SystemCommand;
 import java.io.IOException;
 import java.time.Duration;
@@ -50,7 +50,7 @@ final class IdleBenchmark implements Benchmark {
         int electionTimeoutMillis = options.number("--election-ms", 150);
         json.addProperty("election_timeout_ms", electionTimeoutMillis);
         ClusterShape shape = ClusterShape.of(3, 1).withElectionTimeout(Duration.ofMillis(electionTimeoutMillis));
-        try (LocalCluster cluster = LocalCluster.start(shape, runtime, hosts.network())) {
+        try (ClusterHarness cluster = ClusterHarness.start(shape, runtime, hosts.network())) {
             DockerEngine swarm = hosts.engine(SWARM);
             docker(swarm, "swarm init --advertise-addr " + hosts.network().host(SWARM).address());
             docker(swarm, "service create --detach --no-resolve-image --name redis --replicas 0 " + IMAGE);

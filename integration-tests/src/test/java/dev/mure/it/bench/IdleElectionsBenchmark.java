@@ -4,8 +4,8 @@ import com.google.gson.JsonObject;
 import dev.mure.it.CommandLineOptions;
 import dev.mure.it.cluster.ScrapedMetrics;
 import dev.mure.lab.AgentRuntime;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
-import dev.mure.lab.LocalCluster;
 import dev.mure.lab.ManagerNode;
 import java.io.IOException;
 import java.time.Duration;
@@ -41,7 +41,7 @@ final class IdleElectionsBenchmark implements Benchmark {
         JsonObject json = new JsonObject();
         json.addProperty("measured", "elections among 3 managers left alone" + (busy ? ", all processors busy" : ""));
         json.addProperty("minutes", minutes);
-        try (LocalCluster cluster = LocalCluster.start(ClusterShape.of(3, 0), new AgentRuntime.Processes())) {
+        try (ClusterHarness cluster = ClusterHarness.start(ClusterShape.of(3, 0), new AgentRuntime.Processes())) {
             cluster.awaitLeader();
             double electionsBefore = sum(cluster, ELECTIONS);
             double leaderChangesBefore = sum(cluster, LEADER_CHANGES);
@@ -65,7 +65,7 @@ final class IdleElectionsBenchmark implements Benchmark {
         return json;
     }
 
-    private static double sum(LocalCluster cluster, String counter) throws IOException {
+    private static double sum(ClusterHarness cluster, String counter) throws IOException {
         double sum = 0;
         for (ManagerNode manager : cluster.managers()) {
             sum += ScrapedMetrics.of(manager).value(counter);

@@ -7,8 +7,8 @@ import dev.mure.it.CommandLineOptions;
 import dev.mure.it.cluster.CommandWaits;
 import dev.mure.it.swarm.RealSwarm;
 import dev.mure.it.traffic.RequestLoad;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
-import dev.mure.lab.LocalCluster;
 import dev.mure.lab.MureCli;
 import java.time.Duration;
 import java.util.List;
@@ -31,7 +31,7 @@ final class ImportBenchmark implements Benchmark {
     public JsonObject run(CommandLineOptions options) {
         int rounds = options.number("--rounds", 5);
         RealSwarm swarm = new RealSwarm();
-        try (LocalCluster cluster = LocalCluster.start(ClusterShape.of(1, 2), swarm.start(), swarm.network())) {
+        try (ClusterHarness cluster = ClusterHarness.start(ClusterShape.of(1, 2), swarm.start(), swarm.network())) {
             swarm.docker("network create --driver overlay shop");
             swarm.docker(
                     "service create -d --no-resolve-image --name db --network shop --mount source=data,target=/data"

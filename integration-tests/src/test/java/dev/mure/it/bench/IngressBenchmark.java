@@ -8,9 +8,9 @@ import dev.mure.it.bench.HttpLoad.Workload;
 import dev.mure.it.cluster.NamespaceNetwork;
 import dev.mure.it.cluster.TestImages;
 import dev.mure.lab.AgentRuntime;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
 import dev.mure.lab.FreePorts;
-import dev.mure.lab.LocalCluster;
 import dev.mure.lab.MureCli;
 import dev.mure.lab.Network;
 import java.io.IOException;
@@ -58,7 +58,7 @@ final class IngressBenchmark implements Benchmark {
 
     private static void measureFromAnotherHost(int rounds, int seconds, JsonObject json) throws IOException {
         NamespaceNetwork network = NamespaceNetwork.create();
-        try (LocalCluster cluster = LocalCluster.start(ClusterShape.of(1, 1), new AgentRuntime.Processes(), network);
+        try (ClusterHarness cluster = ClusterHarness.start(ClusterShape.of(1, 1), new AgentRuntime.Processes(), network);
                 Haproxy haproxy = Haproxy.prepare(network.host("a1"))) {
             TestImages.addTo(cluster);
             Target target = Target.withFreePorts("near");
@@ -83,7 +83,7 @@ final class IngressBenchmark implements Benchmark {
         Network.Host host = new Network.Loopback().host("a1");
         Target local = Target.withFreePorts("near");
         Target remote = Target.withFreePorts("far");
-        try (LocalCluster cluster = LocalCluster.start(ClusterShape.of(1, 1), new AgentRuntime.Processes());
+        try (ClusterHarness cluster = ClusterHarness.start(ClusterShape.of(1, 1), new AgentRuntime.Processes());
                 Haproxy haproxy = Haproxy.prepare(host)) {
             TestImages.addTo(cluster);
             Map<Placement, List<Map<String, Integer>>> routes = new EnumMap<>(Placement.class);

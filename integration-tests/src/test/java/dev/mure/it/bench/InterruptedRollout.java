@@ -1,7 +1,7 @@
 package dev.mure.it.bench;
 
 import dev.mure.it.Specs;
-import dev.mure.lab.LocalCluster;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ManagerNode;
 import dev.mure.v1.ServiceProgress;
 import dev.mure.v1.ServiceSpec;
@@ -32,7 +32,7 @@ final class InterruptedRollout {
     private InterruptedRollout() {}
 
     /** Creates the service and waits until all its tasks run. */
-    static InterruptedRollout prepare(LocalCluster cluster) throws InterruptedException {
+    static InterruptedRollout prepare(ClusterHarness cluster) throws InterruptedException {
         ServiceSpec spec = Specs.withMonitor(Specs.service(SERVICE, FIRST_IMAGE, TASKS), 1);
         cluster.control().create(spec);
         try (Progress progress = new Progress(cluster.awaitLeader(), 0, 1)) {

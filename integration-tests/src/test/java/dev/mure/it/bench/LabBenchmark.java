@@ -4,7 +4,7 @@ import com.google.gson.JsonObject;
 import dev.mure.it.CommandLineOptions;
 import dev.mure.lab.CliResult;
 import dev.mure.lab.MureCli;
-import dev.mure.lab.TestFolder;
+import dev.mure.lab.internal.TestDirectory;
 import java.util.List;
 
 /** Measures {@code mure lab start} end to end, with five managers and three agents. */
@@ -19,7 +19,7 @@ final class LabBenchmark implements Benchmark {
     public JsonObject run(CommandLineOptions options) {
         int starts = options.number("--starts", 5);
         Measurements startTimes = new Measurements();
-        try (TestFolder home = TestFolder.create()) {
+        try (TestDirectory home = TestDirectory.create()) {
             MureCli mure = MureCli.withoutCluster(home).with("MURE_LAB", "bench-" + ProcessHandle.current().pid());
             for (int i = 1; i <= starts; i++) {
                 CliResult start = mure.run("lab", "start", "--managers", "5", "--agents", "3");

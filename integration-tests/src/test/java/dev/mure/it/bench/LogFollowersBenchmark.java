@@ -10,8 +10,8 @@ import dev.mure.it.Specs;
 import dev.mure.it.cluster.ProcessMemory;
 import dev.mure.it.cluster.TestImages;
 import dev.mure.lab.AgentRuntime;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
-import dev.mure.lab.LocalCluster;
 import dev.mure.lab.ManagerNode;
 import dev.mure.v1.LogRange;
 import dev.mure.v1.ReadLogsRequest;
@@ -42,7 +42,7 @@ final class LogFollowersBenchmark implements Benchmark {
         JsonObject json = new JsonObject();
         json.addProperty("measured", "memory for followers of `service logs`, half of which read nothing, in MB");
         json.addProperty("followers", count);
-        try (LocalCluster cluster = LocalCluster.start(ClusterShape.of(1, 1), new AgentRuntime.Processes())) {
+        try (ClusterHarness cluster = ClusterHarness.start(ClusterShape.of(1, 1), new AgentRuntime.Processes())) {
             TestImages.addTo(cluster);
             ManagerNode manager = cluster.awaitLeader();
             cluster.control().create(Specs.service("talk", "talking:1", 1));

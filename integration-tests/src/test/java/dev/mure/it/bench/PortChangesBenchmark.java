@@ -6,8 +6,8 @@ import dev.mure.it.CommandLineOptions;
 import dev.mure.it.Specs;
 import dev.mure.it.cluster.NamespaceNetwork;
 import dev.mure.lab.AgentRuntime;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
-import dev.mure.lab.LocalCluster;
 import dev.mure.v1.IngressPort;
 import dev.mure.v1.ServiceSpec;
 import java.time.Duration;
@@ -33,8 +33,8 @@ final class PortChangesBenchmark implements Benchmark {
         int changes = options.number("--changes", 50);
         int agents = options.number("--agents", 3);
         NamespaceNetwork network = NamespaceNetwork.create();
-        try (LocalCluster cluster =
-                LocalCluster.start(ClusterShape.of(1, agents), new AgentRuntime.Processes(), network);
+        try (ClusterHarness cluster =
+                ClusterHarness.start(ClusterShape.of(1, agents), new AgentRuntime.Processes(), network);
                 OpenPortProbe probe = OpenPortProbe.start(network.host("visitors"),
                         cluster.agents().stream().map(agent -> network.host(agent.name()).address()).toList())) {
             MureClient control = cluster.control();

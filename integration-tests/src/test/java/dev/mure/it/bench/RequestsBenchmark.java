@@ -9,8 +9,8 @@ import dev.mure.it.traffic.RequestLoad;
 import dev.mure.it.traffic.ServiceLifecycle;
 import dev.mure.it.traffic.ServiceLifecycle.Workload;
 import dev.mure.lab.AgentRuntime;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
-import dev.mure.lab.LocalCluster;
 import dev.mure.lab.Network;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -40,7 +40,7 @@ final class RequestsBenchmark implements Benchmark {
         EngineHosts hosts = new EngineHosts(NODES.toArray(String[]::new));
         AgentRuntime runtime = containers ? hosts.start() : new AgentRuntime.Processes();
         Network network = containers ? hosts.network() : NamespaceNetwork.create();
-        try (LocalCluster cluster = LocalCluster.start(ClusterShape.of(3, 3), runtime, network)) {
+        try (ClusterHarness cluster = ClusterHarness.start(ClusterShape.of(3, 3), runtime, network)) {
             TestImages.addTo(cluster);
             ServiceLifecycle service = new ServiceLifecycle(cluster, containers ? Workload.CONTAINER : Workload.PROCESS);
             service.create();

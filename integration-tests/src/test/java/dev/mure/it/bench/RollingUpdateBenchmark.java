@@ -7,8 +7,8 @@ import dev.mure.it.docker.ContainerEvent;
 import dev.mure.it.docker.DockerEngine;
 import dev.mure.it.docker.EngineCall;
 import dev.mure.lab.AgentRuntime;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
-import dev.mure.lab.LocalCluster;
 import dev.mure.lab.ManagerNode;
 import dev.mure.v1.RollbackServiceResponse;
 import dev.mure.v1.RolloutState;
@@ -67,21 +67,21 @@ final class RollingUpdateBenchmark implements Benchmark {
                 throw new IllegalArgumentException("--runtime docker: " + reason);
             });
             try (DockerEngine engine = DockerEngine.start();
-                    LocalCluster cluster = LocalCluster.start(ClusterShape.of(3, agents),
+                    ClusterHarness cluster = ClusterHarness.start(ClusterShape.of(3, agents),
                             new AgentRuntime.Docker(engine.socket()))) {
                 json.addProperty("engine", engine.api().version());
                 measure(cluster, tasks, parallelism, rounds, Optional.of(engine), json);
             }
         } else {
-            try (LocalCluster cluster =
-                    LocalCluster.start(ClusterShape.of(3, agents), new AgentRuntime.Processes())) {
+            try (ClusterHarness cluster =
+                    ClusterHarness.start(ClusterShape.of(3, agents), new AgentRuntime.Processes())) {
                 measure(cluster, tasks, parallelism, rounds, Optional.empty(), json);
             }
         }
         return json;
     }
 
-    private static void measure(LocalCluster cluster, int tasks, int parallelism, Rounds rounds,
+    private static void measure(ClusterHarness cluster, int tasks, int parallelism, Rounds rounds,
             Optional<DockerEngine> engine, JsonObject json) throws IOException {
         Measurements updates = new Measurements();
         Measurements rollbacks = new Measurements();

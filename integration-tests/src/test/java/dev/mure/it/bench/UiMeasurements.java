@@ -4,7 +4,7 @@ import com.google.gson.JsonObject;
 import dev.mure.it.browser.Browser;
 import dev.mure.it.browser.RunningUi;
 import dev.mure.it.cluster.CpuTime;
-import dev.mure.lab.LocalCluster;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ManagerNode;
 import dev.mure.v1.ReplicatedMode;
 import java.time.Duration;
@@ -22,7 +22,7 @@ final class UiMeasurements {
     private static final int CHANGES = 16;
     private static final Duration CHANGE_INTERVAL = Duration.ofMillis(1_300);
 
-    private final LocalCluster cluster;
+    private final ClusterHarness cluster;
     private final ManagerNode manager;
     private final String service;
     private final int replicas;
@@ -30,7 +30,7 @@ final class UiMeasurements {
     /**
      * @param service the service to scale up and down by one; it ends with its original replica count
      */
-    UiMeasurements(LocalCluster cluster, String service) {
+    UiMeasurements(ClusterHarness cluster, String service) {
         this.cluster = cluster;
         this.manager = cluster.follower();
         this.service = service;

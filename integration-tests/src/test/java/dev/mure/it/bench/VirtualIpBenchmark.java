@@ -6,8 +6,8 @@ import com.google.gson.JsonObject;
 import dev.mure.it.CommandLineOptions;
 import dev.mure.it.ObservedService;
 import dev.mure.it.traffic.EngineHosts;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
-import dev.mure.lab.LocalCluster;
 import dev.mure.lab.MureCli;
 import dev.mure.lab.Network;
 import dev.mure.lab.SystemCommand;
@@ -55,8 +55,8 @@ final class VirtualIpBenchmark implements Benchmark {
     public JsonObject run(CommandLineOptions options) throws Exception {
         int rounds = options.number("--rounds", 3);
         EngineHosts hosts = new EngineHosts("a1", "a2");
-        try (LocalCluster cluster =
-                LocalCluster.start(ClusterShape.of(1, 2), hosts.start(), hosts.network())) {
+        try (ClusterHarness cluster =
+                ClusterHarness.start(ClusterShape.of(1, 2), hosts.start(), hosts.network())) {
             Network.Host client = hosts.network().host("a1");
             Map<String, Map<String, String>> routesByPlacement = new LinkedHashMap<>();
             cluster.cli().run("network", "create", "shop").succeeded();
@@ -74,7 +74,7 @@ final class VirtualIpBenchmark implements Benchmark {
     }
 
     /** Creates a service with the given placement, and returns the address of its task for each route. */
-    private static Map<String, String> createService(LocalCluster cluster, String placement, Network.Host client, int proxyPort) {
+    private static Map<String, String> createService(ClusterHarness cluster, String placement, Network.Host client, int proxyPort) {
         MureCli mure = cluster.cli();
         mure.run("service", "create", "--name", placement, "--network", "shop", "--constraint",
                 "node.hostname==" + (placement.startsWith("same") ? "a1" : "a2"), "redis:3.0.6").succeeded();

@@ -5,7 +5,7 @@ import com.microsoft.playwright.Page;
 import com.microsoft.playwright.Playwright;
 import com.microsoft.playwright.options.ColorScheme;
 import com.microsoft.playwright.options.ScreenshotAnimations;
-import dev.mure.lab.LocalCluster;
+import dev.mure.lab.ClusterHarness;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -38,7 +38,7 @@ public final class Browser implements AutoCloseable {
     private Browser(Playwright playwright, Page page) {
         this.playwright = playwright;
         this.page = page;
-        page.setDefaultTimeout((double) LocalCluster.SETTLE_LIMIT.toMillis());
+        page.setDefaultTimeout((double) ClusterHarness.CONVERGENCE_TIMEOUT.toMillis());
         page.onPageError(errors::add);
         page.onConsoleMessage(message -> {
             // Ignore failed requests: the web UI reports those itself.

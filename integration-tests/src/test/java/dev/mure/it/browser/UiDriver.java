@@ -6,7 +6,7 @@ import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.Page;
 import com.microsoft.playwright.assertions.PlaywrightAssertions;
 import com.microsoft.playwright.options.AriaRole;
-import dev.mure.lab.LocalCluster;
+import dev.mure.lab.ClusterHarness;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.Pattern;
@@ -26,7 +26,7 @@ final class UiDriver {
     UiDriver(Browser browser) {
         this.browser = browser;
         this.page = browser.page();
-        PlaywrightAssertions.setDefaultAssertionTimeout((double) LocalCluster.SETTLE_LIMIT.toMillis());
+        PlaywrightAssertions.setDefaultAssertionTimeout((double) ClusterHarness.CONVERGENCE_TIMEOUT.toMillis());
     }
 
     Locator locator(String selector) {

@@ -7,8 +7,8 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.microsoft.playwright.Locator;
 import dev.mure.it.SharedCluster;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
-import dev.mure.lab.LocalCluster;
 import dev.mure.lab.ManagerNode;
 import dev.mure.lab.MureCli;
 import dev.mure.lab.MureProcess;
@@ -58,7 +58,7 @@ class WebUiIT {
     private static Browser browser;
     private static RunningUi ui;
 
-    private final LocalCluster cluster = SHARED.get();
+    private final ClusterHarness cluster = SHARED.get();
     private UiDriver driver;
     private Locator head;
     private Locator dialog;
@@ -96,7 +96,7 @@ class WebUiIT {
     void tearDown(TestInfo test) {
         browser.screenshot(Path.of("target", "seen", test.getTestMethod().orElseThrow().getName() + ".png"));
         browser.emulate(Browser.DESKTOP_WIDTH, false);
-        cluster.clear();
+        cluster.reset();
         assertThat(browser.drainErrors()).isEmpty();
     }
 
@@ -119,7 +119,7 @@ class WebUiIT {
     }
 
     private static void eventually(ThrowingRunnable assertion) {
-        await().atMost(LocalCluster.SETTLE_LIMIT).pollInSameThread().untilAsserted(assertion);
+        await().atMost(ClusterHarness.CONVERGENCE_TIMEOUT).pollInSameThread().untilAsserted(assertion);
     }
 
     /**
@@ -317,7 +317,7 @@ class WebUiIT {
         driver.assertHeading("a4 is ready, with no tasks");
         MureProcess deadAgent = cluster.agent("a4");
         deadAgent.kill();
-        cluster.forget(deadAgent);
+        cluster.untrack(deadAgent);
         driver.click(head, "Remove");
         driver.assertShows(dialog, "This can't be undone.");
         driver.confirm("mure node rm a4", "Remove permanently");
@@ -413,7 +413,7 @@ class WebUiIT {
             ManagerNode follower = cluster.follower();
             follower.process().terminate();
             cluster.withFlags(follower, "--http-port", Files.readString(portFile)).process().start();
-            cluster.awaitComplete();
+            cluster.awaitReady();
         }
         Path certificate = directory.resolve(name + ".pem");
         mure("swarm client-certificate --role " + role + " -o " + certificate + " " + name);

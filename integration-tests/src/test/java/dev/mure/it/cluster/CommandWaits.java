@@ -1,6 +1,6 @@
 package dev.mure.it.cluster;
 
-import dev.mure.lab.LocalCluster;
+import dev.mure.lab.ClusterHarness;
 import java.time.Duration;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
@@ -14,6 +14,6 @@ public final class CommandWaits {
 
     /** Polls only once a second, because each poll starts a process that takes CPU time from the work being awaited. */
     public static ConditionFactory awaiting(String description) {
-        return Awaitility.await(description).atMost(LocalCluster.SETTLE_LIMIT).pollDelay(Duration.ZERO).pollInterval(POLL_INTERVAL);
+        return Awaitility.await(description).atMost(ClusterHarness.CONVERGENCE_TIMEOUT).pollDelay(Duration.ZERO).pollInterval(POLL_INTERVAL);
     }
 }

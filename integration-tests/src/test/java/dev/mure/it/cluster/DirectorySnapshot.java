@@ -1,6 +1,6 @@
 package dev.mure.it.cluster;
 
-import dev.mure.lab.TestFolder;
+import dev.mure.lab.internal.TestDirectory;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 public final class DirectorySnapshot implements AutoCloseable {
 
     private final Path directory;
-    private final TestFolder backup = TestFolder.create();
+    private final TestDirectory backup = TestDirectory.create();
 
     private DirectorySnapshot(Path directory) {
         this.directory = directory;
@@ -34,7 +34,7 @@ public final class DirectorySnapshot implements AutoCloseable {
 
     /** Restores the directory to the contents of this snapshot. */
     public void restore() {
-        TestFolder.delete(directory);
+        TestDirectory.delete(directory);
         copy(backup.path(), directory);
     }
 

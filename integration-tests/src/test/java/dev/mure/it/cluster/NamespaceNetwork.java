@@ -58,7 +58,7 @@ public final class NamespaceNetwork implements Network {
 
     /** Returns true if packet loss can be injected, which requires iptables. */
     public static boolean canDropPackets() {
-        return supports(network -> network.lose("probe", 1));
+        return supports(network -> network.dropPackets("probe", 1));
     }
 
     /** Returns true if outgoing traffic can be throttled, which requires a kernel with the tbf qdisc. */
@@ -139,7 +139,7 @@ public final class NamespaceNetwork implements Network {
     }
 
     @Override
-    public void lose(String to, int percent) {
+    public void dropPackets(String to, int percent) {
         addFilterRule(to, "-m", "statistic", "--mode", "random", "--probability", Double.toString(percent / 100.0), "-j",
                 "DROP");
     }

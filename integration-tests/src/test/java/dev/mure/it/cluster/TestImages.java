@@ -1,6 +1,6 @@
 package dev.mure.it.cluster;
 
-import dev.mure.lab.LocalCluster;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ProcessImages;
 
 /**
@@ -92,7 +92,7 @@ public final class TestImages {
 
     private TestImages() {}
 
-    public static void addTo(LocalCluster cluster) {
+    public static void addTo(ClusterHarness cluster) {
         ProcessImages images = cluster.images();
         images.add("counting:1", COUNTING);
         images.add("talking:1", TALKING);

@@ -3,7 +3,7 @@ package dev.mure.it.docker;
 import static org.awaitility.Awaitility.await;
 
 import dev.mure.lab.Network;
-import dev.mure.lab.TestFolder;
+import dev.mure.lab.internal.TestDirectory;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -216,14 +216,14 @@ public final class DockerEngine implements AutoCloseable {
     /** A daemon that the tests started, with all its files in one directory. */
     private static final class PrivateDaemon implements AutoCloseable {
 
-        private final TestFolder directory;
+        private final TestDirectory directory;
         private final Path log;
         private final List<String> command;
         private Process process;
         private boolean killed;
         private final Thread shutdownHook = new Thread(this::stop, "stop-dockerd");
 
-        private PrivateDaemon(TestFolder directory, Path log, List<String> command) {
+        private PrivateDaemon(TestDirectory directory, Path log, List<String> command) {
             this.directory = directory;
             this.log = log;
             this.command = command;
@@ -235,7 +235,7 @@ public final class DockerEngine implements AutoCloseable {
          * @param launcher the command prefix that runs a program on the daemon's separate host; empty for the real host
          */
         static PrivateDaemon start(Path program, List<Trait> traits, List<String> launcher) {
-            TestFolder directory = TestFolder.create();
+            TestDirectory directory = TestDirectory.create();
             List<String> command = new ArrayList<>(launcher);
             if (traits.contains(Trait.NO_CONTROLLERS)) {
                 command.addAll(inMountNamespace(HIDE_CONTROLLERS_SCRIPT, directory));
@@ -263,7 +263,7 @@ public final class DockerEngine implements AutoCloseable {
             return daemon;
         }
 
-        private static List<String> inMountNamespace(String script, TestFolder directory) {
+        private static List<String> inMountNamespace(String script, TestDirectory directory) {
             return List.of("unshare", "--mount", "sh", "-c", script, "sh", directory.path().getFileName().toString());
         }
 
@@ -322,7 +322,7 @@ public final class DockerEngine implements AutoCloseable {
         }
 
         /** Writes a separate configuration, because the host's daemon.json is meant for the host's daemon. */
-        private static Path writeConfiguration(TestFolder directory) {
+        private static Path writeConfiguration(TestDirectory directory) {
             try {
                 return Files.writeString(directory.path().resolve("daemon.json"), usesContainerdStore()
                         ? "{\"features\": {\"containerd-snapshotter\": true}}\n"

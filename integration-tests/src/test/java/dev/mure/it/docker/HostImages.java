@@ -1,7 +1,7 @@
 package dev.mure.it.docker;
 
 import com.google.protobuf.ByteString;
-import dev.mure.lab.TestFolder;
+import dev.mure.lab.internal.TestDirectory;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -71,8 +71,8 @@ public final class HostImages {
      * @param links additional names for the first program, created in {@code /bin}
      */
     private static ByteString archive(String tag, List<String> links, String... programs) {
-        try (TestFolder directory = TestFolder.create()) {
-            Path root = directory.folder("root");
+        try (TestDirectory directory = TestDirectory.create()) {
+            Path root = directory.subdirectory("root");
             for (String program : programs) {
                 copy(Path.of(program), root);
                 for (Path library : libraries(program)) {

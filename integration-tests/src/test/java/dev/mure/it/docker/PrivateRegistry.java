@@ -3,7 +3,7 @@ package dev.mure.it.docker;
 import static org.awaitility.Awaitility.await;
 
 import dev.mure.lab.FreePorts;
-import dev.mure.lab.TestFolder;
+import dev.mure.lab.internal.TestDirectory;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -25,11 +25,11 @@ public final class PrivateRegistry implements AutoCloseable {
     /** The bcrypt hash of the password, for the registry's htpasswd file. */
     private static final String PASSWORD_HASH = "$2y$05$abcdefghijklmnopqrstuuNVXGaLYLQAVAYUR4orGBE6nEpOm8RSm";
 
-    private final TestFolder directory;
+    private final TestDirectory directory;
     private final int port = FreePorts.next();
     private Process process;
 
-    private PrivateRegistry(TestFolder directory) throws IOException {
+    private PrivateRegistry(TestDirectory directory) throws IOException {
         this.directory = directory;
         writeHtpasswd(USER);
         Files.writeString(directory.path().resolve("config.yml"), """
@@ -39,7 +39,7 @@ public final class PrivateRegistry implements AutoCloseable {
                 http: {addr: "127.0.0.1:%2$d"}
                 auth: {htpasswd: {realm: test, path: %1$s/users}}
                 """.formatted(directory.path(), port));
-        Files.writeString(directory.folder("user").resolve("config.json"), config(PASSWORD));
+        Files.writeString(directory.subdirectory("user").resolve("config.json"), config(PASSWORD));
         process = launch();
     }
 
@@ -80,7 +80,7 @@ public final class PrivateRegistry implements AutoCloseable {
     /** Starts an empty registry. */
     public static PrivateRegistry start() {
         try {
-            PrivateRegistry registry = new PrivateRegistry(TestFolder.create());
+            PrivateRegistry registry = new PrivateRegistry(TestDirectory.create());
             await("the registry answers").until(registry::isListening);
             return registry;
         } catch (IOException e) {

@@ -9,7 +9,7 @@ import dev.mure.it.cluster.CommandWaits;
 import dev.mure.it.cluster.ThirdPartyTools;
 import dev.mure.it.docker.DockerEngine;
 import dev.mure.lab.CliResult;
-import dev.mure.lab.LocalCluster;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ManagerNode;
 import dev.mure.lab.MureCli;
 import dev.mure.v1.RolloutState;
@@ -48,7 +48,7 @@ class DockerClientIT {
 
     @Test
     void followsAnUpdateAcrossALeaderFailure() {
-        LocalCluster cluster = SHARED.get();
+        ClusterHarness cluster = SHARED.get();
         MureCli docker = docker();
         ObservedService shop = new ObservedService(cluster, "shop");
 
@@ -68,7 +68,7 @@ class DockerClientIT {
         shop.awaitRunning(1, 3);
         docker.type("docker service rm shop").succeeded();
         leader.process().start();
-        cluster.awaitComplete();
+        cluster.awaitReady();
     }
 
     @Test
@@ -94,7 +94,7 @@ class DockerClientIT {
         String newest = ThirdPartyTools.program("docker") + " ";
         MureCli docker = docker();
 
-        docker.piping("services: {web: {image: 'steered:1', deploy: {update_config: {monitor: 1s}}}}")
+        docker.withInput("services: {web: {image: 'steered:1', deploy: {update_config: {monitor: 1s}}}}")
                 .type(newest + "stack deploy --detach=false -c - newest").succeeded();
         assertThat(docker.type(newest + "service update --image steered:2 newest_web").succeeded())
                 .contains("converged");

@@ -8,8 +8,8 @@ import dev.mure.it.SharedEngine;
 import dev.mure.it.docker.DockerEngine;
 import dev.mure.it.docker.HostImages;
 import dev.mure.lab.CliResult;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
-import dev.mure.lab.LocalCluster;
 import dev.mure.lab.MureCli;
 import dev.mure.lab.MureProcess;
 import java.io.IOException;
@@ -71,7 +71,7 @@ class DockerSocketIT {
         assertThat(docker.type("printf 'ECHO one\\nECHO two\\n' | docker exec -i " + task + " /usr/bin/redis-cli")
                 .succeeded()).isEqualTo("one\ntwo\n");
 
-        await("the second is over in which it happened").atMost(LocalCluster.SETTLE_LIMIT)
+        await("the second is over in which it happened").atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
                 .untilAsserted(() -> assertThat(docker.type("docker events --since 5m --until 0s").succeeded())
                         .contains("service create", "container create", "network create"));
 
@@ -99,7 +99,7 @@ class DockerSocketIT {
             manager.resume();
             docker.type("docker rmi --force bb:1").succeeded();
         }
-        SHARED.get().awaitComplete();
+        SHARED.get().awaitReady();
     }
 
     /** Over SSH, docker-py runs exactly this command on the node, without a socket path. */

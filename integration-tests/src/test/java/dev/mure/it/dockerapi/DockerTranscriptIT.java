@@ -13,8 +13,8 @@ import dev.mure.it.golden.RecordedCommand;
 import dev.mure.it.golden.SwarmTranscript;
 import dev.mure.it.traffic.EngineHosts;
 import dev.mure.lab.CliResult;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
-import dev.mure.lab.LocalCluster;
 import dev.mure.lab.MureCli;
 import dev.mure.v1.RolloutState;
 import dev.mure.v1.ServiceView;
@@ -59,7 +59,7 @@ class DockerTranscriptIT {
     @RegisterExtension
     static final SharedCluster SHARED = SharedCluster.of(ClusterShape.of(3, 0), HOSTS::start, HOSTS::network);
 
-    private final LocalCluster cluster = SHARED.get();
+    private final ClusterHarness cluster = SHARED.get();
     private final MureCli docker = dockerAt(cluster.manager("m1").dataDir().resolve("docker.sock"));
 
     @TempDir
@@ -95,7 +95,7 @@ class DockerTranscriptIT {
         tutorial("inspect-completed").assertMatches(docker.type(inspect).succeeded());
         assertThat(docker.type("docker service update redis").succeeded()).startsWith("redis\n");
         tutorial("ps-updated").assertMatchesTable(docker.type("docker service ps redis").succeeded());
-        cluster.clear();
+        cluster.reset();
     }
 
     /** The tutorial shows a line that the Docker CLI no longer prints. */
@@ -107,7 +107,7 @@ class DockerTranscriptIT {
     @Test
     @Order(2)
     void exposesTaskAddressesAndLabelsToProxiesAndDashboards() {
-        docker.piping(
+        docker.withInput(
                 "services: {web: {image: 'redis:3.0.6', deploy: {placement: {constraints: [node.hostname==m1]}}}}")
                 .type("docker stack deploy --detach -c - seen").succeeded();
         Task task = new ObservedService(cluster, "seen_web").awaitTask("it runs", ObservedService::isRunning);
@@ -148,13 +148,13 @@ class DockerTranscriptIT {
             }
         }
         // Includes m3, which was demoted and promoted again.
-        cluster.awaitComplete();
+        cluster.awaitReady();
     }
 
     /** Repeats the actions and waits that happened between the recorded commands. */
     private void prepare(RecordedCommand next) throws IOException {
         if (next.matches("service (scale|update|rollback) .*redis(=5)?|service inspect redis --format .*")) {
-            await("redis has come to rest").atMost(LocalCluster.SETTLE_LIMIT)
+            await("redis has come to rest").atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
                     .until(() -> cluster.control().service("redis"), DockerTranscriptIT::isSettled);
         } else if (next.matches("service ps --no-trunc redis")) {
             CommandWaits.awaiting("its first revision is one to go back to").untilAsserted(

@@ -6,9 +6,9 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import dev.mure.it.SharedCluster;
 import dev.mure.it.docker.DockerEngine;
 import dev.mure.lab.CliResult;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
 import dev.mure.lab.FreePorts;
-import dev.mure.lab.LocalCluster;
 import dev.mure.lab.ManagerNode;
 import dev.mure.lab.MureCli;
 import java.io.File;
@@ -45,14 +45,14 @@ class RemoteDockerClientIT {
     @BeforeAll
     static void openATcpPortOnAFollower() {
         assumeTrue(DockerEngine.isRequired() || DockerEngine.hasClient(), "docker is not installed");
-        LocalCluster cluster = SHARED.get();
+        ClusterHarness cluster = SHARED.get();
         port = FreePorts.next();
         ManagerNode follower = cluster.follower();
         follower.process().terminate();
         manager = cluster.withFlags(follower, "--http-port", Integer.toString(port), "--certificate-name",
                 ADDITIONAL_NAME);
         manager.process().start();
-        cluster.awaitComplete();
+        cluster.awaitReady();
     }
 
     /** Returns all Docker CLI executables on the PATH. */

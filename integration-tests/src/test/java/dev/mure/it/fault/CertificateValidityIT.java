@@ -6,9 +6,9 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import dev.mure.it.ObservedService;
 import dev.mure.it.SharedCluster;
 import dev.mure.it.Specs;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
 import dev.mure.lab.ClusterShape.Equipment;
-import dev.mure.lab.LocalCluster;
 import dev.mure.lab.ManagerNode;
 import dev.mure.lab.MureProcess;
 import dev.mure.lab.Network;
@@ -26,7 +26,7 @@ class CertificateValidityIT {
     static final SharedCluster SHARED = SharedCluster.ofProcesses(
             new ClusterShape(3, 1, true).with(Set.of(Equipment.CLOCK)), CertificateValidityIT::loopback);
 
-    private final LocalCluster cluster = SHARED.get();
+    private final ClusterHarness cluster = SHARED.get();
 
     /** No join token is needed, and a node that was removed earlier is still rejected. */
     @Test
@@ -38,14 +38,14 @@ class CertificateValidityIT {
         MureProcess removed = cluster.agent("removed");
         removed.kill();
         cluster.cli().run("node", "rm", "--force", "removed").succeeded();
-        cluster.forget(removed);
+        cluster.untrack(removed);
         cluster.agents().forEach(MureProcess::kill);
         cluster.managers().forEach(manager -> manager.process().kill());
 
         cluster.stepClocks(Duration.ofDays(100));
         cluster.managers().forEach(manager -> cluster.withFlags(manager).process().start());
-        cluster.agents().forEach(agent -> cluster.sentTo(agent, cluster.manager("m1")).start());
-        cluster.awaitComplete();
+        cluster.agents().forEach(agent -> cluster.withJoinTarget(agent, cluster.manager("m1")).start());
+        cluster.awaitReady();
         web.awaitRunning(1, 2);
         cluster.control().remove("web");
         removed.start();

@@ -4,8 +4,8 @@ import dev.mure.it.CommandLineOptions;
 import dev.mure.it.cluster.NamespaceNetwork;
 import dev.mure.it.cluster.TestImages;
 import dev.mure.lab.AgentRuntime;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
-import dev.mure.lab.LocalCluster;
 import dev.mure.lab.Network;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -67,7 +67,7 @@ public final class ChaosMain {
                 .toList();
         Random random = new Random(seed);
         Map<ManagerFault, FaultStats> statsByFault = new EnumMap<>(ManagerFault.class);
-        try (LocalCluster cluster = LocalCluster.start(shape(available), new AgentRuntime.Processes(), network)) {
+        try (ClusterHarness cluster = ClusterHarness.start(shape(available), new AgentRuntime.Processes(), network)) {
             TestImages.addTo(cluster);
             FaultRounds rounds = new FaultRounds(cluster, network);
             for (long deadline = System.nanoTime() + duration.toNanos(); System.nanoTime() < deadline;) {

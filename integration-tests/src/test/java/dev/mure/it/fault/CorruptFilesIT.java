@@ -6,8 +6,8 @@ import static org.awaitility.Awaitility.await;
 import dev.mure.it.SharedCluster;
 import dev.mure.it.Specs;
 import dev.mure.it.cluster.DirectorySnapshot;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
-import dev.mure.lab.LocalCluster;
 import dev.mure.lab.ManagerNode;
 import io.grpc.StatusRuntimeException;
 import java.nio.file.Path;
@@ -42,7 +42,7 @@ class CorruptFilesIT {
     @ParameterizedTest
     @EnumSource
     void managerReportsTheProblemOrStartsWithTheCompleteState(FileCorruption corruption) {
-        LocalCluster cluster = SHARED.get();
+        ClusterHarness cluster = SHARED.get();
         ManagerNode manager = cluster.manager("m1");
         createServices(cluster);
         List<String> services =
@@ -63,7 +63,7 @@ class CorruptFilesIT {
         }
     }
 
-    private static void createServices(LocalCluster cluster) {
+    private static void createServices(ClusterHarness cluster) {
         if (cluster.control().services().isEmpty()) {
             for (int i = 0; i < SERVICES; i++) {
                 cluster.control().create(Specs.service("service-" + i, "steered:1", 0));
@@ -78,11 +78,11 @@ class CorruptFilesIT {
     private static boolean tryStart(ManagerNode manager, List<String> services, String fault) {
         int logOffset = manager.process().log().length();
         manager.process().start();
-        await(fault + ": it starts or ends").atMost(LocalCluster.SETTLE_LIMIT).pollDelay(POLL_INTERVAL).pollInterval(POLL_INTERVAL)
+        await(fault + ": it starts or ends").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).pollDelay(POLL_INTERVAL).pollInterval(POLL_INTERVAL)
                 .ignoreExceptionsInstanceOf(StatusRuntimeException.class)
                 .until(() -> !manager.process().isAlive() || !serviceNames(manager).isEmpty());
         if (manager.process().isAlive()) {
-            await(fault).atMost(LocalCluster.SETTLE_LIMIT).pollDelay(Duration.ZERO).pollInterval(POLL_INTERVAL)
+            await(fault).atMost(ClusterHarness.CONVERGENCE_TIMEOUT).pollDelay(Duration.ZERO).pollInterval(POLL_INTERVAL)
                     .ignoreExceptionsInstanceOf(StatusRuntimeException.class)
                     .untilAsserted(() -> assertThat(serviceNames(manager)).isEqualTo(services));
             return true;

@@ -6,9 +6,9 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.mure.it.SharedCluster;
 import dev.mure.it.Specs;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
 import dev.mure.lab.ClusterShape.Equipment;
-import dev.mure.lab.LocalCluster;
 import dev.mure.lab.ManagerNode;
 import dev.mure.lab.Network;
 import java.time.Duration;
@@ -34,7 +34,7 @@ class ExpiringCertificateIT {
 
     @Test
     void runningManagerRenewsItsCertificate() {
-        LocalCluster cluster = SHARED.get();
+        ClusterHarness cluster = SHARED.get();
         ManagerNode manager = cluster.follower();
         cluster.clock(manager).step(PAST_RENEWAL_TIME);
         await("a new certificate").atMost(TIMEOUT)
@@ -44,9 +44,9 @@ class ExpiringCertificateIT {
         // Restart the manager, so that all its connections use the new certificate.
         manager.process().kill();
         manager.process().start();
-        cluster.awaitComplete();
+        cluster.awaitReady();
         cluster.control().create(Specs.service("after", "steered:1", 0));
-        cluster.awaitComplete();
+        cluster.awaitReady();
         assertThat(manager.control().services()).hasSize(1);
     }
 

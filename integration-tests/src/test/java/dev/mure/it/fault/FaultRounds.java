@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.mure.it.ObservedService;
 import dev.mure.it.Specs;
-import dev.mure.lab.LocalCluster;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ManagerNode;
 import dev.mure.lab.Network;
 import dev.mure.v1.Consistency;
@@ -45,11 +45,11 @@ final class FaultRounds {
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
     private static final Consistency STALE = Consistency.CONSISTENCY_STALE;
 
-    private final LocalCluster cluster;
+    private final ClusterHarness cluster;
     private final Network network;
 
     /** The cluster must have three managers and at least one agent. */
-    FaultRounds(LocalCluster cluster, Network network) {
+    FaultRounds(ClusterHarness cluster, Network network) {
         this.cluster = cluster;
         this.network = network;
     }
@@ -74,7 +74,7 @@ final class FaultRounds {
             cluster.control().update(service.name(), current -> Specs.withImage(current, NEW_IMAGE));
             inject(disruption);
             service.awaitRollout(RolloutState.ROLLOUT_STATE_COMPLETED);
-            cluster.awaitComplete();
+            cluster.awaitReady();
             checkedCalls = clients.assertLinearizable();
         }
         service.assertEachSlotReplacedOnce(before, 2);
@@ -138,7 +138,7 @@ final class FaultRounds {
 
     /** Waits only for equal indexes, not for equal contents: a difference at the same index would be permanent. */
     private void assertManagersAgree() {
-        Map<String, AppliedState> states = await("all managers are at the same index").atMost(LocalCluster.SETTLE_LIMIT)
+        Map<String, AppliedState> states = await("all managers are at the same index").atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
                 .pollDelay(Duration.ZERO).pollInterval(POLL_INTERVAL)
                 .ignoreExceptionsMatching(failure -> failure.getCause() instanceof IOException)
                 .until(this::readStates, FaultRounds::haveSameIndex);

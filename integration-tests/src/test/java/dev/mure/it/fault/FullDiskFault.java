@@ -2,17 +2,17 @@ package dev.mure.it.fault;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mure.lab.LocalCluster;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ManagerNode;
 import dev.mure.lab.SmallDisk;
 
 /** Fills a manager's disk while the manager is writing, then frees the space. */
-record FullDiskFault(LocalCluster cluster, ManagerNode manager, SmallDisk disk) {
+record FullDiskFault(ClusterHarness cluster, ManagerNode manager, SmallDisk disk) {
 
     private static final int EXIT_START_FAILED = 1;
     private static final int EXIT_LOG_FAILED = 71;
 
-    static FullDiskFault of(LocalCluster cluster, ManagerNode manager) {
+    static FullDiskFault of(ClusterHarness cluster, ManagerNode manager) {
         return new FullDiskFault(cluster, manager, cluster.disk(manager));
     }
 

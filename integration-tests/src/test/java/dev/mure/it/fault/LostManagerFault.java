@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.mure.it.cluster.CommandWaits;
-import dev.mure.lab.LocalCluster;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ManagerNode;
-import dev.mure.lab.TestFolder;
+import dev.mure.lab.internal.TestDirectory;
 import dev.mure.v1.Node;
 import dev.mure.v1.NodeView;
 import java.io.IOException;
@@ -22,13 +22,13 @@ final class LostManagerFault {
     private LostManagerFault() {}
 
     /** Wipes the manager's directory, restarts the manager so that it joins as a new node, and removes the old node. */
-    static ManagerNode wipeAndReplace(LocalCluster cluster, ManagerNode lost) {
+    static ManagerNode wipeAndReplace(ClusterHarness cluster, ManagerNode lost) {
         lost.process().kill();
         Node oldNode = findNode(cluster, lost).orElseThrow();
-        TestFolder.empty(lost.dataDir());
+        TestDirectory.empty(lost.dataDir());
         ManagerNode replacement = cluster.withFlags(lost, "--join", cluster.awaitLeader().address());
         replacement.process().start();
-        await("the new manager is in").atMost(LocalCluster.SETTLE_LIMIT).until(
+        await("the new manager is in").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).until(
                 () -> findNode(cluster, replacement).filter(node -> !node.getId().equals(oldNode.getId())).isPresent());
         CommandWaits.awaiting("the old one is removed").untilAsserted(
                 () -> assertThat(cluster.cli().run("node", "rm", "--force", oldNode.getId()).succeeded())
@@ -37,7 +37,7 @@ final class LostManagerFault {
     }
 
     /** Returns the node with the manager's name, preferring a reachable one. */
-    private static Optional<Node> findNode(LocalCluster cluster, ManagerNode manager) {
+    private static Optional<Node> findNode(ClusterHarness cluster, ManagerNode manager) {
         return cluster.control().nodes().stream()
                 .filter(node -> node.getNode().getName().equals(manager.name()))
                 .sorted((first, second) -> Boolean.compare(second.getReachable(), first.getReachable()))
@@ -45,7 +45,7 @@ final class LostManagerFault {
     }
 
     /** Corrupts one byte of the manager's log while the manager is down, then replaces the manager. */
-    static void corruptLogAndReplace(LocalCluster cluster, ManagerNode lost) {
+    static void corruptLogAndReplace(ClusterHarness cluster, ManagerNode lost) {
         lost.process().kill();
         FileCorruption.FLIPPED.applyTo(newestLog(lost));
         lost.process().start();

@@ -1,6 +1,6 @@
 package dev.mure.it.fault;
 
-import dev.mure.lab.LocalCluster;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ManagerNode;
 import dev.mure.lab.MureProcess;
 import dev.mure.lab.Network;
@@ -18,19 +18,19 @@ public enum ManagerFault {
 
     LEADER_KILLED {
         @Override
-        void inject(LocalCluster cluster, Network network) {
+        void inject(ClusterHarness cluster, Network network) {
             killAndRestart(cluster, cluster.awaitLeader());
         }
     },
     FOLLOWER_KILLED {
         @Override
-        void inject(LocalCluster cluster, Network network) {
+        void inject(ClusterHarness cluster, Network network) {
             killAndRestart(cluster, cluster.follower());
         }
     },
     LEADER_KILLED_FIVE_TIMES {
         @Override
-        void inject(LocalCluster cluster, Network network) {
+        void inject(ClusterHarness cluster, Network network) {
             for (int i = 0; i < 5; i++) {
                 killAndRestart(cluster, cluster.awaitLeader());
             }
@@ -38,39 +38,39 @@ public enum ManagerFault {
     },
     ALL_KILLED {
         @Override
-        void inject(LocalCluster cluster, Network network) {
+        void inject(ClusterHarness cluster, Network network) {
             cluster.managers().forEach(manager -> manager.process().kill());
             cluster.managers().forEach(manager -> manager.process().start());
         }
     },
     LEADER_STANDS_STILL_FOR_A_SECOND {
         @Override
-        void inject(LocalCluster cluster, Network network) {
+        void inject(ClusterHarness cluster, Network network) {
             pause(cluster.awaitLeader().process(), Duration.ofSeconds(1));
         }
     },
     LEADER_STANDS_STILL_FOR_FIVE_SECONDS {
         @Override
-        void inject(LocalCluster cluster, Network network) {
+        void inject(ClusterHarness cluster, Network network) {
             pause(cluster.awaitLeader().process(), Duration.ofSeconds(5));
         }
     },
     LEADER_STANDS_STILL_FOR_FIFTEEN_SECONDS {
         @Override
-        void inject(LocalCluster cluster, Network network) {
+        void inject(ClusterHarness cluster, Network network) {
             pause(cluster.awaitLeader().process(), Duration.ofSeconds(15));
         }
     },
     FOLLOWER_STANDS_STILL_FOR_FIVE_SECONDS {
         @Override
-        void inject(LocalCluster cluster, Network network) {
+        void inject(ClusterHarness cluster, Network network) {
             pause(cluster.follower().process(), Duration.ofSeconds(5));
         }
     },
     /** The leader still receives writes on its local socket, and must not acknowledge any. */
     LEADER_CUT_OFF(FaultRequirement.HOSTS) {
         @Override
-        void inject(LocalCluster cluster, Network network) {
+        void inject(ClusterHarness cluster, Network network) {
             ManagerNode leader = cluster.awaitLeader();
             others(cluster, leader).forEach(other -> network.separate(leader.name(), other.name()));
             hold(FAULT_DURATION);
@@ -79,7 +79,7 @@ public enum ManagerFault {
     },
     FOLLOWER_CUT_OFF(FaultRequirement.HOSTS) {
         @Override
-        void inject(LocalCluster cluster, Network network) {
+        void inject(ClusterHarness cluster, Network network) {
             ManagerNode follower = cluster.follower();
             others(cluster, follower).forEach(other -> network.separate(follower.name(), other.name()));
             hold(FAULT_DURATION);
@@ -89,7 +89,7 @@ public enum ManagerFault {
     /** Long enough that the kernel, left to itself, would retransmit only a minute later. */
     FOLLOWER_CUT_OFF_FOR_A_MINUTE(FaultRequirement.HOSTS) {
         @Override
-        void inject(LocalCluster cluster, Network network) {
+        void inject(ClusterHarness cluster, Network network) {
             ManagerNode follower = cluster.follower();
             others(cluster, follower).forEach(other -> network.separate(follower.name(), other.name()));
             hold(Duration.ofMinutes(1));
@@ -99,7 +99,7 @@ public enum ManagerFault {
     /** The third manager reaches both, and must not let leadership flap between them. */
     LEADER_CUT_OFF_FROM_ONE(FaultRequirement.HOSTS) {
         @Override
-        void inject(LocalCluster cluster, Network network) {
+        void inject(ClusterHarness cluster, Network network) {
             network.separate(cluster.awaitLeader().name(), cluster.follower().name());
             hold(FAULT_DURATION);
             network.heal();
@@ -108,7 +108,7 @@ public enum ManagerFault {
     /** One-way partition: the leader receives packets from the other managers, but its own are dropped. */
     LEADER_UNHEARD(FaultRequirement.HOSTS) {
         @Override
-        void inject(LocalCluster cluster, Network network) {
+        void inject(ClusterHarness cluster, Network network) {
             ManagerNode leader = cluster.awaitLeader();
             others(cluster, leader).forEach(other -> network.cut(leader.name(), other.name()));
             hold(FAULT_DURATION);
@@ -118,7 +118,7 @@ public enum ManagerFault {
     /** One-way partition: the leader's packets reach the other managers, but theirs are dropped. */
     LEADER_DEAF(FaultRequirement.HOSTS) {
         @Override
-        void inject(LocalCluster cluster, Network network) {
+        void inject(ClusterHarness cluster, Network network) {
             ManagerNode leader = cluster.awaitLeader();
             others(cluster, leader).forEach(other -> network.cut(other.name(), leader.name()));
             hold(FAULT_DURATION);
@@ -128,7 +128,7 @@ public enum ManagerFault {
     /** No manager has a quorum. */
     ALL_SEPARATED(FaultRequirement.HOSTS) {
         @Override
-        void inject(LocalCluster cluster, Network network) {
+        void inject(ClusterHarness cluster, Network network) {
             List<ManagerNode> managers = cluster.managers();
             for (int i = 0; i < managers.size(); i++) {
                 for (int j = 0; j < i; j++) {
@@ -142,7 +142,7 @@ public enum ManagerFault {
     /** Agents and managers reach each other, but no agent reaches another agent. */
     NODES_SEPARATED(FaultRequirement.HOSTS) {
         @Override
-        void inject(LocalCluster cluster, Network network) {
+        void inject(ClusterHarness cluster, Network network) {
             List<String> nodes = cluster.agents().stream().map(MureProcess::name).toList();
             for (int i = 0; i < nodes.size(); i++) {
                 for (int j = 0; j < i; j++) {
@@ -156,8 +156,8 @@ public enum ManagerFault {
     /** Each manager loses 10% of its incoming packets. */
     PACKETS_LOST(FaultRequirement.HOSTS, FaultRequirement.LOSS) {
         @Override
-        void inject(LocalCluster cluster, Network network) {
-            cluster.managers().forEach(manager -> network.lose(manager.name(), 10));
+        void inject(ClusterHarness cluster, Network network) {
+            cluster.managers().forEach(manager -> network.dropPackets(manager.name(), 10));
             hold(FAULT_DURATION);
             network.heal();
         }
@@ -165,8 +165,8 @@ public enum ManagerFault {
     /** The leader loses half of its incoming packets. */
     LEADER_HARD_OF_HEARING(FaultRequirement.HOSTS, FaultRequirement.LOSS) {
         @Override
-        void inject(LocalCluster cluster, Network network) {
-            network.lose(cluster.awaitLeader().name(), 50);
+        void inject(ClusterHarness cluster, Network network) {
+            network.dropPackets(cluster.awaitLeader().name(), 50);
             hold(FAULT_DURATION);
             network.heal();
         }
@@ -174,7 +174,7 @@ public enum ManagerFault {
     /** The leader's outgoing packets queue up behind earlier ones. */
     LEADER_ON_A_SLOW_LINK(FaultRequirement.HOSTS, FaultRequirement.THROTTLE) {
         @Override
-        void inject(LocalCluster cluster, Network network) {
+        void inject(ClusterHarness cluster, Network network) {
             network.throttle(cluster.awaitLeader().name(), 500);
             hold(FAULT_DURATION);
             network.heal();
@@ -182,7 +182,7 @@ public enum ManagerFault {
     },
     PACKETS_DELAYED(FaultRequirement.HOSTS, FaultRequirement.DELAY) {
         @Override
-        void inject(LocalCluster cluster, Network network) {
+        void inject(ClusterHarness cluster, Network network) {
             cluster.managers().forEach(manager -> network.delay(manager.name(), Duration.ofMillis(50)));
             hold(FAULT_DURATION);
             network.heal();
@@ -190,58 +190,58 @@ public enum ManagerFault {
     },
     LEADER_DISK_FULL(FaultRequirement.DISKS) {
         @Override
-        void inject(LocalCluster cluster, Network network) {
+        void inject(ClusterHarness cluster, Network network) {
             FullDiskFault.of(cluster, cluster.awaitLeader()).inject();
         }
     },
     FOLLOWER_DISK_FULL(FaultRequirement.DISKS) {
         @Override
-        void inject(LocalCluster cluster, Network network) {
+        void inject(ClusterHarness cluster, Network network) {
             FullDiskFault.of(cluster, cluster.follower()).inject();
         }
     },
     LEADER_CLOCK_AN_HOUR_AHEAD(FaultRequirement.CLOCKS) {
         @Override
-        void inject(LocalCluster cluster, Network network) {
+        void inject(ClusterHarness cluster, Network network) {
             stepClockTemporarily(cluster, cluster.awaitLeader(), Duration.ofHours(1));
         }
     },
     LEADER_CLOCK_A_DAY_BEHIND(FaultRequirement.CLOCKS) {
         @Override
-        void inject(LocalCluster cluster, Network network) {
+        void inject(ClusterHarness cluster, Network network) {
             stepClockTemporarily(cluster, cluster.awaitLeader(), Duration.ofDays(-1));
         }
     },
     /** By the follower's clock, all certificates have expired, including its own. */
     FOLLOWER_CLOCK_A_YEAR_AHEAD(FaultRequirement.CLOCKS) {
         @Override
-        void inject(LocalCluster cluster, Network network) {
+        void inject(ClusterHarness cluster, Network network) {
             stepClockTemporarily(cluster, cluster.follower(), Duration.ofDays(365));
         }
     },
     /** The follower restarts with the same command line and joins as a new manager; the old node is removed. */
     FOLLOWER_WIPED {
         @Override
-        void inject(LocalCluster cluster, Network network) {
+        void inject(ClusterHarness cluster, Network network) {
             LostManagerFault.wipeAndReplace(cluster, cluster.follower());
         }
     },
     /** The follower reports the corruption and exits, and is then replaced. */
     FOLLOWER_LOG_DAMAGED {
         @Override
-        void inject(LocalCluster cluster, Network network) {
+        void inject(ClusterHarness cluster, Network network) {
             LostManagerFault.corruptLogAndReplace(cluster, cluster.follower());
         }
     },
     FOLLOWER_KILLED_WHILE_IT_GETS_A_SNAPSHOT {
         @Override
-        void inject(LocalCluster cluster, Network network) {
+        void inject(ClusterHarness cluster, Network network) {
             new SnapshotInstallFault(cluster).inject(follower -> follower);
         }
     },
     LEADER_KILLED_WHILE_IT_SENDS_A_SNAPSHOT {
         @Override
-        void inject(LocalCluster cluster, Network network) {
+        void inject(ClusterHarness cluster, Network network) {
             new SnapshotInstallFault(cluster).inject(_ -> cluster.awaitLeader());
         }
     };
@@ -266,9 +266,9 @@ public enum ManagerFault {
      *
      * @param network the managers' network; unused unless this is a network fault
      */
-    abstract void inject(LocalCluster cluster, Network network);
+    abstract void inject(ClusterHarness cluster, Network network);
 
-    private static void killAndRestart(LocalCluster cluster, ManagerNode manager) {
+    private static void killAndRestart(ClusterHarness cluster, ManagerNode manager) {
         manager.process().kill();
         cluster.awaitLeader();
         manager.process().start();
@@ -280,13 +280,13 @@ public enum ManagerFault {
         process.resume();
     }
 
-    private static void stepClockTemporarily(LocalCluster cluster, ManagerNode manager, Duration offset) {
+    private static void stepClockTemporarily(ClusterHarness cluster, ManagerNode manager, Duration offset) {
         cluster.clock(manager).step(offset);
         hold(FAULT_DURATION);
         cluster.clock(manager).step(Duration.ZERO);
     }
 
-    private static List<ManagerNode> others(LocalCluster cluster, ManagerNode manager) {
+    private static List<ManagerNode> others(ClusterHarness cluster, ManagerNode manager) {
         List<ManagerNode> others = new ArrayList<>(cluster.managers());
         others.remove(manager);
         return others;

@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.mure.it.ObservedService;
 import dev.mure.it.Specs;
-import dev.mure.lab.LocalCluster;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.Network;
 import dev.mure.v1.IngressPort;
 import dev.mure.v1.ServiceSpec;
@@ -25,7 +25,7 @@ import java.util.stream.Collectors;
  * A service with a published port, used to check that the tasks that respond through each node match the cluster state.
  * Each node needs its own host.
  */
-record PublishedService(LocalCluster cluster, Network network, ObservedService service) {
+record PublishedService(ClusterHarness cluster, Network network, ObservedService service) {
 
     private static final int PORT = 8123;
     private static final int REPLICAS = 3;
@@ -42,7 +42,7 @@ record PublishedService(LocalCluster cluster, Network network, ObservedService s
             }
             """;
 
-    static PublishedService start(LocalCluster cluster, Network network, String name) {
+    static PublishedService start(ClusterHarness cluster, Network network, String name) {
         ServiceSpec.Builder spec = Specs.service(name, "serving:1", REPLICAS).toBuilder();
         spec.getEndpointBuilder().addPorts(IngressPort.newBuilder().setPublishedPort(PORT).setTargetPort(80));
         cluster.control().create(spec.build());
@@ -52,7 +52,7 @@ record PublishedService(LocalCluster cluster, Network network, ObservedService s
     }
 
     void assertResponsesMatchState() {
-        await("each node answers for the tasks that run").atMost(LocalCluster.SETTLE_LIMIT).pollDelay(Duration.ZERO)
+        await("each node answers for the tasks that run").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).pollDelay(Duration.ZERO)
                 .pollInterval(POLL_INTERVAL).untilAsserted(() -> {
                     SortedSet<String> runningSlots = service.tasks().stream().filter(ObservedService::isRunning)
                             .map(task -> Integer.toString(task.getSlot()))

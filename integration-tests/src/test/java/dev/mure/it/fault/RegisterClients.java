@@ -6,7 +6,7 @@ import dev.mure.client.MureClient;
 import dev.mure.it.Specs;
 import dev.mure.it.history.Linearizability;
 import dev.mure.it.history.RegisterOperation;
-import dev.mure.lab.LocalCluster;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ManagerNode;
 import dev.mure.v1.Label;
 import dev.mure.v1.ServiceSpec;
@@ -45,13 +45,13 @@ final class RegisterClients implements AutoCloseable {
     private final List<String> registers = new ArrayList<>();
     private volatile boolean stopped;
 
-    private final LocalCluster cluster;
+    private final ClusterHarness cluster;
 
-    private RegisterClients(LocalCluster cluster) {
+    private RegisterClients(ClusterHarness cluster) {
         this.cluster = cluster;
     }
 
-    static RegisterClients start(LocalCluster cluster, String id) {
+    static RegisterClients start(ClusterHarness cluster, String id) {
         RegisterClients group = new RegisterClients(cluster);
         for (int i = 0; i < REGISTERS; i++) {
             String register = "register-" + i + "-" + id;

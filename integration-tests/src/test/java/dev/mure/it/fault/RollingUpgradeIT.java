@@ -9,9 +9,9 @@ import dev.mure.it.cluster.PreviousVersion;
 import dev.mure.it.cluster.TestImages;
 import dev.mure.lab.AgentRuntime;
 import dev.mure.lab.CliResult;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
 import dev.mure.lab.Distribution;
-import dev.mure.lab.LocalCluster;
 import dev.mure.lab.ManagerNode;
 import dev.mure.lab.MureCli;
 import dev.mure.lab.MureProcess;
@@ -79,8 +79,8 @@ class RollingUpgradeIT {
         Distribution previous = PreviousVersion.distribution(commit);
         Distribution current = Distribution.ofThisBuild();
         Network network = new Network.Loopback();
-        try (LocalCluster cluster =
-                LocalCluster.start(ClusterShape.of(3, 3), new AgentRuntime.Processes(), network, previous)) {
+        try (ClusterHarness cluster =
+                ClusterHarness.start(ClusterShape.of(3, 3), new AgentRuntime.Processes(), network, previous)) {
             TestImages.addTo(cluster);
             try {
                 FaultRounds rounds = new FaultRounds(cluster, network);
@@ -91,8 +91,8 @@ class RollingUpgradeIT {
                 rounds.run("agents-downgraded", () -> switchAgentsTo(cluster, previous));
                 rounds.run("managers-downgraded", () -> switchManagersTo(cluster, previous));
                 ManagerNode upgraded = cluster.follower();
-                cluster.replaceBuild(upgraded, current);
-                cluster.awaitComplete();
+                cluster.restartFrom(upgraded, current);
+                cluster.awaitReady();
                 // The CLI checks the leader's level itself. A downgraded manager may still be listed with the level of
                 // this version.
                 assertThat(createWithNewFeature(cluster.cli(current).with("MURE_HOST", upgraded.host())).err())
@@ -125,43 +125,43 @@ class RollingUpgradeIT {
     }
 
     /** Creates the service while all agents still run the previous version. */
-    private static void useNewFeature(LocalCluster cluster, Distribution current) {
+    private static void useNewFeature(ClusterHarness cluster, Distribution current) {
         CliResult created = createWithNewFeature(cluster.cli(current));
         assertThat(created.exitCode()).as(created.err()).isZero();
-        await("the reason why the task waits").atMost(LocalCluster.SETTLE_LIMIT).untilAsserted(() -> assertThat(
+        await("the reason why the task waits").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).untilAsserted(() -> assertThat(
                 cluster.cli(current).run("service", "ps", "--no-trunc", "new").out())
                 .contains("3 nodes run an older agent"));
         assertThat(cluster.reader().cluster().getCluster().getFeatureLevel()).isEqualTo(NEW_FEATURE_LEVEL);
     }
 
     /** Downgrades a manager whose log and snapshots now require the newer version, and asserts that it exits. */
-    private static void assertOlderManagerExits(LocalCluster cluster, Distribution previous, Distribution current) {
-        ManagerNode old = cluster.replaceBuild(cluster.follower(), previous);
+    private static void assertOlderManagerExits(ClusterHarness cluster, Distribution previous, Distribution current) {
+        ManagerNode old = cluster.restartFrom(cluster.follower(), previous);
         // The manager replays six rounds of log entries before it reaches an unsupported one.
         await("the older manager ends").atMost(Duration.ofMinutes(3)).until(() -> !old.process().isAlive());
         assertThat(old.process().awaitExit()).isEqualTo(EXIT_UNSUPPORTED);
         assertThat(old.process().log()).contains("install the version that the other managers run");
         cluster.awaitLeader();
-        cluster.replaceBuild(old, current);
-        cluster.awaitComplete();
+        cluster.restartFrom(old, current);
+        cluster.awaitReady();
     }
 
-    private static void switchManagersTo(LocalCluster cluster, Distribution version) {
+    private static void switchManagersTo(ClusterHarness cluster, Distribution version) {
         for (ManagerNode manager : cluster.managers()) {
-            ManagerNode replacement = cluster.replaceBuild(manager, version);
-            cluster.awaitComplete();
+            ManagerNode replacement = cluster.restartFrom(manager, version);
+            cluster.awaitReady();
             assertThat(replacement.process().isAlive()).as("%s runs", replacement.name()).isTrue();
         }
     }
 
-    private static void switchAgentsTo(LocalCluster cluster, Distribution version) {
+    private static void switchAgentsTo(ClusterHarness cluster, Distribution version) {
         for (MureProcess agent : List.copyOf(cluster.agents())) {
-            cluster.replaceBuild(agent, version);
-            cluster.awaitComplete();
+            cluster.restartFrom(agent, version);
+            cluster.awaitReady();
         }
     }
 
-    private static void killAndRestartLeader(LocalCluster cluster) {
+    private static void killAndRestartLeader(ClusterHarness cluster) {
         ManagerNode leader = cluster.awaitLeader();
         leader.process().kill();
         cluster.awaitLeader();

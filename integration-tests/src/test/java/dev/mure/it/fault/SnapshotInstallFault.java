@@ -3,7 +3,7 @@ package dev.mure.it.fault;
 import static org.awaitility.Awaitility.await;
 
 import dev.mure.it.Specs;
-import dev.mure.lab.LocalCluster;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ManagerNode;
 import dev.mure.v1.Label;
 import dev.mure.v1.ServiceSpec;
@@ -26,9 +26,9 @@ final class SnapshotInstallFault {
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
     private static final Duration POLL_INTERVAL = Duration.ofMillis(1);
 
-    private final LocalCluster cluster;
+    private final ClusterHarness cluster;
 
-    SnapshotInstallFault(LocalCluster cluster) {
+    SnapshotInstallFault(ClusterHarness cluster) {
         this.cluster = cluster;
     }
 
@@ -47,7 +47,7 @@ final class SnapshotInstallFault {
                 .until(() -> isReceiving(follower));
         killed.process().kill();
         killed.process().start();
-        cluster.awaitComplete();
+        cluster.awaitReady();
         IntStream.range(0, SERVICES).forEach(i -> cluster.control().remove(name(i)));
     }
 

@@ -1,6 +1,6 @@
 package dev.mure.it.fleet;
 
-import dev.mure.lab.LocalCluster;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ManagerNode;
 import dev.mure.trust.JoinToken;
 import dev.mure.v1.CertificateRole;
@@ -22,11 +22,11 @@ public final class Fleet implements AutoCloseable {
     private static final int JOIN_BATCH_SIZE = 50;
     private static final Duration JOIN_TIMEOUT = Duration.ofMinutes(2);
 
-    private final LocalCluster cluster;
+    private final ClusterHarness cluster;
     private final List<SimulatedNode> nodes = new ArrayList<>();
 
     /** Creates an empty fleet. */
-    public Fleet(LocalCluster cluster) {
+    public Fleet(ClusterHarness cluster) {
         this.cluster = cluster;
     }
 
@@ -37,7 +37,7 @@ public final class Fleet implements AutoCloseable {
         while (nodes.size() < size) {
             String name = "w" + (nodes.size() + 1);
             Collections.rotate(managers, 1);
-            nodes.add(new SimulatedNode(name, cluster.folder().resolve(name), token, List.copyOf(managers)));
+            nodes.add(new SimulatedNode(name, cluster.directory().resolve(name), token, List.copyOf(managers)));
             if (nodes.size() % JOIN_BATCH_SIZE == 0 || nodes.size() == size) {
                 Awaitility.await("nodes that join").atMost(JOIN_TIMEOUT).until(this::isConnected);
             }

@@ -9,8 +9,8 @@ import dev.mure.it.docker.DockerEngine;
 import dev.mure.it.docker.HostImages;
 import dev.mure.it.traffic.EngineHosts;
 import dev.mure.lab.AgentRuntime;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
-import dev.mure.lab.LocalCluster;
 import dev.mure.lab.MureCli;
 import java.io.IOException;
 import java.util.List;
@@ -37,7 +37,7 @@ class DockerDocsIT {
     static final SharedCluster SHARED =
             SharedCluster.of(new ClusterShape(1, 0, true), DockerDocsIT::engine, HOSTS::network);
 
-    private final MureCli cli = SHARED.get().cli().behind(HOSTS.network().host(NODE).launcher())
+    private final MureCli cli = SHARED.get().cli().withWrapper(HOSTS.network().host(NODE).launcher())
             .with("DOCKER_HOST", "unix://" + HOSTS.engine(NODE).socket());
 
     private static AgentRuntime engine() {
@@ -62,7 +62,7 @@ class DockerDocsIT {
     private void runAndAssertCleanedUp(List<ManualStep> steps) throws IOException {
         ManualShell.run(cli, steps);
 
-        await("nothing is left").atMost(LocalCluster.SETTLE_LIMIT).untilAsserted(() -> assertThat(
+        await("nothing is left").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).untilAsserted(() -> assertThat(
                 cli.type("for kind in service secret network volume; do mure $kind ls -q || exit; done").succeeded())
                 .isEmpty());
     }

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.lab.FreePorts;
 import dev.mure.lab.MureCli;
-import dev.mure.lab.TestFolder;
+import dev.mure.lab.internal.TestDirectory;
 import java.io.IOException;
 import java.util.UUID;
 import org.junit.jupiter.api.Tag;
@@ -19,7 +19,7 @@ class LabDocsIT {
         // The only deviation from the page: other tests share this host's ports.
         ManualPage tutorial =
                 new ManualPage(ManualPage.of("tutorial.md").text().replace("8080", Integer.toString(FreePorts.next())));
-        try (TestFolder home = TestFolder.create()) {
+        try (TestDirectory home = TestDirectory.create()) {
             MureCli cli = MureCli.withoutCluster(home).with("MURE_LAB", "it-" + UUID.randomUUID());
             try {
                 ManualShell.run(cli, tutorial.without("With Docker").steps());

@@ -3,7 +3,7 @@ package dev.mure.it.manual;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.lab.MureCli;
-import dev.mure.lab.TestFolder;
+import dev.mure.lab.internal.TestDirectory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,10 +21,10 @@ final class ManualShell {
      * Runs the steps and checks their output. Stops at the first step whose exit code differs from the documented one.
      */
     static void run(MureCli cli, List<ManualStep> steps) throws IOException {
-        try (TestFolder directory = TestFolder.create()) {
-            Path results = directory.folder("seen");
+        try (TestDirectory directory = TestDirectory.create()) {
+            Path results = directory.subdirectory("seen");
             StringBuilder script =
-                    new StringBuilder("export no_proxy=localhost; cd " + directory.folder("empty") + "\n");
+                    new StringBuilder("export no_proxy=localhost; cd " + directory.subdirectory("empty") + "\n");
             for (int i = 0; i < steps.size(); i++) {
                 ManualStep step = steps.get(i);
                 script.append("{ %s\n} >%s 2>&1\n".formatted(step.command(), results.resolve(i + ".out")))

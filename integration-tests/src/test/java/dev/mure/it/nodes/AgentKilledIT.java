@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import dev.mure.it.ObservedService;
 import dev.mure.it.SharedCluster;
 import dev.mure.it.Specs;
-import dev.mure.lab.LocalCluster;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.MureProcess;
 import dev.mure.v1.RolloutState;
 import dev.mure.v1.Task;
@@ -29,7 +29,7 @@ class AgentKilledIT {
 
     @Test
     void adoptsItsTasksDuringAnUpdate() {
-        LocalCluster cluster = SHARED.get();
+        ClusterHarness cluster = SHARED.get();
         ObservedService bystander = new ObservedService(cluster, "bystander");
         cluster.control().create(Specs.service("bystander", "steered:1", REPLICAS));
         bystander.awaitRunning(1, REPLICAS);
@@ -53,12 +53,12 @@ class AgentKilledIT {
                 .containsEntry(first.getId(), firstProcesses);
         assertThat(bystander.processes()).as("processes of a service that nobody touched").isEqualTo(untouched);
         ObservedService.assertProcessesMatchState(cluster);
-        cluster.awaitComplete();
+        cluster.awaitReady();
     }
 
     @Test
     void reportsATaskExitThatHappenedWhileItWasDown() {
-        LocalCluster cluster = SHARED.get();
+        ClusterHarness cluster = SHARED.get();
         ObservedService service = new ObservedService(cluster, "ends");
         cluster.control().create(Specs.service("ends", "ending:1", REPLICAS));
         service.awaitRunning(1, REPLICAS);
@@ -68,8 +68,8 @@ class AgentKilledIT {
 
         MureProcess agent = agentOf(victim.getId());
         agent.kill();
-        cluster.steering().end(victim.getId(), 3);
-        await("the task has ended").atMost(LocalCluster.SETTLE_LIMIT).pollInterval(Duration.ofMillis(20))
+        cluster.taskControl().exit(victim.getId(), 3);
+        await("the task has ended").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).pollInterval(Duration.ofMillis(20))
                 .until(() -> !cluster.taskProcesses().containsKey(victim.getId()));
         agent.start();
 

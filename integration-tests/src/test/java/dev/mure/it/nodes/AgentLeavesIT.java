@@ -8,8 +8,8 @@ import dev.mure.it.SharedCluster;
 import dev.mure.it.Specs;
 import dev.mure.lab.AgentRuntime;
 import dev.mure.lab.CliResult;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
-import dev.mure.lab.LocalCluster;
 import dev.mure.lab.ManagerNode;
 import dev.mure.lab.MureProcess;
 import dev.mure.v1.CertificateRole;
@@ -29,11 +29,11 @@ class AgentLeavesIT {
     @RegisterExtension
     static final SharedCluster SHARED = SharedCluster.ofProcesses(ClusterShape.of(3, 1));
 
-    private final LocalCluster cluster = SHARED.get();
+    private final ClusterHarness cluster = SHARED.get();
 
     @Test
     void agentLeavesItsTasksMoveAndItRejoinsAsANewNode() {
-        MureProcess agent = cluster.stranger("agent", "leaver", List.of("--join", cluster.awaitLeader().address(),
+        MureProcess agent = cluster.createUntracked("agent", "leaver", List.of("--join", cluster.awaitLeader().address(),
                 "--token", cluster.reader().joinToken(CertificateRole.CERTIFICATE_ROLE_WORKER)));
         agent.start();
         awaitState("leaver", NodeState.NODE_STATE_READY);
@@ -65,7 +65,7 @@ class AgentLeavesIT {
 
     @Test
     void colocatedAgentReportsAStoppedManagerAndLeavesWithIt() {
-        try (LocalCluster dedicatedCluster = LocalCluster.start(new ClusterShape(3, 1, true),
+        try (ClusterHarness dedicatedCluster = ClusterHarness.start(new ClusterShape(3, 1, true),
                 new AgentRuntime.Processes())) {
             ObservedService service = new ObservedService(dedicatedCluster, "moves");
             dedicatedCluster.control().create(Specs.service("moves", "redis:3.0.6", 4));
@@ -77,7 +77,7 @@ class AgentLeavesIT {
                     .contains("its manager is not running: mure manager --data-dir " + manager.dataDir());
             assertThat(stopped.exitCode()).isEqualTo(3);
             manager.process().start();
-            dedicatedCluster.awaitComplete();
+            dedicatedCluster.awaitReady();
             assertThat(dedicatedCluster.cli(manager.host()).run("swarm", "leave").succeeded()).isEqualTo("Node left the swarm.\n");
             assertThat(manager.process().awaitExit()).as("exit code of the manager").isZero();
             assertThat(dedicatedCluster.agent("m1").awaitExit()).as("exit code of the agent; %s", dedicatedCluster.agent("m1").log()).isZero();
@@ -97,7 +97,7 @@ class AgentLeavesIT {
     }
 
     private void awaitState(String name, NodeState state) {
-        await(name + " is " + state).atMost(LocalCluster.SETTLE_LIMIT)
+        await(name + " is " + state).atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
                 .until(() -> node(name).filter(node -> node.getState() == state).isPresent());
     }
 }

@@ -8,11 +8,11 @@ import dev.mure.it.ObservedService;
 import dev.mure.it.SharedCluster;
 import dev.mure.it.Specs;
 import dev.mure.lab.CliResult;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
-import dev.mure.lab.LocalCluster;
 import dev.mure.lab.ManagerNode;
 import dev.mure.lab.MureProcess;
-import dev.mure.lab.TestFolder;
+import dev.mure.lab.internal.TestDirectory;
 import dev.mure.v1.CertificateRole;
 import dev.mure.v1.Cluster;
 import dev.mure.v1.RolloutState;
@@ -50,7 +50,7 @@ class BackupIT {
 
     @Test
     void restoresABackupTakenMidRolloutWithoutStoppingItsTasks() {
-        LocalCluster cluster = ensureThreeManagers();
+        ClusterHarness cluster = ensureThreeManagers();
         ObservedService kept = startService(cluster, "kept", 3);
         ObservedService undone = startService(cluster, "undone", 1);
         ObservedService rolled = startService(cluster, "rolled", 4);
@@ -86,7 +86,7 @@ class BackupIT {
         assertThat(secondRestore.exitCode()).as("%s", secondRestore).isEqualTo(FAILURE);
         assertThat(secondRestore.err()).contains("is not empty").hasLineCount(1);
         restored.process().start();
-        cluster.awaitComplete();
+        cluster.awaitReady();
 
         assertThat(kept.processes()).as("processes that nobody should have touched").isEqualTo(keptProcesses);
         Cluster after = cluster.reader().cluster().getCluster();
@@ -114,7 +114,7 @@ class BackupIT {
 
     @Test
     void restoresAnEncryptedBackupOnANewManagerAndRedirectsAgents() throws IOException {
-        LocalCluster cluster = ensureThreeManagers();
+        ClusterHarness cluster = ensureThreeManagers();
         ObservedService service = startService(cluster, "moved", 2);
         Map<String, SortedSet<Long>> processes = service.processes();
         Path passphrase = Files.writeString(dir.resolve("passphrase"), "correct horse battery\n");
@@ -136,9 +136,9 @@ class BackupIT {
         cluster.awaitLeader();
         for (MureProcess agent : cluster.agents()) {
             agent.kill();
-            cluster.sentTo(agent, newManager).start();
+            cluster.withJoinTarget(agent, newManager).start();
         }
-        cluster.awaitComplete();
+        cluster.awaitReady();
 
         assertThat(service.processes()).as("processes that nobody should have touched").isEqualTo(processes);
         cluster.control().update("moved", spec -> Specs.withImage(spec, "redis:3.0.7"));
@@ -146,32 +146,32 @@ class BackupIT {
         cluster.control().remove("moved");
     }
 
-    private static LocalCluster ensureThreeManagers() {
-        LocalCluster cluster = SHARED.get();
+    private static ClusterHarness ensureThreeManagers() {
+        ClusterHarness cluster = SHARED.get();
         while (cluster.managers().size() < 3) {
             cluster.addManager("--join", cluster.managers().getFirst().address()).process().start();
         }
-        cluster.awaitComplete();
+        cluster.awaitReady();
         return cluster;
     }
 
-    private static ObservedService startService(LocalCluster cluster, String name, int replicas) {
+    private static ObservedService startService(ClusterHarness cluster, String name, int replicas) {
         ObservedService service = new ObservedService(cluster, name);
         cluster.control().create(Specs.service(name, "redis:3.0.6", replicas));
         service.awaitRunning(1, replicas);
         return service;
     }
 
-    private static void destroyAllManagers(LocalCluster cluster) {
+    private static void destroyAllManagers(ClusterHarness cluster) {
         for (ManagerNode manager : cluster.managers()) {
             manager.process().kill();
-            cluster.forget(manager);
-            TestFolder.delete(manager.dataDir());
+            cluster.untrack(manager);
+            TestDirectory.delete(manager.dataDir());
         }
     }
 
-    private static void awaitExited(LocalCluster cluster, Set<String> tasks) {
-        await("the processes of " + tasks + " end").atMost(LocalCluster.SETTLE_LIMIT).untilAsserted(
+    private static void awaitExited(ClusterHarness cluster, Set<String> tasks) {
+        await("the processes of " + tasks + " end").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).untilAsserted(
                 () -> assertThat(cluster.taskProcesses().keySet()).doesNotContainAnyElementsOf(tasks));
     }
 
@@ -179,7 +179,7 @@ class BackupIT {
         return tasks.stream().map(Task::getId).collect(Collectors.toSet());
     }
 
-    private static CliResult restore(LocalCluster cluster, ManagerNode manager, Path file, String... flags) {
+    private static CliResult restore(ClusterHarness cluster, ManagerNode manager, Path file, String... flags) {
         List<String> command = new ArrayList<>(List.of("manager", "restore", file.toString(), "--data-dir",
                 manager.dataDir().toString(), "--raft-port", Integer.toString(manager.raftPort())));
         command.addAll(List.of(flags));

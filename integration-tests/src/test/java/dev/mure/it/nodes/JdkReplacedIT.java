@@ -3,7 +3,7 @@ package dev.mure.it.nodes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.lab.Distribution;
-import dev.mure.lab.TestFolder;
+import dev.mure.lab.internal.TestDirectory;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -23,7 +23,7 @@ class JdkReplacedIT {
 
     private static final Path LAUNCHER = Distribution.ofThisBuild().launcher();
 
-    private final TestFolder directory = TestFolder.create();
+    private final TestDirectory directory = TestDirectory.create();
 
     @AfterEach
     void deleteDirectory() {
@@ -41,7 +41,7 @@ class JdkReplacedIT {
         Path output = directory.path().resolve("output");
         try (ServerSocket unusedSocket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             ProcessBuilder agent = new ProcessBuilder(LAUNCHER.toString(), "agent",
-                    "--runtime", "process", "--data-dir", directory.folder("data").toString(), "--join",
+                    "--runtime", "process", "--data-dir", directory.subdirectory("data").toString(), "--join",
                     "127.0.0.1:" + unusedSocket.getLocalPort()).redirectErrorStream(true).redirectOutput(output.toFile());
             agent.environment().put("MURE_JAVA_HOME", jdk.toString());
             agent.environment().remove("MURE_JOIN_TOKEN");
@@ -59,7 +59,7 @@ class JdkReplacedIT {
      */
     private Path copyOfJdk() throws IOException {
         Path original = Path.of(System.getProperty("java.home"));
-        Path copy = directory.folder("jdk");
+        Path copy = directory.subdirectory("jdk");
         for (Path subdirectory : List.of(Path.of(""), Path.of("bin"), Path.of("lib"), Path.of("lib/server"))) {
             Files.createDirectories(copy.resolve(subdirectory));
             try (DirectoryStream<Path> files = Files.newDirectoryStream(original.resolve(subdirectory))) {

@@ -7,7 +7,7 @@ import dev.mure.it.AcknowledgedWrites;
 import dev.mure.it.ObservedService;
 import dev.mure.it.SharedCluster;
 import dev.mure.it.Specs;
-import dev.mure.lab.LocalCluster;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ManagerNode;
 import dev.mure.lab.MureProcess;
 import dev.mure.v1.RolloutState;
@@ -59,20 +59,20 @@ class LeaderKilledDuringUpdateIT {
 
     @Test
     void whileTheOldTaskStops() {
-        LocalCluster cluster = SHARED.get();
-        cluster.steering().holdStopping();
+        ClusterHarness cluster = SHARED.get();
+        cluster.taskControl().holdStopping();
         killLeaderAt(Specs.service("stopping", OLD_IMAGE, REPLICAS), new KillPoint() {
             @Override
             public void reach(ObservedService service) {
                 List<String> ids = service.tasks().stream().map(Task::getId).toList();
-                await("a task was told to stop").atMost(LocalCluster.SETTLE_LIMIT).pollInterval(Duration.ofMillis(10))
-                        .until(() -> cluster.steering().toldToStop().stream().anyMatch(ids::contains));
+                await("a task was told to stop").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).pollInterval(Duration.ofMillis(10))
+                        .until(() -> cluster.taskControl().stoppingTasks().stream().anyMatch(ids::contains));
             }
 
             @Override
             public void afterKill() {
                 cluster.awaitLeader();
-                cluster.steering().release();
+                cluster.taskControl().release();
             }
         });
     }
@@ -121,7 +121,7 @@ class LeaderKilledDuringUpdateIT {
     }
 
     private static void killLeaderAt(ServiceSpec spec, KillPoint point, Runnable beforeUpdate) {
-        LocalCluster cluster = SHARED.get();
+        ClusterHarness cluster = SHARED.get();
         String name = spec.getName();
         ObservedService service = new ObservedService(cluster, name);
         cluster.control().create(spec);
@@ -144,7 +144,7 @@ class LeaderKilledDuringUpdateIT {
         assertThat(bystander().processes()).as("processes of a service that nobody touched").isEqualTo(untouched);
         ObservedService.assertProcessesMatchState(cluster);
         leader.process().start();
-        cluster.awaitComplete();
+        cluster.awaitReady();
         cluster.control().remove(name);
     }
 

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.it.AcknowledgedWrites;
 import dev.mure.it.SharedCluster;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
-import dev.mure.lab.LocalCluster;
 import dev.mure.lab.ManagerNode;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -18,7 +18,7 @@ class LeadershipTransferIT {
 
     @Test
     void transfersLeadershipBeforeExitingAndLosesNoWrite() throws Exception {
-        LocalCluster cluster = SHARED.get();
+        ClusterHarness cluster = SHARED.get();
         ManagerNode leader = cluster.awaitLeader();
         int logOffset = leader.process().log().length();
         try (AcknowledgedWrites writes = AcknowledgedWrites.start(cluster, "while-stopping")) {
@@ -36,6 +36,6 @@ class LeadershipTransferIT {
             writes.assertNoneLost();
         }
         leader.process().start();
-        cluster.awaitComplete();
+        cluster.awaitReady();
     }
 }

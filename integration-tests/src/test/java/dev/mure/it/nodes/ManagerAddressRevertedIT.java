@@ -6,9 +6,9 @@ import static org.awaitility.Awaitility.await;
 import dev.mure.client.MureClient;
 import dev.mure.it.Specs;
 import dev.mure.lab.AgentRuntime;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
 import dev.mure.lab.FreePorts;
-import dev.mure.lab.LocalCluster;
 import dev.mure.lab.ManagerNode;
 import dev.mure.v1.ManagerRole;
 import dev.mure.v1.Node;
@@ -29,7 +29,7 @@ class ManagerAddressRevertedIT {
 
     @Test
     void clusterListsTheManagersCurrentAddress() {
-        try (LocalCluster cluster = LocalCluster.start(ClusterShape.of(3, 0), new AgentRuntime.Processes())) {
+        try (ClusterHarness cluster = ClusterHarness.start(ClusterShape.of(3, 0), new AgentRuntime.Processes())) {
             MureClient control = cluster.control();
             IntStream.range(0, WRITES).forEach(i -> control.create(Specs.service("s" + i, "redis:3.0.6", 0)));
             ManagerNode original = cluster.follower();
@@ -46,8 +46,8 @@ class ManagerAddressRevertedIT {
         }
     }
 
-    private static void awaitListed(LocalCluster cluster, ManagerNode manager) {
-        await().atMost(LocalCluster.SETTLE_LIMIT).ignoreExceptions()
+    private static void awaitListed(ClusterHarness cluster, ManagerNode manager) {
+        await().atMost(ClusterHarness.CONVERGENCE_TIMEOUT).ignoreExceptions()
                 .untilAsserted(() -> assertThat(cluster.reader().nodes())
                         .map(NodeView::getNode).map(Node::getManager).map(ManagerRole::getGrpcAddress)
                         .contains(manager.address()));

@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import dev.mure.it.ObservedService;
 import dev.mure.it.SharedCluster;
 import dev.mure.it.Specs;
-import dev.mure.lab.LocalCluster;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ManagerNode;
 import dev.mure.v1.Consistency;
 import dev.mure.v1.ListServicesRequest;
@@ -33,7 +33,7 @@ class ManagersKilledIT {
 
     @Test
     void recoversWhenAllAreKilledDuringAnUpdate() {
-        LocalCluster cluster = SHARED.get();
+        ClusterHarness cluster = SHARED.get();
         ObservedService bystander = new ObservedService(cluster, "bystander");
         cluster.control().create(Specs.service("bystander", "steered:1", REPLICAS));
         bystander.awaitRunning(1, REPLICAS);
@@ -56,12 +56,12 @@ class ManagersKilledIT {
         service.assertEachSlotReplacedOnce(before, 2);
         assertThat(bystander.processes()).as("processes of a service that nobody touched").isEqualTo(untouched);
         ObservedService.assertProcessesMatchState(cluster);
-        cluster.awaitComplete();
+        cluster.awaitReady();
     }
 
     @Test
     void restartedFollowerCatchesUp() throws Exception {
-        LocalCluster cluster = SHARED.get();
+        ClusterHarness cluster = SHARED.get();
         ManagerNode follower = cluster.follower();
         follower.process().kill();
         List<String> written = new ArrayList<>();
@@ -71,10 +71,10 @@ class ManagersKilledIT {
         }
 
         follower.process().start();
-        await(follower.name() + " knows what it missed").atMost(LocalCluster.SETTLE_LIMIT)
+        await(follower.name() + " knows what it missed").atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
                 .pollInterval(Duration.ofMillis(100)).ignoreExceptions()
                 .untilAsserted(() -> assertThat(servicesAppliedBy(follower)).containsAll(written));
-        cluster.awaitComplete();
+        cluster.awaitReady();
     }
 
     /** Strips the services down to their desired state, because their progress can change at any time. */

@@ -9,8 +9,8 @@ import dev.mure.it.SharedCluster;
 import dev.mure.it.Specs;
 import dev.mure.it.cluster.CommandWaits;
 import dev.mure.lab.CliResult;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
-import dev.mure.lab.LocalCluster;
 import dev.mure.lab.ManagerNode;
 import dev.mure.v1.NodeView;
 import java.time.Duration;
@@ -31,7 +31,7 @@ class ManagersReplacedIT {
 
     @Test
     void replacesADeadManagerWhichThenCannotRejoin() {
-        LocalCluster cluster = SHARED.get();
+        ClusterHarness cluster = SHARED.get();
         ObservedService service = new ObservedService(cluster, "stays");
         cluster.control().create(Specs.service("stays", "redis:3.0.6", 2));
         service.awaitRunning(1, 2);
@@ -43,10 +43,10 @@ class ManagersReplacedIT {
         CommandWaits.awaiting("the others miss it").untilAsserted(
                 () -> assertThat(cluster.cli().run("node", "rm", "--force", dead.name()).succeeded())
                         .isEqualTo(dead.name() + "\n"));
-        cluster.forget(dead);
+        cluster.untrack(dead);
         cluster.addManager("--join", joinAddress).process().start();
 
-        cluster.awaitComplete();
+        cluster.awaitReady();
         assertThat(cluster.control().nodes()).extracting(node -> node.getNode().getName()).doesNotContain(dead.name());
         assertThat(cluster.cli().run("swarm", "status").succeeded())
                 .contains("3 of 3 managers online, 2 needed: 1 more may fail");
@@ -59,7 +59,7 @@ class ManagersReplacedIT {
 
     @Test
     void leaderLeavesAndRejoinsAsANewManager() {
-        LocalCluster cluster = SHARED.get();
+        ClusterHarness cluster = SHARED.get();
         ManagerNode leader = cluster.awaitLeader();
         ManagerNode other = cluster.follower();
         String oldPeerId = peerIdOf(cluster, leader);
@@ -73,13 +73,13 @@ class ManagersReplacedIT {
 
         ManagerNode rejoined = cluster.withFlags(leader, "--join", other.address());
         rejoined.process().start();
-        cluster.awaitComplete();
+        cluster.awaitReady();
         assertThat(peerIdOf(cluster, rejoined)).isNotEqualTo(oldPeerId);
     }
 
     @Test
     void managerNeededForQuorumCannotLeaveOrBeRemoved() {
-        LocalCluster cluster = SHARED.get();
+        ClusterHarness cluster = SHARED.get();
         ManagerNode leader = cluster.awaitLeader();
         ManagerNode alive = cluster.follower();
         CliResult removal = cluster.cli().run("node", "rm", "--force", alive.name());
@@ -90,7 +90,7 @@ class ManagersReplacedIT {
         cluster.managers().stream().filter(manager -> !manager.equals(leader) && !manager.equals(alive))
                 .forEach(manager -> manager.process().kill());
 
-        await("the dead one is missed").atMost(LocalCluster.SETTLE_LIMIT).pollInterval(Duration.ofMillis(200))
+        await("the dead one is missed").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).pollInterval(Duration.ofMillis(200))
                 .until(() -> cluster.control().nodes().stream().anyMatch(
                         node -> node.getNode().hasManager() && !node.getReachable()));
         for (ManagerNode manager : new ManagerNode[]{alive, leader}) {
@@ -103,7 +103,7 @@ class ManagersReplacedIT {
         assertThat(agentRemoval.err()).contains("is not down and can't be removed");
     }
 
-    private static String peerIdOf(LocalCluster cluster, ManagerNode manager) {
+    private static String peerIdOf(ClusterHarness cluster, ManagerNode manager) {
         return cluster.control().nodes().stream().map(NodeView::getNode)
                 .filter(node -> node.getName().equals(manager.name()))
                 .map(node -> node.getManager().getRaftPeerId()).findAny().orElseThrow();

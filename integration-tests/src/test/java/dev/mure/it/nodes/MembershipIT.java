@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.mure.it.SharedCluster;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
-import dev.mure.lab.LocalCluster;
 import dev.mure.lab.ManagerNode;
 import java.time.Duration;
 import java.util.List;
@@ -22,11 +22,11 @@ class MembershipIT {
 
     @Test
     void joinsThroughAFollowerAndIgnoresBootstrapFlagsOnRestart() {
-        LocalCluster cluster = SHARED.get();
+        ClusterHarness cluster = SHARED.get();
         String clusterId = cluster.reader().cluster().getCluster().getId();
         ManagerNode third = cluster.addManager("--join", cluster.follower().address());
         third.process().start();
-        cluster.awaitComplete();
+        cluster.awaitReady();
 
         third = restartWith(third, "--init");
         third = restartWith(third, "--join", "127.0.0.1:1");
@@ -35,18 +35,18 @@ class MembershipIT {
     }
 
     private static ManagerNode restartWith(ManagerNode manager, String... flags) {
-        LocalCluster cluster = SHARED.get();
+        ClusterHarness cluster = SHARED.get();
         manager.process().terminate();
         int logOffset = manager.process().log().length();
         ManagerNode restarted = cluster.withFlags(manager, flags);
         restarted.process().start();
-        await("one line about " + flags[0]).atMost(LocalCluster.SETTLE_LIMIT).pollInterval(Duration.ofMillis(100))
+        await("one line about " + flags[0]).atMost(ClusterHarness.CONVERGENCE_TIMEOUT).pollInterval(Duration.ofMillis(100))
                 .untilAsserted(() -> {
                     List<String> lines = restarted.process().log().substring(logOffset).lines()
                             .filter(line -> line.contains(flags[0])).toList();
                     assertThat(lines).singleElement().asString().contains("ignored");
                 });
-        cluster.awaitComplete();
+        cluster.awaitReady();
         return restarted;
     }
 }

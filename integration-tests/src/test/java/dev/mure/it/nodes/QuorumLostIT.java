@@ -6,7 +6,7 @@ import dev.mure.it.SharedCluster;
 import dev.mure.it.Specs;
 import dev.mure.it.cluster.CommandWaits;
 import dev.mure.lab.CliResult;
-import dev.mure.lab.LocalCluster;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ManagerNode;
 import dev.mure.lab.MureCli;
 import java.time.Duration;
@@ -34,10 +34,10 @@ class QuorumLostIT {
     @ParameterizedTest
     @ValueSource(strings = {"killed", "stopped"})
     void commandsFailFastAndStaleReadsStillWork(String fault) {
-        LocalCluster cluster = SHARED.get();
+        ClusterHarness cluster = SHARED.get();
         String service = "known-" + fault;
         cluster.control().create(Specs.service(service, "redis:3.0.6", 0));
-        cluster.awaitComplete();
+        cluster.awaitReady();
         ManagerNode survivor = cluster.follower();
         List<ManagerNode> others = cluster.managers().stream().filter(manager -> !manager.equals(survivor)).toList();
         others.forEach(other -> {

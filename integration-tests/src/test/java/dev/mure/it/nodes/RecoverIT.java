@@ -7,8 +7,8 @@ import dev.mure.it.ObservedService;
 import dev.mure.it.SharedCluster;
 import dev.mure.it.Specs;
 import dev.mure.lab.CliResult;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
-import dev.mure.lab.LocalCluster;
 import dev.mure.lab.ManagerNode;
 import dev.mure.v1.Cluster;
 import java.util.ArrayList;
@@ -33,11 +33,11 @@ class RecoverIT {
 
     @Test
     void forcesANewClusterFromOneManagerWithTheFullState() {
-        LocalCluster cluster = SHARED.get();
+        ClusterHarness cluster = SHARED.get();
         ObservedService service = new ObservedService(cluster, "kept");
         cluster.control().create(Specs.service("kept", "redis:3.0.6", 2));
         service.awaitRunning(1, 2);
-        cluster.awaitComplete();
+        cluster.awaitReady();
         Map<String, SortedSet<Long>> running = service.processes();
         Cluster before = cluster.reader().cluster().getCluster();
         ManagerNode survivor = cluster.follower();
@@ -48,26 +48,26 @@ class RecoverIT {
         assertThat(whileRunning.err()).contains("a manager is running on").contains("stop it first");
 
         cluster.managers().forEach(manager -> manager.process().kill());
-        lost.forEach(cluster::forget);
+        lost.forEach(cluster::untrack);
         assertThat(recover(cluster, survivor).succeeded()).contains("Cluster:    " + before.getId(),
                 "Last entry: term ",
                 "Nothing was changed.");
         assertThat(recover(cluster, survivor, "--force-new-cluster").succeeded())
                 .contains("This manager is the only one.");
         survivor.process().start();
-        cluster.awaitComplete();
+        cluster.awaitReady();
 
-        await("it says that it was made anew").atMost(LocalCluster.SETTLE_LIMIT).untilAsserted(
+        await("it says that it was made anew").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).untilAsserted(
                 () -> assertThat(cluster.reader().cluster().getCluster()).extracting(Cluster::getId, Cluster::getEpoch)
                         .containsExactly(before.getId(), before.getEpoch() + 1));
         assertThat(service.processes()).as("processes that nobody should have touched").isEqualTo(running);
         cluster.addManager("--join", survivor.address()).process().start();
-        cluster.awaitComplete();
+        cluster.awaitReady();
         cluster.control().update("kept", spec -> Specs.withImage(spec, "redis:3.0.7"));
         service.awaitRunning(2, 2);
     }
 
-    private static CliResult recover(LocalCluster cluster, ManagerNode manager, String... flags) {
+    private static CliResult recover(ClusterHarness cluster, ManagerNode manager, String... flags) {
         List<String> command = new ArrayList<>(List.of("manager", "recover", "--data-dir",
                 manager.dataDir().toString(), "--raft-port", Integer.toString(manager.raftPort())));
         command.addAll(List.of(flags));

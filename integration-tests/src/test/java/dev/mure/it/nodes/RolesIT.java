@@ -8,8 +8,8 @@ import dev.mure.it.ObservedService;
 import dev.mure.it.SharedCluster;
 import dev.mure.it.Specs;
 import dev.mure.lab.CliResult;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
-import dev.mure.lab.LocalCluster;
 import dev.mure.lab.ManagerNode;
 import dev.mure.lab.MureCli;
 import dev.mure.v1.Node;
@@ -31,7 +31,7 @@ class RolesIT {
     @RegisterExtension
     static final SharedCluster SHARED = SharedCluster.ofProcesses(ClusterShape.of(3, 1));
 
-    private final LocalCluster cluster = SHARED.get();
+    private final ClusterHarness cluster = SHARED.get();
 
     @Test
     void promotedWorkerVotesAndTheClusterSurvivesALeaderFailure() {
@@ -39,13 +39,13 @@ class RolesIT {
         cluster.control().create(Specs.service("steady", "redis:3.0.6", 2));
         service.awaitRunning(1, 2);
         Map<String, SortedSet<Long>> running = service.processes();
-        ManagerNode standby = cluster.standBy("a1");
+        ManagerNode standby = cluster.startStandby("a1");
         awaitLog(standby, "standing by until 'mure node promote");
 
         assertThat(cluster.cli().run("node", "promote", "a1").succeeded())
                 .isEqualTo("Node a1 promoted to a manager in the swarm.\n");
-        cluster.promoted(standby);
-        cluster.awaitComplete();
+        cluster.markPromoted(standby);
+        cluster.awaitReady();
         assertThat(role("a1")).isEqualTo("manager");
         assertThat(cluster.cli().run("node", "promote", "a1").succeeded()).isEqualTo("Node a1 is already a manager.\n");
         String firstPeerId = node("a1").getManager().getRaftPeerId();
@@ -55,23 +55,23 @@ class RolesIT {
         cluster.awaitLeader();
         cluster.cli().run("service", "update", "--detach", "--label-add", "under=another", "steady").succeeded();
         dead.process().start();
-        cluster.awaitComplete();
+        cluster.awaitReady();
 
         assertThat(cluster.cli().run("node", "update", "--role", "worker", "a1").succeeded()).isEqualTo("a1\n");
-        cluster.demoted(standby);
+        cluster.markDemoted(standby);
         assertThat(role("a1")).isEqualTo("worker");
-        await("it stands by again").atMost(LocalCluster.SETTLE_LIMIT).until(
+        await("it stands by again").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).until(
                 () -> standby.process().log().split("standing by until", -1).length == 3);
         cluster.cli().run("node", "promote", "a1").succeeded();
-        cluster.promoted(standby);
-        cluster.awaitComplete();
+        cluster.markPromoted(standby);
+        cluster.awaitReady();
         assertThat(node("a1").getManager().getRaftPeerId()).as("a new Raft id").isNotEqualTo(firstPeerId);
 
         cluster.cli().run("node", "demote", "a1").succeeded();
-        cluster.demoted(standby);
+        cluster.markDemoted(standby);
         standby.process().terminate();
         assertThat(standby.process().awaitExit()).as("exit code of the planned stop").isZero();
-        cluster.awaitComplete();
+        cluster.awaitReady();
         assertThat(service.processes()).as("processes of a service that nobody touched").isEqualTo(running);
         cluster.control().remove("steady");
     }
@@ -92,7 +92,7 @@ class RolesIT {
                     .isEqualTo("Manager " + leader.name() + " demoted in the swarm.\n");
             writes.assertNoneLost();
         }
-        cluster.demoted(leader);
+        cluster.markDemoted(leader);
         awaitLog(leader, "standing by until");
         service.awaitRollout(RolloutState.ROLLOUT_STATE_COMPLETED);
         service.assertEachSlotReplacedOnce(before, 2);
@@ -100,11 +100,11 @@ class RolesIT {
 
         leader.process().kill();
         leader.process().start();
-        await("it stands by after a restart").atMost(LocalCluster.SETTLE_LIMIT).until(
+        await("it stands by after a restart").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).until(
                 () -> leader.process().log().split("standing by until", -1).length == 3);
         cluster.cli().run("node", "promote", leader.name()).succeeded();
-        cluster.promoted(leader);
-        cluster.awaitComplete();
+        cluster.markPromoted(leader);
+        cluster.awaitReady();
         cluster.control().remove("rolled");
     }
 
@@ -112,14 +112,14 @@ class RolesIT {
     void managerDemotedWhileDownDetectsItOnRestart() {
         ManagerNode down = cluster.follower();
         down.process().kill();
-        await("it is missed").atMost(LocalCluster.SETTLE_LIMIT).until(() -> !isReachable(down.name()));
+        await("it is missed").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).until(() -> !isReachable(down.name()));
         assertThat(cluster.cli().run("node", "demote", down.name()).succeeded()).contains("demoted in the swarm");
-        cluster.demoted(down);
+        cluster.markDemoted(down);
         down.process().start();
         awaitLog(down, "standing by until");
         cluster.cli().run("node", "promote", down.name()).succeeded();
-        cluster.promoted(down);
-        cluster.awaitComplete();
+        cluster.markPromoted(down);
+        cluster.awaitReady();
     }
 
     @Test
@@ -133,7 +133,7 @@ class RolesIT {
         assertThat(mure.run("node", "promote", paused.name()).out()).contains("promoted to a manager");
         paused.process().resume();
 
-        cluster.awaitComplete();
+        cluster.awaitReady();
         assertThat(node(paused.name()).getManager().getRaftPeerId()).isNotEqualTo(firstPeerId);
     }
 
@@ -142,7 +142,7 @@ class RolesIT {
         ManagerNode leader = cluster.awaitLeader();
         ManagerNode dead = cluster.follower();
         dead.process().kill();
-        await("the dead one is missed").atMost(LocalCluster.SETTLE_LIMIT).until(() -> !isReachable(dead.name()));
+        await("the dead one is missed").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).until(() -> !isReachable(dead.name()));
         for (ManagerNode manager : cluster.managers()) {
             if (!manager.equals(dead)) {
                 CliResult demotion = cluster.cli().run("node", "demote", manager.name());
@@ -180,7 +180,7 @@ class RolesIT {
     }
 
     private static void awaitLog(ManagerNode manager, String message) {
-        await(manager.name() + " says: " + message).atMost(LocalCluster.SETTLE_LIMIT)
+        await(manager.name() + " says: " + message).atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
                 .pollInterval(Duration.ofMillis(50)).until(() -> manager.process().log().contains(message));
     }
 }

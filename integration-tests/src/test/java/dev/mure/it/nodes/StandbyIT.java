@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.mure.lab.AgentRuntime;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
-import dev.mure.lab.LocalCluster;
 import dev.mure.lab.ManagerNode;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -20,14 +20,14 @@ import org.junit.jupiter.api.Test;
 class StandbyIT {
 
     @AutoClose
-    private final LocalCluster cluster = LocalCluster.start(ClusterShape.of(3, 1), new AgentRuntime.Processes());
+    private final ClusterHarness cluster = ClusterHarness.start(ClusterShape.of(3, 1), new AgentRuntime.Processes());
 
     @Test
     void isPromotedAlthoughItsJoinTargetIsDead() {
         ManagerNode joinTarget = cluster.awaitLeader();
-        ManagerNode standby = cluster.standBy("a1");
-        await("it has heard of the others").atMost(LocalCluster.SETTLE_LIMIT)
-                .until(() -> Files.exists(cluster.folder().resolve("a1/standby")));
+        ManagerNode standby = cluster.startStandby("a1");
+        await("it has heard of the others").atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
+                .until(() -> Files.exists(cluster.directory().resolve("a1/standby")));
         standby.process().kill();
         joinTarget.process().kill();
         cluster.awaitLeader();
@@ -51,12 +51,12 @@ class StandbyIT {
 
         first.process().start();
 
-        cluster.awaitComplete();
+        cluster.awaitReady();
     }
 
     @Test
     void demotedNodeThatLeftCanInitItsOwnCluster() {
-        ManagerNode standby = cluster.standBy("a1");
+        ManagerNode standby = cluster.startStandby("a1");
         cluster.cli().run("node", "promote", "a1").succeeded();
         awaitLog(standby, ") is ready: ");
         cluster.cli().run("node", "demote", "a1").succeeded();
@@ -68,12 +68,12 @@ class StandbyIT {
         ManagerNode founder = cluster.withFlags(standby, "--init");
         founder.process().start();
 
-        await().atMost(LocalCluster.SETTLE_LIMIT).ignoreExceptions().until(
+        await().atMost(ClusterHarness.CONVERGENCE_TIMEOUT).ignoreExceptions().until(
                 () -> cluster.cli(founder.host()).run("node", "ls", "--format", "{{.Hostname}}").out(), "a1\n"::equals);
     }
 
     private static void awaitLog(ManagerNode manager, String message) {
-        await().atMost(LocalCluster.SETTLE_LIMIT)
+        await().atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
                 .untilAsserted(() -> assertThat(manager.process().log()).contains(message));
     }
 }

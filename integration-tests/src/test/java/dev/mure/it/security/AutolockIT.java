@@ -7,8 +7,8 @@ import dev.mure.it.SharedCluster;
 import dev.mure.it.cluster.CommandWaits;
 import dev.mure.it.docker.DockerEngine;
 import dev.mure.lab.CliResult;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
-import dev.mure.lab.LocalCluster;
 import dev.mure.lab.ManagerNode;
 import dev.mure.lab.MureCli;
 import java.io.IOException;
@@ -34,9 +34,9 @@ class AutolockIT {
 
     @Test
     void restartedManagerWaitsForTheUnlockKey() throws IOException {
-        LocalCluster cluster = SHARED.get();
+        ClusterHarness cluster = SHARED.get();
         assertThat(cluster.cli().run("swarm", "unlock-key").err()).contains("no unlock key is set");
-        assertThat(cluster.cli(cluster.manager("m1").host()).piping("MUREKEY-1-x\n").run("swarm", "unlock").err())
+        assertThat(cluster.cli(cluster.manager("m1").host()).withInput("MUREKEY-1-x\n").run("swarm", "unlock").err())
                 .contains("swarm is not locked");
         String first = enableAutolock(cluster);
         assertThat(cluster.cli().run("swarm", "unlock-key", "-q").succeeded()).isEqualTo(first + "\n");
@@ -47,15 +47,15 @@ class AutolockIT {
         awaitLocked(cluster, locked);
         assertThat(cluster.cli().run("node", "ls").succeeded()).as("what the others say").contains(locked.name());
 
-        CliResult wrong = cluster.cli(locked.host()).piping(wrongKey(first) + "\n").run("swarm", "unlock");
+        CliResult wrong = cluster.cli(locked.host()).withInput(wrongKey(first) + "\n").run("swarm", "unlock");
         assertThat(wrong.exitCode()).isEqualTo(FAILURE);
         assertThat(wrong.err()).contains("swarm could not be unlocked: invalid key provided");
-        assertThat(cluster.cli(locked.host()).piping("open sesame\n").run("swarm", "unlock").err())
+        assertThat(cluster.cli(locked.host()).withInput("open sesame\n").run("swarm", "unlock").err())
                 .contains("not an unlock key").doesNotContain("sesame");
         awaitLocked(cluster, locked);
         unlock(cluster, locked, first);
         cluster.cli(locked.host()).run("node", "ls").succeeded();
-        cluster.awaitComplete();
+        cluster.awaitReady();
         verifyUnlockWithDockerCli(cluster, locked, first);
 
         String second = rotateKeyWhileOffline(cluster, locked, first);
@@ -63,7 +63,7 @@ class AutolockIT {
         disableAutolock(cluster);
     }
 
-    private static void verifyUnlockWithDockerCli(LocalCluster cluster, ManagerNode locked, String key) {
+    private static void verifyUnlockWithDockerCli(ClusterHarness cluster, ManagerNode locked, String key) {
         if (!DockerEngine.isRequired() && !DockerEngine.hasClient()) {
             return;
         }
@@ -74,10 +74,10 @@ class AutolockIT {
         assertThat(docker.type("docker service ls").err())
                 .isEqualTo("Error response from daemon: " + LOCKED_MESSAGE.replace("mure swarm", "docker swarm") + "\n");
         assertThat(docker.type("docker info").out()).contains("Swarm: locked");
-        assertThat(docker.piping(wrongKey(key) + "\n").type("docker swarm unlock").err())
+        assertThat(docker.withInput(wrongKey(key) + "\n").type("docker swarm unlock").err())
                 .contains("swarm could not be unlocked: invalid key provided");
-        docker.piping(key + "\n").type("docker swarm unlock").succeeded();
-        cluster.awaitComplete();
+        docker.withInput(key + "\n").type("docker swarm unlock").succeeded();
+        cluster.awaitReady();
         assertThat(docker.type("docker info").out()).contains("Swarm: active");
     }
 
@@ -85,7 +85,7 @@ class AutolockIT {
      * Rotates the unlock key while a manager is down. That manager needs the old key once more, and the new key from
      * the following start on.
      */
-    private static String rotateKeyWhileOffline(LocalCluster cluster, ManagerNode offline, String oldKey) throws IOException {
+    private static String rotateKeyWhileOffline(ClusterHarness cluster, ManagerNode offline, String oldKey) throws IOException {
         offline.process().terminate();
         CliResult rotation = cluster.cli().run("swarm", "unlock-key", "--rotate");
         assertThat(rotation.succeeded()).startsWith("Successfully rotated manager unlock key.\n\nTo unlock a swarm");
@@ -94,19 +94,19 @@ class AutolockIT {
 
         offline.process().start();
         awaitLocked(cluster, offline);
-        assertThat(cluster.cli(offline.host()).piping(newKey).run("swarm", "unlock").err())
+        assertThat(cluster.cli(offline.host()).withInput(newKey).run("swarm", "unlock").err())
                 .contains("a manager that was down when the key was rotated needs the previous key");
         unlock(cluster, offline, oldKey);
-        cluster.awaitComplete();
+        cluster.awaitReady();
         for (ManagerNode manager : cluster.managers()) {
-            await("the keys of " + manager.name() + " are locked with the new key").atMost(LocalCluster.SETTLE_LIMIT)
+            await("the keys of " + manager.name() + " are locked with the new key").atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
                     .pollInterval(Duration.ofMillis(200))
                     .until(() -> countLogLines(manager, "are locked with a new key") == 2);
         }
         return newKey;
     }
 
-    private static void verifyFullRestartWithKey(LocalCluster cluster, String key) throws IOException {
+    private static void verifyFullRestartWithKey(ClusterHarness cluster, String key) throws IOException {
         Path file = Files.createTempFile("unlock", ".key");
         try {
             Files.writeString(file, key + "\n");
@@ -122,7 +122,7 @@ class AutolockIT {
             for (ManagerNode manager : cluster.managers()) {
                 cluster.withFlags(manager, "--unlock-key-file", file.toString()).process().start();
             }
-            cluster.awaitComplete();
+            cluster.awaitReady();
         } finally {
             Files.delete(file);
         }
@@ -139,31 +139,31 @@ class AutolockIT {
         restarted.process().start();
         awaitLocked(cluster, restarted);
         unlock(cluster, restarted, key);
-        cluster.awaitComplete();
+        cluster.awaitReady();
     }
 
-    private static void disableAutolock(LocalCluster cluster) {
+    private static void disableAutolock(ClusterHarness cluster) {
         assertThat(cluster.cli().run("swarm", "update", "--autolock=false").succeeded()).isEqualTo("Swarm updated.\n");
         for (ManagerNode manager : cluster.managers()) {
-            await(manager.name() + " is not locked").atMost(LocalCluster.SETTLE_LIMIT)
+            await(manager.name() + " is not locked").atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
                     .until(() -> Files.exists(manager.dataDir().resolve("data-keys.kek")));
         }
         cluster.managers().forEach(manager -> manager.process().kill());
         cluster.managers().forEach(manager -> cluster.withFlags(manager).process().start());
-        cluster.awaitComplete();
+        cluster.awaitReady();
     }
 
-    private static String enableAutolock(LocalCluster cluster) {
+    private static String enableAutolock(ClusterHarness cluster) {
         String text = cluster.cli().run("swarm", "update", "--autolock=true").succeeded();
         assertThat(text).startsWith("Swarm updated.\nTo unlock a swarm manager after it restarts, run the `mure swarm");
         for (ManagerNode manager : cluster.managers()) {
-            await(manager.name() + " is locked").atMost(LocalCluster.SETTLE_LIMIT)
+            await(manager.name() + " is locked").atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
                     .until(() -> !Files.exists(manager.dataDir().resolve("data-keys.kek")));
         }
         return text.lines().map(String::strip).filter(line -> line.startsWith("MUREKEY-1-")).findFirst().orElseThrow();
     }
 
-    private static void awaitLocked(LocalCluster cluster, ManagerNode manager) {
+    private static void awaitLocked(ClusterHarness cluster, ManagerNode manager) {
         CommandWaits.awaiting(manager.name() + " says that it is locked").untilAsserted(() -> {
             CliResult rejected = cluster.cli(manager.host()).run("node", "ls");
             assertThat(rejected.exitCode()).as("%s", rejected).isNotZero();
@@ -171,8 +171,8 @@ class AutolockIT {
         });
     }
 
-    private static void unlock(LocalCluster cluster, ManagerNode manager, String key) {
-        assertThat(cluster.cli(manager.host()).piping(key + "\n").run("swarm", "unlock").succeeded()).isEmpty();
+    private static void unlock(ClusterHarness cluster, ManagerNode manager, String key) {
+        assertThat(cluster.cli(manager.host()).withInput(key + "\n").run("swarm", "unlock").succeeded()).isEmpty();
     }
 
     private static long countLogLines(ManagerNode manager, String substring) {

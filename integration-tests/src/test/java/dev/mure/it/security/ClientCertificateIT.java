@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.mure.it.SharedCluster;
 import dev.mure.lab.AgentRuntime;
 import dev.mure.lab.CliResult;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
-import dev.mure.lab.LocalCluster;
 import dev.mure.lab.ManagerNode;
 import dev.mure.lab.MureCli;
-import dev.mure.lab.TestFolder;
+import dev.mure.lab.internal.TestDirectory;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -29,13 +29,13 @@ class ClientCertificateIT {
     @RegisterExtension
     static final SharedCluster SHARED = SharedCluster.ofProcesses(ClusterShape.of(2, 1));
 
-    private static TestFolder directory;
+    private static TestDirectory directory;
     private static String address;
 
     @BeforeAll
     static void openATcpPortOnAFollower() throws IOException {
-        directory = TestFolder.create();
-        LocalCluster cluster = SHARED.get();
+        directory = TestDirectory.create();
+        ClusterHarness cluster = SHARED.get();
         int port;
         try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             port = free.getLocalPort();
@@ -43,7 +43,7 @@ class ClientCertificateIT {
         ManagerNode follower = cluster.follower();
         follower.process().terminate();
         cluster.withFlags(follower, "--http-port", Integer.toString(port)).process().start();
-        cluster.awaitComplete();
+        cluster.awaitReady();
         address = "tcp://127.0.0.1:" + port;
     }
 
@@ -104,7 +104,7 @@ class ClientCertificateIT {
                 .substring("dave ".length());
         assertThat(SHARED.get().cli().run("swarm", "client-certificate", "--revoke", id).succeeded())
                 .isEqualTo("dave\n");
-        SHARED.get().awaitComplete();
+        SHARED.get().awaitReady();
         assertRejected(dave.run("service", "ls"), "the certificate of dave was revoked");
         assertRejected(dave.run("service", "create", "--name", "his", "redis:3.0.6"), "was revoked");
     }
@@ -127,7 +127,7 @@ class ClientCertificateIT {
         MureCli outsider = SHARED.get().cli("").with("MURE_CONFIG", directory.path().resolve("stranger").toString());
         assertThat(outsider.run("--host", address, "service", "ls").err())
                 .startsWith("mure: tcp:// needs a client certificate: set MURE_CERT");
-        try (LocalCluster otherCluster = LocalCluster.start(ClusterShape.of(1, 0),
+        try (ClusterHarness otherCluster = ClusterHarness.start(ClusterShape.of(1, 0),
                 new AgentRuntime.Processes())) {
             Path file = directory.path().resolve("eve.pem");
             otherCluster.cli().run("swarm", "client-certificate", "--role", "admin", "-o", file.toString(), "eve").succeeded();

@@ -6,8 +6,8 @@ import static org.awaitility.Awaitility.await;
 import dev.mure.it.SharedCluster;
 import dev.mure.it.Specs;
 import dev.mure.it.cluster.CommandWaits;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
-import dev.mure.lab.LocalCluster;
 import dev.mure.lab.ManagerNode;
 import dev.mure.v1.CertificateRole;
 import dev.mure.v1.ServiceSpec;
@@ -45,7 +45,7 @@ class EncryptedStorageIT {
 
     @Test
     void secretsStayEncryptedThroughoutTheManagerLifecycle() throws IOException {
-        LocalCluster cluster = SHARED.get();
+        ClusterHarness cluster = SHARED.get();
         assertThat(privateKeyOf(cluster.manager("m1"))).as("what is looked for is what keys look like").contains(KEY_PREFIX);
         ServiceSpec.Builder spec = Specs.service("secretive", "redis:3.0.6", 1).toBuilder();
         spec.getTaskBuilder().getContainerBuilder().addEnv("PASSWORD=" + CANARY_SECRET);
@@ -66,7 +66,7 @@ class EncryptedStorageIT {
         cluster.cli().run("swarm", "update", "--rotate-data-key").succeeded();
         CommandWaits.awaiting("the others miss it").untilAsserted(
                 () -> cluster.cli().run("node", "rm", "--force", replaced.name()).succeeded());
-        cluster.forget(replaced);
+        cluster.untrack(replaced);
         ManagerNode replacement = cluster.addManager("--join", cluster.awaitLeader().address());
         replacement.process().start();
         assertServiceIntact(cluster);
@@ -74,7 +74,7 @@ class EncryptedStorageIT {
         List<ManagerNode> lost = cluster.managers().stream().filter(manager -> !manager.equals(replacement)).toList();
         cluster.managers().forEach(manager -> manager.process().kill());
         assertNoPlaintextSecrets(cluster);
-        lost.forEach(cluster::forget);
+        lost.forEach(cluster::untrack);
         cluster.cli().run("manager", "recover", "--force-new-cluster", "--data-dir", replacement.dataDir().toString(),
                 "--raft-port", Integer.toString(replacement.raftPort())).succeeded();
         replacement.process().start();
@@ -85,28 +85,28 @@ class EncryptedStorageIT {
 
     @Test
     void managerRejoinsAfterMissingKeyRotations() {
-        LocalCluster cluster = SHARED.get();
+        ClusterHarness cluster = SHARED.get();
         while (cluster.managers().size() < 3) {
             cluster.addManager("--join", cluster.awaitLeader().address()).process().start();
-            cluster.awaitComplete();
+            cluster.awaitReady();
         }
         ManagerNode offline = cluster.follower();
         offline.process().kill();
         cluster.cli().run("swarm", "update", "--rotate-data-key").succeeded();
         cluster.cli().run("swarm", "update", "--rotate-data-key").succeeded();
         offline.process().start();
-        cluster.awaitComplete();
+        cluster.awaitReady();
     }
 
-    private static void assertServiceIntact(LocalCluster cluster) {
-        cluster.awaitComplete();
+    private static void assertServiceIntact(ClusterHarness cluster) {
+        cluster.awaitReady();
         assertThat(cluster.control().service("secretive").getSpec().getTask().getContainer().getEnvList())
                 .containsExactly("PASSWORD=" + CANARY_SECRET);
         assertNoPlaintextSecrets(cluster);
     }
 
-    private static void awaitSnapshots(LocalCluster cluster, int atLeast) {
-        await("a snapshot of each manager").atMost(LocalCluster.SETTLE_LIMIT).untilAsserted(() -> {
+    private static void awaitSnapshots(ClusterHarness cluster, int atLeast) {
+        await("a snapshot of each manager").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).untilAsserted(() -> {
             for (ManagerNode manager : cluster.managers()) {
                 assertThat(readFiles(manager.dataDir()).keySet()).as(manager.name())
                         .filteredOn(file -> String.valueOf(file.getFileName()).matches("snapshot\\.\\d+_\\d+"))
@@ -115,7 +115,7 @@ class EncryptedStorageIT {
         });
     }
 
-    private static void assertNoPlaintextSecrets(LocalCluster cluster) {
+    private static void assertNoPlaintextSecrets(ClusterHarness cluster) {
         Map<String, String> secrets = new HashMap<>();
         secrets.put("a variable of a service", CANARY_SECRET);
         secrets.put("the authority's key", KEY_PREFIX);

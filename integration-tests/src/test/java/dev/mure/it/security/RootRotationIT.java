@@ -9,8 +9,8 @@ import dev.mure.it.SharedCluster;
 import dev.mure.it.Specs;
 import dev.mure.it.cluster.CommandWaits;
 import dev.mure.lab.CliResult;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
-import dev.mure.lab.LocalCluster;
 import dev.mure.lab.ManagerNode;
 import dev.mure.lab.MureProcess;
 import dev.mure.lab.RunningCli;
@@ -33,7 +33,7 @@ class RootRotationIT {
 
     @Test
     void nodesMoveToTheNewRootAndAnOfflineNodeRejoinsWithAToken() {
-        LocalCluster cluster = SHARED.get();
+        ClusterHarness cluster = SHARED.get();
         cluster.cli().run("node", "update", "--availability", "drain", "a2").succeeded();
         cluster.control().create(Specs.service("web", "steered:1", REPLICAS));
         ObservedService web = new ObservedService(cluster, "web");
@@ -54,7 +54,7 @@ class RootRotationIT {
             awaitRotationStatus(cluster, "4 of 5 nodes have new certificates, waiting for a2 (down)");
             // Restarts the rotation with yet another root, without waiting for the node that is down.
             cluster.cli().run("swarm", "ca", "--rotate", "--wait-for-down", "0s", "--quiet").succeeded();
-            rotation = rotating.await(LocalCluster.SETTLE_LIMIT);
+            rotation = rotating.await(ClusterHarness.CONVERGENCE_TIMEOUT);
             writes.assertNoneLost();
         }
 
@@ -65,7 +65,7 @@ class RootRotationIT {
         assertThat(web.processes()).as("processes of the tasks").isEqualTo(before);
 
         offline.start();
-        await("the node that was away does not trust the others").atMost(LocalCluster.SETTLE_LIMIT)
+        await("the node that was away does not trust the others").atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
                 .until(() -> offline.log().contains("which requires a new join token"));
         offline.kill();
         cluster.withFreshToken(offline).start();
@@ -73,13 +73,13 @@ class RootRotationIT {
         ManagerNode restarted = cluster.follower();
         restarted.process().kill();
         restarted.process().start();
-        cluster.awaitComplete();
+        cluster.awaitReady();
         assertThat(cluster.control().nodes()).hasSize(5);
         assertThat(web.processes()).as("processes of the tasks").isEqualTo(before);
         ObservedService.assertProcessesMatchState(cluster);
     }
 
-    private static void awaitRotationStatus(LocalCluster cluster, String expected) {
+    private static void awaitRotationStatus(ClusterHarness cluster, String expected) {
         CommandWaits.awaiting(expected)
                 .until(() -> cluster.cli().run("swarm", "ca").err().contains(expected));
     }

@@ -8,8 +8,8 @@ import dev.mure.it.SharedCluster;
 import dev.mure.it.SharedEngine;
 import dev.mure.it.docker.EngineContainer;
 import dev.mure.lab.CliResult;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
-import dev.mure.lab.LocalCluster;
 import dev.mure.lab.ManagerNode;
 import dev.mure.lab.MureCli;
 import dev.mure.lab.MureProcess;
@@ -51,17 +51,17 @@ class SecretsIT {
 
     @Test
     void containersGetEachVersionAndNoneReachesDisk() throws IOException, InterruptedException {
-        LocalCluster cluster = SHARED.get();
+        ClusterHarness cluster = SHARED.get();
         MureCli mure = cluster.cli();
         ObservedService web = new ObservedService(cluster, "web");
-        mure.piping(FIRST_SECRET).run("secret", "create", "db", "-").succeeded();
-        mure.piping("listen=80").run("config", "create", "site", "-").succeeded();
+        mure.withInput(FIRST_SECRET).run("secret", "create", "db", "-").succeeded();
+        mure.withInput("listen=80").run("config", "create", "site", "-").succeeded();
         mure.run("service", "create", "--name", "web", "--replicas", "3", "--update-monitor", "1s", "--secret", "db",
                 "--secret", "source=db,env=PASSWORD", "--config", "source=site,target=/etc/site", "redis:3.0.6")
                 .succeeded();
         assertContainersHave(FIRST_SECRET);
 
-        RunningCli update = mure.piping(SECOND_SECRET).start("secret", "update", "db", "-");
+        RunningCli update = mure.withInput(SECOND_SECRET).start("secret", "update", "db", "-");
         web.awaitTask("the first task with the new secret",
                 task -> task.getRevision() == 2 && ObservedService.isRunning(task));
         ManagerNode killed = cluster.awaitLeader();
@@ -89,7 +89,7 @@ class SecretsIT {
                 directory)).isEmpty();
 
         mure.run("service", "rm", "web").succeeded();
-        await("no container is left").atMost(LocalCluster.SETTLE_LIMIT).pollInterval(Duration.ofMillis(100))
+        await("no container is left").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).pollInterval(Duration.ofMillis(100))
                 .untilAsserted(() -> assertThat(containers()).isEmpty());
         mure.run("secret", "rm", "db").succeeded();
         Path tmpfsPath =

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.mure.it.SharedCluster;
-import dev.mure.lab.LocalCluster;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.MureProcess;
 import dev.mure.v1.CertificateRole;
 import dev.mure.v1.NodeState;
@@ -84,10 +84,10 @@ class TrustIT {
     }
 
     private static MureProcess joiningNode(String program, String name, String... flags) {
-        LocalCluster cluster = SHARED.get();
+        ClusterHarness cluster = SHARED.get();
         List<String> arguments = new ArrayList<>(List.of("--join", cluster.manager("m1").address()));
         arguments.addAll(List.of(flags));
-        return cluster.stranger(program, name, arguments);
+        return cluster.createUntracked(program, name, arguments);
     }
 
     /** Starts the process, waits for it to fail, and returns its single error line. */
@@ -100,7 +100,7 @@ class TrustIT {
     }
 
     private static void awaitReady(String node) {
-        await(node).atMost(LocalCluster.SETTLE_LIMIT).until(() -> SHARED.get().control().nodes().stream()
+        await(node).atMost(ClusterHarness.CONVERGENCE_TIMEOUT).until(() -> SHARED.get().control().nodes().stream()
                 .anyMatch(view -> view.getNode().getName().equals(node)
                         && view.getNode().getState() == NodeState.NODE_STATE_READY));
     }

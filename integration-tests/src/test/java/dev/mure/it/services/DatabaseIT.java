@@ -9,8 +9,8 @@ import dev.mure.it.cluster.CommandWaits;
 import dev.mure.it.docker.DockerEngine;
 import dev.mure.it.docker.EngineContainer;
 import dev.mure.lab.AgentRuntime;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
-import dev.mure.lab.LocalCluster;
 import dev.mure.lab.ManagerNode;
 import dev.mure.lab.MureCli;
 import dev.mure.lab.MureProcess;
@@ -61,12 +61,12 @@ class DatabaseIT {
     static final SharedCluster SHARED = SharedCluster.of(ClusterShape.of(3, 2),
             () -> new AgentRuntime.Engines(Map.of("a1", FIRST.get().socket(), "a2", SECOND.get().socket())));
 
-    private final LocalCluster cluster = SHARED.get();
+    private final ClusterHarness cluster = SHARED.get();
     private final MureCli mure = cluster.cli();
 
     @Test
     void dataSurvivesUpdatesAndFailures() throws IOException, InterruptedException {
-        mure.piping("{{.Service.Name}}@{{.Node.ID}}").run("secret", "create", "--template-driver", "golang", "who", "-")
+        mure.withInput("{{.Service.Name}}@{{.Node.ID}}").run("secret", "create", "--template-driver", "golang", "who", "-")
                 .succeeded();
         mure.run("service", "create", "--name", "db", "--secret", "who", "--mount",
                 "type=volume,source=dbdata-{{.Task.Slot}},target=/data", "--hostname", "db-{{.Task.Slot}}",
@@ -148,7 +148,7 @@ class DatabaseIT {
                         .containsPattern("its data \\(dbdata-1\\) is on " + nodeName
                                 + ", down since [^;]*; 'mure volume release dbdata-1' lets it start empty elsewhere"));
         cluster.agent(nodeName).start();
-        await("it goes on").atMost(LocalCluster.SETTLE_LIMIT).untilAsserted(() -> {
+        await("it goes on").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).untilAsserted(() -> {
             assertThat(containerStatuses()).isEqualTo(before);
             assertThat(List.of("db", "bound")).allSatisfy(service -> assertThat(cluster.control().tasks(service))
                     .filteredOn(task -> task.getTask().getNodeId().isEmpty())
@@ -168,9 +168,9 @@ class DatabaseIT {
      */
     private void verifyRejoinAsNewNode(String nodeName, DockerEngine engine) {
         TaskView before = runningTask();
-        cluster.installAnew(cluster.agent(nodeName));
+        cluster.reinstall(cluster.agent(nodeName));
         // Allow extra time, because the old node must first be marked down.
-        await("the new node has it").atMost(LocalCluster.SETTLE_LIMIT.multipliedBy(2)).ignoreExceptions()
+        await("the new node has it").atMost(ClusterHarness.CONVERGENCE_TIMEOUT.multipliedBy(2)).ignoreExceptions()
                 .untilAsserted(() -> assertThat(runningTask().getTask().getNodeId())
                         .isNotEqualTo(before.getTask().getNodeId()));
         assertThat(engine.api().containers(EngineContainer.TASK_LABEL)).extracting(EngineContainer::taskId)
@@ -180,7 +180,7 @@ class DatabaseIT {
     }
 
     private void assertDataIntact(DockerEngine engine, String nodeName, String... keys) {
-        await("it serves with all its data").atMost(LocalCluster.SETTLE_LIMIT).ignoreExceptions().untilAsserted(() -> {
+        await("it serves with all its data").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).ignoreExceptions().untilAsserted(() -> {
             assertThat(runningTask().getNodeName()).isEqualTo(nodeName);
             assertThat(List.of(keys)).allSatisfy(key -> assertThat(sendCommand(engine, "EXISTS " + key)).isEqualTo(":1"));
         });

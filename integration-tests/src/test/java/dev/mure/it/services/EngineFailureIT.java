@@ -8,8 +8,8 @@ import dev.mure.it.SharedCluster;
 import dev.mure.it.SharedEngine;
 import dev.mure.it.docker.DockerEngine.Trait;
 import dev.mure.lab.AgentRuntime;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
-import dev.mure.lab.LocalCluster;
 import dev.mure.lab.MureCli;
 import dev.mure.lab.ProcessSignals;
 import dev.mure.v1.TaskState;
@@ -48,13 +48,13 @@ class EngineFailureIT {
     static final SharedCluster SHARED = SharedCluster.of(ClusterShape.of(1, 2), () -> new AgentRuntime.Engines(
             Map.of("a1", FAILING_ENGINE.get().socket(), "a2", ENGINE_WITHOUT_LIMITS.get().socket())));
 
-    private final LocalCluster cluster = SHARED.get();
+    private final ClusterHarness cluster = SHARED.get();
     private final MureCli mure = cluster.cli();
 
     @AfterEach
     void removeServices() {
         cluster.control().services().forEach(service -> cluster.control().remove(service.getId()));
-        await("all tasks are gone").atMost(LocalCluster.SETTLE_LIMIT)
+        await("all tasks are gone").atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
                 .until(() -> cluster.control().tasks().isEmpty());
     }
 
@@ -63,7 +63,7 @@ class EngineFailureIT {
         assertThat(mure.run("node", "inspect", "a2", "--format", "{{json .Description.Engine}}").succeeded())
                 .containsPattern("\"Unsupported\":\\[[^]]*\"resources.limits.nano_cpus\"")
                 .contains("\"Ignored\":[\"resources.limits.memory_bytes\"");
-        await("it is warned of").atMost(LocalCluster.SETTLE_LIMIT).until(() -> cluster.agent("a2").log()
+        await("it is warned of").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).until(() -> cluster.agent("a2").log()
                 .contains("Service settings ignored on this node: resources.limits.memory_bytes"));
 
         createService("half", 2, "--limit-cpu", "0.5");
@@ -85,14 +85,14 @@ class EngineFailureIT {
 
         FAILING_ENGINE.get().kill();
 
-        await("the node says so").atMost(LocalCluster.SETTLE_LIMIT).untilAsserted(
+        await("the node says so").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).untilAsserted(
                 () -> assertThat(nodeStatuses()).contains("a1 Ready \"the container engine is in trouble: ", "a2 Ready \n"));
         cluster.agent("a1").kill();
         cluster.agent("a1").start();
         // By the time this task's replacement runs, any task that is wrongly replaced because of the unresponsive
         // engine would have been replaced too.
         ProcessSignals.send("KILL", pid(victim));
-        await("what ended starts elsewhere").atMost(LocalCluster.SETTLE_LIMIT).until(() -> cluster.control()
+        await("what ended starts elsewhere").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).until(() -> cluster.control()
                 .tasks("ends").stream().anyMatch(task -> isRunning(task) && task.getNodeName().equals("a2")));
         createService("late", 2);
         assertThat(cluster.control().tasks("late")).extracting(TaskView::getNodeName).containsOnly("a2");
@@ -100,7 +100,7 @@ class EngineFailureIT {
 
         FAILING_ENGINE.get().restart();
 
-        await("the node is fine again").atMost(LocalCluster.SETTLE_LIMIT)
+        await("the node is fine again").atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
                 .until(() -> nodeStatuses().equals("a1 Ready \na2 Ready \nm1 Ready \n"));
         createService("next", 2);
         assertThat(cluster.control().tasks("next")).extracting(TaskView::getNodeName).contains("a1");

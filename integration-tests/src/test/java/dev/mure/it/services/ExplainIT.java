@@ -6,7 +6,7 @@ import dev.mure.it.SharedCluster;
 import dev.mure.it.Specs;
 import dev.mure.it.cluster.CommandWaits;
 import dev.mure.lab.CliResult;
-import dev.mure.lab.LocalCluster;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ManagerNode;
 import dev.mure.lab.MureCli;
 import dev.mure.v1.PortConfig;
@@ -27,7 +27,7 @@ class ExplainIT {
     @RegisterExtension
     static final SharedCluster SHARED = SharedCluster.pooled();
 
-    private final LocalCluster cluster = SHARED.get();
+    private final ClusterHarness cluster = SHARED.get();
     private final MureCli mure = cluster.cli();
 
     private void createService(String name, String image, Consumer<TaskSpec.Builder> task) {
@@ -74,7 +74,7 @@ class ExplainIT {
     @Test
     void drainWaitsUntilTheNodeIsEmpty() {
         cluster.control().create(Specs.service("web", IMAGE, 6));
-        cluster.awaitComplete();
+        cluster.awaitReady();
         assertThat(mure.run("explain").succeeded()).isEqualTo("no problems found\n");
         String node = cluster.agents().getLast().name();
         assertThat(mure.run("node", "ps", "-f", "desired-state=running", "-q", node).succeeded().lines()).hasSize(2);

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.mure.it.ObservedService;
 import dev.mure.it.SharedCluster;
 import dev.mure.it.cluster.CommandWaits;
-import dev.mure.lab.LocalCluster;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.MureCli;
 import dev.mure.v1.Task;
 import java.util.List;
@@ -26,7 +26,7 @@ class ExplainRemediationIT {
     @RegisterExtension
     static final SharedCluster SHARED = SharedCluster.pooled();
 
-    private final LocalCluster cluster = SHARED.get();
+    private final ClusterHarness cluster = SHARED.get();
     private final MureCli mure = cluster.cli();
 
     /**
@@ -70,7 +70,7 @@ class ExplainRemediationIT {
     private String exitTask(String service, String excludedTaskId, int exitCode) {
         Task task = new ObservedService(cluster, service).awaitTask("it runs",
                 running -> ObservedService.isRunning(running) && !running.getId().equals(excludedTaskId));
-        cluster.steering().end(task.getId(), exitCode);
+        cluster.taskControl().exit(task.getId(), exitCode);
         return task.getId();
     }
 

@@ -112,7 +112,7 @@ class ImageChecksIT {
         assertThat(fixed.err()).isEmpty();
         assertThat(user().run("service", "inspect", "--pretty", "unchecked").succeeded()).doesNotContain("Warnings");
 
-        CliResult planned = user().piping("services: {db: {image: '" + pushed + "', network_mode: host}}")
+        CliResult planned = user().withInput("services: {db: {image: '" + pushed + "', network_mode: host}}")
                 .run("stack", "deploy", "--plan", "--with-registry-auth", "-c", "-", "shop");
         planned.succeeded();
         assertThat(planned.err()).contains("service shop_db: the image declares VOLUME /data", "\"db-data:/data\"");

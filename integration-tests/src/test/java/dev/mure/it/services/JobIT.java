@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.mure.it.ObservedService;
 import dev.mure.it.SharedCluster;
-import dev.mure.lab.LocalCluster;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ManagerNode;
 import dev.mure.lab.MureCli;
 import dev.mure.lab.RunningCli;
@@ -30,7 +30,7 @@ class JobIT {
 
     @Test
     void completesEachRunOnceDespiteALeaderFailure() {
-        LocalCluster cluster = SHARED.get();
+        ClusterHarness cluster = SHARED.get();
         MureCli mure = cluster.cli();
         mure.run("service", "create", "--detach", "--name", "import", "--mode", "replicated-job", "--replicas",
                 String.valueOf(COMPLETIONS), "--max-concurrent", "2", "ending:1").succeeded();
@@ -48,13 +48,13 @@ class JobIT {
         assertThat(job.tasks()).extracting(Task::getId).containsExactlyInAnyOrderElementsOf(completed);
         assertThat(mure.run("service", "ls").succeeded()).contains("replicated job   0/2 (5/5 completed)");
         leader.process().start();
-        cluster.awaitComplete();
+        cluster.awaitReady();
         assertThat(job.tasks()).hasSize(COMPLETIONS);
     }
 
     @Test
     void finishesOnADrainedNodeAndIsNotRerunByAPlacementChange() {
-        LocalCluster cluster = SHARED.get();
+        ClusterHarness cluster = SHARED.get();
         MureCli mure = cluster.cli();
         mure.run("service", "create", "--detach", "--name", "migrate", "--mode", "replicated-job",
                 "--restart-condition", "none", "ending:1").succeeded();
@@ -65,10 +65,10 @@ class JobIT {
             assertThat(mure.run("node", "update", "--availability", "drain", "--plan", node).succeeded())
                     .containsPattern("migrate.1 +finish there first: it is a running job");
             RunningCli drain = mure.start("node", "update", "--availability", "drain", "--wait", node);
-            await("the drain names the job").atMost(LocalCluster.SETTLE_LIMIT).untilAsserted(() -> assertThat(
-                    drain.written()).contains("migrate.1: is a running job: the drain waits for it to finish"));
-            cluster.steering().end(task.getId(), 0);
-            drain.await(LocalCluster.SETTLE_LIMIT).succeeded();
+            await("the drain names the job").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).untilAsserted(() -> assertThat(
+                    drain.output()).contains("migrate.1: is a running job: the drain waits for it to finish"));
+            cluster.taskControl().exit(task.getId(), 0);
+            drain.await(ClusterHarness.CONVERGENCE_TIMEOUT).succeeded();
         } finally {
             mure.run("node", "update", "--availability", "active", node).succeeded();
         }
@@ -84,7 +84,7 @@ class JobIT {
         Task next = job.awaitTask("another run of the job",
                 task -> ObservedService.isRunning(task) && !completed.contains(task.getId()));
         assertThat(job.runningTasks(1)).hasSizeLessThanOrEqualTo(2);
-        job.cluster().steering().end(next.getId(), 0);
+        job.cluster().taskControl().exit(next.getId(), 0);
         completed.add(next.getId());
     }
 }

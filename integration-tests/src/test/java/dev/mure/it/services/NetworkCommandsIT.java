@@ -5,8 +5,8 @@ import static org.awaitility.Awaitility.await;
 
 import dev.mure.it.SharedCluster;
 import dev.mure.lab.CliResult;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
-import dev.mure.lab.LocalCluster;
 import dev.mure.lab.MureCli;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -48,7 +48,7 @@ class NetworkCommandsIT {
                 .contains("\nNetworks: back \nEndpoint Mode:\tdnsrr\n");
 
         mure.run("service", "rm", "db").succeeded();
-        await("its tasks are gone").atMost(LocalCluster.SETTLE_LIMIT)
+        await("its tasks are gone").atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
                 .until(() -> mure.run("network", "rm", back).out().equals(back + "\n"));
         assertThat(mure.run("network", "ls", "--format", "{{.Name}}").succeeded()).isEqualTo("shop\n");
     }

@@ -10,8 +10,8 @@ import dev.mure.it.SharedEngine;
 import dev.mure.it.docker.DockerEngine;
 import dev.mure.it.docker.PrivateRegistry;
 import dev.mure.lab.CliResult;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
-import dev.mure.lab.LocalCluster;
 import dev.mure.lab.ManagerNode;
 import dev.mure.lab.MureCli;
 import dev.mure.lab.MureProcess;
@@ -61,7 +61,7 @@ class PrivateImageIT {
 
     @Test
     void pullsWithALoginAndFollowsARepushedTagAcrossALeaderFailure(@TempDir Path otherConfig) throws IOException {
-        LocalCluster cluster = SHARED.get();
+        ClusterHarness cluster = SHARED.get();
         String image = registry.name() + "/team/app:1";
         registry.push(ENGINE.get(), "redis:3.0.6", image);
         MureCli user = cluster.cli().with("DOCKER_CONFIG", registry.dockerConfigDirectory());
@@ -104,7 +104,7 @@ class PrivateImageIT {
 
     @Test
     void dockerCliDetectsARepushedTag() throws IOException {
-        LocalCluster cluster = SHARED.get();
+        ClusterHarness cluster = SHARED.get();
         String image = registry.name() + "/team/seen:1";
         registry.push(ENGINE.get(), "redis:3.0.6", image);
         MureCli docker = cluster.cli().with("DOCKER_CONFIG", registry.dockerConfigDirectory())
@@ -138,7 +138,7 @@ class PrivateImageIT {
 
     @Test
     void resolvesABareTagFromTheDockerApiWhenTasksAreReplaced() {
-        LocalCluster cluster = SHARED.get();
+        ClusterHarness cluster = SHARED.get();
         String image = registry.name() + "/team/bare:1";
         registry.push(ENGINE.get(), "redis:3.0.6", image);
         MureCli user = cluster.cli().with("DOCKER_CONFIG", registry.dockerConfigDirectory())
@@ -173,7 +173,7 @@ class PrivateImageIT {
     void stackDeployResolvesTagsAgain() throws IOException {
         String image = registry.name() + "/team/store:latest";
         registry.push(ENGINE.get(), "redis:3.0.6", image);
-        MureCli user = SHARED.get().cli().with("DOCKER_CONFIG", registry.dockerConfigDirectory()).piping("""
+        MureCli user = SHARED.get().cli().with("DOCKER_CONFIG", registry.dockerConfigDirectory()).withInput("""
                 services:
                   store:
                     image: %s
@@ -198,7 +198,7 @@ class PrivateImageIT {
 
     @Test
     void updateWaitsForAnUnreachableRegistry() throws IOException {
-        LocalCluster cluster = SHARED.get();
+        ClusterHarness cluster = SHARED.get();
         String image = registry.name() + "/team/calm:";
         registry.push(ENGINE.get(), "redis:3.0.6", image + 1);
         registry.push(ENGINE.get(), "redis:3.0.7", image + 2);
@@ -212,7 +212,7 @@ class PrivateImageIT {
         try {
             user.run("service", "update", "--detach", "--no-resolve-image", "--image", image + 2,
                     "--update-failure-action", "rollback", "--update-start-deadline", "2s", "calm").succeeded();
-            await("the clock of the first slot stands still").atMost(LocalCluster.SETTLE_LIMIT).until(() -> {
+            await("the clock of the first slot stands still").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).until(() -> {
                 List<SlotProgress> slots = cluster.control().service("calm").getRollout().getSlotsList();
                 return !slots.isEmpty() && slots.getFirst().getDeadlineClockMillis() == 0;
             });
@@ -227,7 +227,7 @@ class PrivateImageIT {
 
     @Test
     void newLoginStartsRejectedTasksWithoutReplacingRunningOnes(@TempDir Path before) throws IOException {
-        LocalCluster cluster = SHARED.get();
+        ClusterHarness cluster = SHARED.get();
         String image = registry.name() + "/team/late:1";
         registry.push(ENGINE.get(), "redis:3.0.6", image);
         Files.writeString(before.resolve("config.json"), registry.config(PrivateRegistry.PASSWORD));

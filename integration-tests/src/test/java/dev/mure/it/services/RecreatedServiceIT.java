@@ -6,8 +6,8 @@ import static org.awaitility.Awaitility.await;
 import dev.mure.it.SharedCluster;
 import dev.mure.it.SharedEngine;
 import dev.mure.it.docker.HostImages;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
-import dev.mure.lab.LocalCluster;
 import dev.mure.lab.MureCli;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -41,10 +41,10 @@ class RecreatedServiceIT {
     @Test
     void newTaskStartsOnlyAfterTheOldOneHasReleasedItsData() throws IOException {
         HostImages.createBusybox(ENGINE.get().api());
-        LocalCluster cluster = SHARED.get();
+        ClusterHarness cluster = SHARED.get();
         MureCli cli = cluster.cli()
                 .with("DOCKER_HOST", "unix://" + cluster.awaitLeader().dataDir().resolve("docker.sock"));
-        Path data = Files.createDirectory(cluster.folder().resolve("pg"));
+        Path data = Files.createDirectory(cluster.directory().resolve("pg"));
         String create = " service create --detach --name pg --stop-grace-period 5m --mount type=bind,source=" + data
                 + ",target=/data bb:1 /bin/busybox sh -c '" + PROGRAM + "'";
         cli.type("mure" + create).succeeded();
@@ -54,7 +54,7 @@ class RecreatedServiceIT {
         for (String client : List.of("mure", "docker")) {
             cli.type(client + " service rm pg").succeeded();
             cli.type(client + create).succeeded();
-            await("explain names the old task").atMost(LocalCluster.SETTLE_LIMIT)
+            await("explain names the old task").atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
                     .untilAsserted(() -> assertThat(cli.run("explain", "pg").out().replaceAll("\\s+", " "))
                             .contains("pg.1 of a removed service is still stopping on " + data));
             Files.createFile(data.resolve("go"));
@@ -65,7 +65,7 @@ class RecreatedServiceIT {
     }
 
     private static void awaitLog(Path data, String expected) {
-        await("the tasks take turns").atMost(LocalCluster.SETTLE_LIMIT)
+        await("the tasks take turns").atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
                 .untilAsserted(() -> assertThat(data.resolve("log")).hasContent(expected));
     }
 }

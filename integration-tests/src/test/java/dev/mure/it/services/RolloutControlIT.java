@@ -8,8 +8,8 @@ import dev.mure.it.OptionalEngine;
 import dev.mure.it.SharedCluster;
 import dev.mure.it.cluster.CommandWaits;
 import dev.mure.lab.CliResult;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
-import dev.mure.lab.LocalCluster;
 import dev.mure.lab.ManagerNode;
 import dev.mure.lab.MureCli;
 import dev.mure.lab.RunningCli;
@@ -50,7 +50,7 @@ class RolloutControlIT {
     @Order(2)
     static final SharedCluster SHARED = SharedCluster.of(ClusterShape.of(3, 3), ENGINE::runtime);
 
-    private final LocalCluster cluster = SHARED.get();
+    private final ClusterHarness cluster = SHARED.get();
     private final MureCli mure = cluster.cli();
     private final ObservedService web = new ObservedService(cluster, "web");
 
@@ -65,7 +65,7 @@ class RolloutControlIT {
     @AfterEach
     void removeService() {
         mure.run("service", "rm", "web").succeeded();
-        await("its tasks are gone").atMost(LocalCluster.SETTLE_LIMIT)
+        await("its tasks are gone").atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
                 .until(() -> cluster.control().tasks().isEmpty());
     }
 
@@ -77,7 +77,7 @@ class RolloutControlIT {
         mure.run("rollout", "pause", "web").succeeded();
         long started = countStarted(2);
         killLeader();
-        await("nothing more is begun").during(Duration.ofSeconds(3)).atMost(LocalCluster.SETTLE_LIMIT)
+        await("nothing more is begun").during(Duration.ofSeconds(3)).atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
                 .until(() -> countStarted(2) == started);
         assertThat(rollout().getState()).isEqualTo(RolloutState.ROLLOUT_STATE_PAUSED);
         assertThat(rollout().getMessage()).isEqualTo("update paused by request");
@@ -180,7 +180,7 @@ class RolloutControlIT {
         String drained = web.tasks().getFirst().getNodeId();
         mure.run("node", "update", "--availability", "drain", drained).succeeded();
         killLeader();
-        await("the node is empty").atMost(LocalCluster.SETTLE_LIMIT).untilAsserted(() -> {
+        await("the node is empty").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).untilAsserted(() -> {
             List<Task> running = web.runningTasks(1);
             assertThat(running).hasSize(REPLICAS).noneMatch(task -> task.getNodeId().equals(drained));
         });

@@ -7,8 +7,8 @@ import dev.mure.it.SharedCluster;
 import dev.mure.it.SharedEngine;
 import dev.mure.it.docker.HostImages;
 import dev.mure.lab.CliResult;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
-import dev.mure.lab.LocalCluster;
 import dev.mure.lab.MureCli;
 import dev.mure.lab.RunningCli;
 import java.nio.file.Path;
@@ -40,12 +40,12 @@ class StackFilesIT {
 
         "proxy", "blog", "monitoring", "logs", "secrets", "cron", "search", "spread", "mail", "worker"})
     void runsAndIsUnchangedByARedeploy(String name) {
-        LocalCluster cluster = SHARED.get();
+        ClusterHarness cluster = SHARED.get();
         MureCli docker = cluster.cli()
                 .with("DOCKER_HOST", "unix://" + cluster.awaitLeader().dataDir().resolve("docker.sock"));
         String deploy = "docker stack deploy -c " + FILES.resolve(name + ".yml") + " " + name;
         docker.type(deploy).succeeded();
-        await("all its tasks run").atMost(LocalCluster.SETTLE_LIMIT).untilAsserted(() -> assertThat(
+        await("all its tasks run").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).untilAsserted(() -> assertThat(
                 docker.type("docker stack services --format {{.Replicas}} " + name).succeeded().lines())
                 .as(() -> docker.type("docker stack ps --no-trunc " + name).out())
                 .isNotEmpty().allMatch(replicas -> replicas.matches("(\\d+)/\\1.*")));
@@ -54,7 +54,7 @@ class StackFilesIT {
         docker.type(deploy).succeeded();
         assertThat(docker.type("docker stack ps --quiet " + name).out()).isEqualTo(tasks);
         assertUnchanged(docker, FILES.resolve(name + ".yml").toString(), name);
-        assertUnchanged(docker.piping(docker.run("stack", "export", name).succeeded()), "-", name);
+        assertUnchanged(docker.withInput(docker.run("stack", "export", name).succeeded()), "-", name);
 
         docker.type("docker stack rm " + name).succeeded();
         assertThat(docker.type("docker stack ls --format {{.Name}}").succeeded()).doesNotContain(name);
@@ -73,22 +73,22 @@ class StackFilesIT {
         assertThat(mure.run("explain").out()).contains("mg_migrate.1", "mure service logs mg_migrate");
 
         RunningCli first = migration(mure, "echo started; trap exit TERM; /bin/busybox sleep 600 & wait").start(DEPLOY);
-        await("the migration runs").atMost(LocalCluster.SETTLE_LIMIT)
+        await("the migration runs").atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
                 .until(() -> mure.run("service", "logs", "mg_migrate").out().contains("started"));
         RunningCli second = migration(mure, "true").start(DEPLOY);
-        await("the second deployment says that it waits").atMost(LocalCluster.SETTLE_LIMIT)
-                .until(() -> second.written().contains("waits for its current run to finish"));
-        assertThat(first.await(LocalCluster.SETTLE_LIMIT).err()).contains("was changed concurrently");
+        await("the second deployment says that it waits").atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
+                .until(() -> second.output().contains("waits for its current run to finish"));
+        assertThat(first.await(ClusterHarness.CONVERGENCE_TIMEOUT).err()).contains("was changed concurrently");
 
         mure.run("service", "rm", "mg_migrate").succeeded();
-        CliResult secondResult = second.await(LocalCluster.SETTLE_LIMIT);
+        CliResult secondResult = second.await(ClusterHarness.CONVERGENCE_TIMEOUT);
         assertThat(secondResult.succeeded()).endsWith("Stack mg is deployed\n");
         assertThat(secondResult.err()).containsOnlyOnce("the deployment waits for it: 'mure service rm mg_migrate' stops it");
         mure.run("stack", "rm", "mg").succeeded();
     }
 
     private static MureCli migration(MureCli mure, String script) {
-        return mure.piping("""
+        return mure.withInput("""
                 services:
                   migrate: {image: "bb:1", command: [/bin/busybox, sh, -c, "%s"], network_mode: host}
                   app:

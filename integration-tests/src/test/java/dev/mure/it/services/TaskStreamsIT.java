@@ -5,8 +5,8 @@ import static org.awaitility.Awaitility.await;
 
 import dev.mure.it.SharedCluster;
 import dev.mure.lab.CliResult;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.FreePorts;
-import dev.mure.lab.LocalCluster;
 import dev.mure.lab.ManagerNode;
 import dev.mure.lab.MureCli;
 import dev.mure.lab.MureProcess;
@@ -38,7 +38,7 @@ class TaskStreamsIT {
     /** Each task prints consecutive numbers, so that both a gap and a duplicate line are detected. */
     @Test
     void followedLogHasNoGapsOrDuplicatesAcrossAManagerFailure() {
-        LocalCluster cluster = SHARED.get();
+        ClusterHarness cluster = SHARED.get();
         MureCli mure = cluster.cli();
         mure.run("service", "create", "--name", "count", "--replicas", "3", "counting:1").succeeded();
         RunningCli follower = mure.start("service", "logs", "--follow", "count");
@@ -129,7 +129,7 @@ class TaskStreamsIT {
 
     @Test
     void execLeavesNoProcessesWhenClientManagerOrAgentDies() {
-        LocalCluster cluster = SHARED.get();
+        ClusterHarness cluster = SHARED.get();
         MureCli mure = cluster.cli();
         mure.run("service", "create", "--name", "web", "redis:3.0.6").succeeded();
 

@@ -6,7 +6,7 @@ import dev.mure.it.SharedCluster;
 import dev.mure.it.Specs;
 import dev.mure.it.cluster.CommandWaits;
 import dev.mure.it.cluster.ScrapedMetrics;
-import dev.mure.lab.LocalCluster;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ManagerNode;
 import dev.mure.lab.MureProcess;
 import dev.mure.v1.GetUsageRequest;
@@ -22,7 +22,7 @@ class UsageIT {
     @RegisterExtension
     static final SharedCluster SHARED = SharedCluster.pooled();
 
-    private final LocalCluster cluster = SHARED.get();
+    private final ClusterHarness cluster = SHARED.get();
 
     private GetUsageResponse usage() {
         return cluster.control().control().getUsage(GetUsageRequest.newBuilder().setService("count").build());
@@ -31,7 +31,7 @@ class UsageIT {
     @Test
     void everyManagerReportsTaskUsageAndUnresponsiveNodes() {
         cluster.control().create(Specs.service("count", "counting:1", 3));
-        cluster.awaitComplete();
+        cluster.awaitReady();
 
         CommandWaits.awaiting("all are measured").untilAsserted(() -> assertThat(usage().getTasksList())
                 .allMatch(task -> task.getUsage().getMemoryBytes() > 100_000 && task.getUsage().getNanoCpus() > 0)

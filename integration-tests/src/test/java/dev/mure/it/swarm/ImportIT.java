@@ -8,8 +8,8 @@ import dev.mure.it.SharedCluster;
 import dev.mure.it.cluster.CommandWaits;
 import dev.mure.it.docker.DockerEngine;
 import dev.mure.lab.CliResult;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
-import dev.mure.lab.LocalCluster;
 import dev.mure.lab.ManagerNode;
 import dev.mure.lab.MureCli;
 import dev.mure.lab.RunningCli;
@@ -65,7 +65,7 @@ class ImportIT {
     @RegisterExtension
     static final SharedCluster SHARED = SharedCluster.of(ClusterShape.of(3, 2), SWARM::start, SWARM::network);
 
-    private final LocalCluster cluster = SHARED.get();
+    private final ClusterHarness cluster = SHARED.get();
     private final MureCli mure = cluster.cli();
 
     @TempDir
@@ -133,7 +133,7 @@ class ImportIT {
         killImportWhen(() -> SWARM.docker("ps -a --filter label=dev.mure.task").contains("shop_db"), "shop");
         killImportWhen(() -> specs().contains("mure.parked"), "shop");
         RunningCli lastImport = SWARM.startImport(mure, "shop");
-        awaitConditionOrExit(lastImport, () -> lastImport.written().contains("starting in Mure"));
+        awaitConditionOrExit(lastImport, () -> lastImport.output().contains("starting in Mure"));
         ManagerNode leader = cluster.awaitLeader();
         leader.process().kill();
         assertThat(lastImport.await(TIMEOUT).succeeded()).endsWith("running in Mure\n");
@@ -141,8 +141,8 @@ class ImportIT {
 
     @Test
     void rollsBackAServiceThatFailsToStart() {
-        mure.piping("no-such-setting 1\n").run("secret", "create", "settings", "-").succeeded();
-        mure.piping("port 7002\nprotected-mode no\ndir /data\nappendonly yes\n")
+        mure.withInput("no-such-setting 1\n").run("secret", "create", "settings", "-").succeeded();
+        mure.withInput("port 7002\nprotected-mode no\ndir /data\nappendonly yes\n")
                 .type(DockerEngine.client() + " --host " + SWARM.address(MANAGER) + " secret create settings -")
                 .succeeded();
         SWARM.docker("service create -d --no-resolve-image --name cache --network host --secret settings"

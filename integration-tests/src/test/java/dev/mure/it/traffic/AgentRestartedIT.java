@@ -5,9 +5,9 @@ import static org.awaitility.Awaitility.await;
 
 import dev.mure.it.cluster.TestImages;
 import dev.mure.lab.AgentRuntime;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
 import dev.mure.lab.FreePorts;
-import dev.mure.lab.LocalCluster;
 import dev.mure.lab.MureProcess;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -30,15 +30,15 @@ class AgentRestartedIT {
 
     @Test
     void connectionsToPublishedPortsSurviveARestart() throws Exception {
-        try (LocalCluster cluster = LocalCluster.start(ClusterShape.of(1, 1), new AgentRuntime.Processes())) {
+        try (ClusterHarness cluster = ClusterHarness.start(ClusterShape.of(1, 1), new AgentRuntime.Processes())) {
             TestImages.addTo(cluster);
             cluster.agent("a1").terminate();
-            MureProcess agent = cluster.asService(cluster.agent("a1"));
+            MureProcess agent = cluster.withSystemdSettings(cluster.agent("a1"));
             agent.start();
             int port = FreePorts.next();
             cluster.cli().run("service", "create", "--name", "shout", "--publish", port + ":80", "steered:1", ECHO_SCRIPT)
                     .succeeded();
-            await().atMost(LocalCluster.SETTLE_LIMIT).ignoreExceptions().until(() -> sendHello(port), "HELLO"::equals);
+            await().atMost(ClusterHarness.CONVERGENCE_TIMEOUT).ignoreExceptions().until(() -> sendHello(port), "HELLO"::equals);
 
             ProcessHandle oldProxyProcess = ProcessHandle.of(agent.pid()).orElseThrow().children().findFirst().orElseThrow();
             try (Socket connection = connect(port)) {
@@ -47,11 +47,11 @@ class AgentRestartedIT {
                 assertThat(agent.awaitExit()).isZero();
                 assertThat(exchange(connection, "while it is away")).isEqualTo("WHILE IT IS AWAY");
                 agent.start();
-                await().atMost(LocalCluster.SETTLE_LIMIT).ignoreExceptions().until(() -> sendHello(port), "HELLO"::equals);
+                await().atMost(ClusterHarness.CONVERGENCE_TIMEOUT).ignoreExceptions().until(() -> sendHello(port), "HELLO"::equals);
                 assertThat(exchange(connection, "after")).isEqualTo("AFTER");
                 assertThat(oldProxyProcess.isAlive()).isTrue();
             }
-            await("the end of the process before").atMost(LocalCluster.SETTLE_LIMIT).until(() -> !oldProxyProcess.isAlive());
+            await("the end of the process before").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).until(() -> !oldProxyProcess.isAlive());
             agent.terminate();
         }
     }
@@ -67,7 +67,7 @@ class AgentRestartedIT {
     }
 
     private static String exchange(Socket socket, String line) throws IOException {
-        socket.setSoTimeout((int) LocalCluster.SETTLE_LIMIT.toMillis());
+        socket.setSoTimeout((int) ClusterHarness.CONVERGENCE_TIMEOUT.toMillis());
         socket.getOutputStream().write((line + "\n").getBytes(StandardCharsets.US_ASCII));
         return new BufferedReader(new InputStreamReader(socket.getInputStream(), StandardCharsets.US_ASCII)).readLine();
     }

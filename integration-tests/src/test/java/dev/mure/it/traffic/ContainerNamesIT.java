@@ -5,8 +5,8 @@ import static org.awaitility.Awaitility.await;
 
 import dev.mure.it.SharedCluster;
 import dev.mure.it.cluster.ThirdPartyTools;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
-import dev.mure.lab.LocalCluster;
 import dev.mure.lab.MureCli;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -32,7 +32,7 @@ class ContainerNamesIT {
     @RegisterExtension
     static final SharedCluster SHARED = SharedCluster.of(ClusterShape.of(1, 0), HOSTS::start, HOSTS::network);
 
-    private final LocalCluster cluster = SHARED.get();
+    private final ClusterHarness cluster = SHARED.get();
     private final MureCli manager = cliOn("m1");
     private final MureCli worker = cliOn("w2");
 
@@ -81,7 +81,7 @@ class ContainerNamesIT {
     }
 
     private static void awaitPing(MureCli node, String from, String host, String expected) {
-        await(host + " by " + from).atMost(LocalCluster.SETTLE_LIMIT).untilAsserted(
+        await(host + " by " + from).atMost(ClusterHarness.CONVERGENCE_TIMEOUT).untilAsserted(
                 () -> assertThat(node.type(from + " /usr/bin/redis-cli -h " + host + " PING 2>&1").out())
                         .contains(expected));
     }

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.it.SharedCluster;
 import dev.mure.it.cluster.ThirdPartyTools;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
-import dev.mure.lab.LocalCluster;
 import dev.mure.lab.MureCli;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -28,7 +28,7 @@ class DockerNetworksIT {
     @RegisterExtension
     static final SharedCluster SHARED = SharedCluster.of(ClusterShape.of(1, 0), HOSTS::start, HOSTS::network);
 
-    private final LocalCluster cluster = SHARED.get();
+    private final ClusterHarness cluster = SHARED.get();
     private final MureCli manager = cliOn("m1");
     private final MureCli worker = cliOn("w2");
 

@@ -1,6 +1,6 @@
 package dev.mure.it.traffic;
 
-import dev.mure.lab.LocalCluster;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.Network;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -43,7 +43,7 @@ final class KeepAliveClient implements AutoCloseable {
             throw new UncheckedIOException(e);
         }
         return CompletableFuture.supplyAsync(this::readReply, Thread::startVirtualThread)
-                .orTimeout(LocalCluster.SETTLE_LIMIT.toMillis(), TimeUnit.MILLISECONDS)
+                .orTimeout(ClusterHarness.CONVERGENCE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
                 .join();
     }
 

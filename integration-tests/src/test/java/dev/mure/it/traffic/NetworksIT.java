@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.mure.it.SharedCluster;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
-import dev.mure.lab.LocalCluster;
 import dev.mure.lab.ManagerNode;
 import dev.mure.lab.MureCli;
 import dev.mure.lab.MureProcess;
@@ -34,7 +34,7 @@ class NetworksIT {
     static final SharedCluster SHARED =
             SharedCluster.of(ClusterShape.of(3, 3), HOSTS::start, HOSTS::network);
 
-    private final LocalCluster cluster = SHARED.get();
+    private final ClusterHarness cluster = SHARED.get();
     private final MureCli mure = cluster.cli();
 
     @Test
@@ -98,7 +98,7 @@ class NetworksIT {
     /** Restarts the agent's system service, as an upgrade does. */
     private void assertConnectionSurvivesRestart(MureProcess agent) {
         agent.terminate();
-        MureProcess service = cluster.asService(agent);
+        MureProcess service = cluster.withSystemdSettings(agent);
         service.start();
         awaitPong(service);
         try (KeepAliveClient connection = KeepAliveClient.toRedis(HOSTS.network(), service.name(), 8080)) {
@@ -107,7 +107,7 @@ class NetworksIT {
             service.terminate();
             assertThat(connection.send("CLIENT ID")).isEqualTo(id);
             service.start();
-            cluster.awaitComplete();
+            cluster.awaitReady();
             assertThat(connection.send("CLIENT ID")).isEqualTo(id);
         }
         service.terminate();
@@ -124,7 +124,7 @@ class NetworksIT {
         List<String> command = new ArrayList<>(network.host("visitors").launcher());
         command.addAll(
                 List.of("redis-cli", "-h", network.host(agent.name()).address(), "-p", Integer.toString(port), "PING"));
-        await("an answer from " + agent.name()).atMost(LocalCluster.SETTLE_LIMIT)
+        await("an answer from " + agent.name()).atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
                 .untilAsserted(() -> assertThat(SystemCommand.run(command)).isEqualTo("PONG"));
     }
 
@@ -137,11 +137,11 @@ class NetworksIT {
         awaitPong(cluster.agent("a1"), 8082);
         cluster.agent("a2").kill();
         awaitPong(cluster.agent("a1"), 8082);
-        await("the node counts as down").atMost(LocalCluster.SETTLE_LIMIT)
+        await("the node counts as down").atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
                 .until(() -> mure.run("node", "ls", "--filter", "name=a2").out().contains("Down"));
         awaitPong(cluster.agent("a1"), 8082);
         cluster.agent("a2").start();
-        cluster.awaitComplete();
+        cluster.awaitReady();
         mure.run("service", "rm", "bound").succeeded();
         mure.run("network", "rm", "far").succeeded();
     }
@@ -156,7 +156,7 @@ class NetworksIT {
             List<String> listClients = new ArrayList<>(client.launcher());
             listClients.addAll(List.of("redis-cli", "-h", HOSTS.network().host(agent.name()).address(), "-p", "8081", "CLIENT",
                     "LIST"));
-            await("the caller is seen on " + agent.name()).atMost(LocalCluster.SETTLE_LIMIT)
+            await("the caller is seen on " + agent.name()).atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
                     .untilAsserted(() -> assertThat(SystemCommand.run(listClients))
                             .contains("addr=" + client.address() + ":"));
             // Delete the routing rule, as systemd-networkd does when it starts.

@@ -11,8 +11,8 @@ import dev.mure.it.cluster.ThirdPartyTools;
 import dev.mure.it.docker.DockerEngine;
 import dev.mure.it.docker.HostImages;
 import dev.mure.lab.AgentRuntime;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
-import dev.mure.lab.LocalCluster;
 import dev.mure.lab.MureCli;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -42,7 +42,7 @@ class PrometheusIT {
                     PrometheusIT::engines, HOSTS::network);
 
     private final Path program = ThirdPartyTools.program("prometheus");
-    private final LocalCluster cluster = SHARED.get();
+    private final ClusterHarness cluster = SHARED.get();
     private final MureCli mure = cluster.cli();
 
     private static AgentRuntime engines() {
@@ -61,7 +61,7 @@ class PrometheusIT {
 
         Process prometheus = start(directory, address);
         try {
-            await().atMost(LocalCluster.SETTLE_LIMIT).untilAsserted(() -> {
+            await().atMost(ClusterHarness.CONVERGENCE_TIMEOUT).untilAsserted(() -> {
                 assertThat(query("targets", "activeTargets")).extracting(PrometheusIT::formatTarget)
                         .as(Files.readString(directory.resolve("log")))
                         .containsExactlyInAnyOrder("mure https://" + address + ":7372/metrics up",

@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.mure.it.SharedCluster;
 import dev.mure.it.cluster.NamespaceNetwork;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
-import dev.mure.lab.LocalCluster;
 import dev.mure.lab.MureCli;
 import dev.mure.lab.Network;
 import java.io.IOException;
@@ -69,7 +69,7 @@ class PublishedPortsIT {
                 .succeeded();
         Network hosts = Objects.requireNonNull(network);
         for (String node : List.of("a1", "a2", "a3")) {
-            await().atMost(LocalCluster.SETTLE_LIMIT).until(
+            await().atMost(ClusterHarness.CONVERGENCE_TIMEOUT).until(
                     () -> sendDatagram(hosts.host("visitors"), hosts.host(node).address()),
                     "HELLO"::equals);
         }

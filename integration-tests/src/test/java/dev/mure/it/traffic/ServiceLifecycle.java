@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.mure.it.ObservedService;
-import dev.mure.lab.LocalCluster;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ManagerNode;
 import dev.mure.lab.MureCli;
 import dev.mure.lab.MureProcess;
@@ -20,7 +20,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /** Takes a service with a published port through the events of its lifecycle, including manager and agent restarts. */
-public record ServiceLifecycle(LocalCluster cluster, Workload workload) {
+public record ServiceLifecycle(ClusterHarness cluster, Workload workload) {
 
     private static final String NAME = "web";
     private static final Duration UPDATE_TIMEOUT = Duration.ofMinutes(2);
@@ -89,7 +89,7 @@ public record ServiceLifecycle(LocalCluster cluster, Workload workload) {
             Session before = session(agent);
             agent.terminate();
             agent.start();
-            await(agent.name() + " is back").atMost(LocalCluster.SETTLE_LIMIT).until(() -> hasReconnected(before, agent));
+            await(agent.name() + " is back").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).until(() -> hasReconnected(before, agent));
         }
         // On a busy host a node may have been marked down in the meantime, so that its tasks are being replaced.
         new ObservedService(cluster, NAME).awaitStoppedTasksExited();

@@ -7,8 +7,8 @@ import dev.mure.it.SharedCluster;
 import dev.mure.it.docker.HostImages;
 import dev.mure.lab.AgentRuntime;
 import dev.mure.lab.CliResult;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
-import dev.mure.lab.LocalCluster;
 import dev.mure.lab.ManagerNode;
 import dev.mure.lab.MureCli;
 import dev.mure.lab.RunningCli;
@@ -43,7 +43,7 @@ class StackLifecycleIT {
     @RegisterExtension
     static final SharedCluster SHARED = SharedCluster.of(ClusterShape.of(3, 3), StackLifecycleIT::engines, HOSTS::network);
 
-    private final LocalCluster cluster = SHARED.get();
+    private final ClusterHarness cluster = SHARED.get();
     private final MureCli mure = cluster.cli();
 
     private static AgentRuntime engines() {
@@ -78,7 +78,7 @@ class StackLifecycleIT {
 
     private void assertPortsMatchComposeFile() {
         for (String node : NODES) {
-            await("the shop on " + node).atMost(LocalCluster.SETTLE_LIMIT)
+            await("the shop on " + node).atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
                     .untilAsserted(() -> assertThat(fetchPage(node, 8080)).isEqualTo("release 1, open, migrations:1"));
         }
         assertThat(fetchPage("a1", 8090)).isEqualTo("on the node itself");
@@ -122,7 +122,7 @@ class StackLifecycleIT {
     private void remove() {
         assertThat(mure.run("stack", "services", "--quiet", "shop").succeeded()).hasLineCount(6);
         mure.run("stack", "rm", "shop").succeeded();
-        await("its network is gone").atMost(LocalCluster.SETTLE_LIMIT)
+        await("its network is gone").atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
                 .until(() -> mure.run("network", "ls", "--quiet").succeeded().isEmpty());
         assertThat(mure.run("secret", "ls", "--quiet").succeeded()).isEmpty();
         assertThat(mure.run("volume", "ls").succeeded()).contains("shop_data");
@@ -137,12 +137,12 @@ class StackLifecycleIT {
      * manager.
      */
     private CliResult killLeaderDuring(RunningCli command, String marker) {
-        await(marker).atMost(DEPLOYMENT_TIMEOUT).until(() -> command.written().contains(marker) || !command.isAlive());
+        await(marker).atMost(DEPLOYMENT_TIMEOUT).until(() -> command.output().contains(marker) || !command.isAlive());
         ManagerNode leader = cluster.awaitLeader();
         leader.process().kill();
         CliResult result = command.await(DEPLOYMENT_TIMEOUT);
         leader.process().start();
-        cluster.awaitComplete();
+        cluster.awaitReady();
         return result;
     }
 

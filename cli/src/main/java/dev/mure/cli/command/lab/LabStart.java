@@ -30,8 +30,8 @@ final class LabStart implements Command {
     public CommandSpec spec() {
         return NamedLab.command("", "Start managers and agents as local processes.", "",
                 "Needs neither Docker nor root. Returns when all are ready, and shows how to connect.")
-                .value("--managers", "N", "Number of managers, 1 to " + Lab.MOST_MANAGERS + " (default 3).")
-                .value("--agents", "N", "Number of agents, 0 to " + Lab.MOST_AGENTS + " (default 3).")
+                .value("--managers", "N", "Number of managers, 1 to " + Lab.MAX_MANAGERS + " (default 3).")
+                .value("--agents", "N", "Number of agents, 0 to " + Lab.MAX_AGENTS + " (default 3).")
                 .flag("--foreground", "Run in the foreground: the lab stops when this process or its parent exits.")
                 .hidden(DAEMON_FLAG, false)
                 .build();
@@ -42,8 +42,8 @@ final class LabStart implements Command {
         Flags flags = invocation.flags();
         flags.requireNoArguments();
         NamedLab lab = NamedLab.of(invocation);
-        int managers = parseCount(flags, "--managers", 1, Lab.MOST_MANAGERS);
-        int agents = parseCount(flags, "--agents", 0, Lab.MOST_AGENTS);
+        int managers = parseCount(flags, "--managers", 1, Lab.MAX_MANAGERS);
+        int agents = parseCount(flags, "--agents", 0, Lab.MAX_AGENTS);
         Distribution distribution =
                 Distribution.ofThisProcess().orElseThrow(() -> new CommandException(ExitCode.FAILURE,
                         "a lab has managers and agents: start it with the launcher bin/mure"));

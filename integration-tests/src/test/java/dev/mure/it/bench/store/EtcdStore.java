@@ -7,7 +7,7 @@ import dev.mure.client.transport.HttpConnection.Request;
 import dev.mure.client.transport.HttpConnection.Response;
 import dev.mure.client.transport.HttpTarget;
 import dev.mure.lab.FreePorts;
-import dev.mure.lab.TestFolder;
+import dev.mure.lab.internal.TestDirectory;
 import java.io.File;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -31,7 +31,7 @@ public final class EtcdStore implements ReplicatedStore {
     private static final int MEMBERS = 3;
     private static final String PADDING = "x".repeat(246);
 
-    private final TestFolder directory = TestFolder.create();
+    private final TestDirectory directory = TestDirectory.create();
     private final List<Process> members = new ArrayList<>();
     private final List<Integer> clientPorts = Stream.generate(FreePorts::next).limit(MEMBERS).toList();
     private int targetPort;
@@ -68,7 +68,7 @@ public final class EtcdStore implements ReplicatedStore {
         }
         for (int i = 0; i < MEMBERS; i++) {
             members.add(new ProcessBuilder(executable.toString(), "--name", names.get(i),
-                    "--data-dir", directory.folder(names.get(i)).toString(),
+                    "--data-dir", directory.subdirectory(names.get(i)).toString(),
                     "--listen-client-urls", url(clientPorts.get(i)),
                     "--advertise-client-urls", url(clientPorts.get(i)),
                     "--listen-peer-urls", url(peerPorts.get(i)),

@@ -4,8 +4,8 @@ import dev.mure.client.transport.HttpConnection;
 import dev.mure.client.transport.HttpConnection.Request;
 import dev.mure.client.transport.HttpConnection.Response;
 import dev.mure.lab.AgentRuntime;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
-import dev.mure.lab.LocalCluster;
 import dev.mure.lab.ManagerNode;
 import dev.mure.v1.Label;
 import dev.mure.v1.RequestId;
@@ -22,11 +22,11 @@ public final class MureStore implements ReplicatedStore {
 
     private static final String PADDING = "x".repeat(246);
 
-    private final LocalCluster cluster;
+    private final ClusterHarness cluster;
     private final ManagerNode manager;
     private final String nodeId;
 
-    private MureStore(LocalCluster cluster, ManagerNode manager, String nodeId) {
+    private MureStore(ClusterHarness cluster, ManagerNode manager, String nodeId) {
         this.cluster = cluster;
         this.manager = manager;
         this.nodeId = nodeId;
@@ -34,7 +34,7 @@ public final class MureStore implements ReplicatedStore {
 
     /** Starts the cluster. Clients write through the leader or through a follower. */
     public static MureStore start(boolean throughLeader) {
-        LocalCluster cluster = LocalCluster.start(ClusterShape.of(3, 0), new AgentRuntime.Processes());
+        ClusterHarness cluster = ClusterHarness.start(ClusterShape.of(3, 0), new AgentRuntime.Processes());
         ManagerNode leader = cluster.awaitLeader();
         String nodeId = cluster.control().nodes().getFirst().getNode().getId();
         return new MureStore(cluster, throughLeader ? leader : cluster.follower(), nodeId);

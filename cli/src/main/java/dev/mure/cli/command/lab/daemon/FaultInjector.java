@@ -7,8 +7,8 @@ import dev.mure.cli.command.lab.fault.NodeCondition;
 import dev.mure.cli.command.lab.fault.NodeCondition.RunState;
 import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.LabFailure;
-import dev.mure.lab.LocalCluster;
 import dev.mure.lab.Polling;
 import dev.mure.node.template.GoDuration;
 import java.time.Duration;
@@ -25,12 +25,12 @@ final class FaultInjector {
     /** Maximum time to wait for an election in progress when a fault targets the leader. */
     private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(30);
 
-    private final LocalCluster cluster;
+    private final ClusterHarness cluster;
     private final List<LabNode> nodes;
     private final LeaderProbe leaderProbe;
     private final WriteProbe writeProbe;
 
-    FaultInjector(LocalCluster cluster) {
+    FaultInjector(ClusterHarness cluster) {
         this.cluster = cluster;
         this.nodes = cluster.processes().stream().map(process -> new LabNode(cluster, process)).toList();
         this.leaderProbe = new LeaderProbe(cluster);

@@ -4,11 +4,11 @@ import dev.mure.cli.command.lab.fault.FaultAction;
 import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.process.InterruptHooks;
-import dev.mure.lab.ClusterFolder;
+import dev.mure.lab.ClusterDirectory;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.Distribution;
 import dev.mure.lab.Lab;
 import dev.mure.lab.LabFailure;
-import dev.mure.lab.LocalCluster;
 import dev.mure.node.template.TemplateObject;
 import java.io.IOException;
 import java.nio.channels.ServerSocketChannel;
@@ -28,12 +28,12 @@ public final class LabDaemon {
     public static final String CHECK = "check";
     public static final String STOP = "stop";
 
-    private final LocalCluster cluster;
+    private final ClusterHarness cluster;
     private final FaultInjector injector;
     private final LabResponse welcome;
     private final CountDownLatch stopped = new CountDownLatch(1);
 
-    private LabDaemon(LocalCluster cluster) {
+    private LabDaemon(ClusterHarness cluster) {
         this.cluster = cluster;
         this.injector = new FaultInjector(cluster);
         this.welcome = LabReport.welcome(cluster);
@@ -49,7 +49,7 @@ public final class LabDaemon {
      */
     public static void run(Setup setup, InterruptHooks interrupts, Consumer<LabResponse> onReady)
             throws IOException, InterruptedException {
-        try (ClusterFolder directory = ClusterFolder.create(LabSocket.prefix(setup.name()));
+        try (ClusterDirectory directory = ClusterDirectory.create(LabSocket.prefix(setup.name()));
                 InterruptHooks.Registration _ = interrupts.register(directory::close);
                 ServerSocketChannel listener = new LabSocket(directory.path()).listen()) {
             LabDaemon daemon = start(setup, directory, listener);
@@ -63,10 +63,10 @@ public final class LabDaemon {
      * show the cause.
      */
     public static void runDuring(Setup setup, InterruptHooks interrupts, Runnable action) throws IOException {
-        try (ClusterFolder directory = ClusterFolder.create(LabSocket.prefix(setup.name()));
+        try (ClusterDirectory directory = ClusterDirectory.create(LabSocket.prefix(setup.name()));
                 InterruptHooks.Registration _ = interrupts.register(directory::close);
                 ServerSocketChannel listener = new LabSocket(directory.path()).listen();
-                LocalCluster cluster = start(setup, directory, listener).cluster) {
+                ClusterHarness cluster = start(setup, directory, listener).cluster) {
             try {
                 action.run();
                 // Terminate instead of killing: a JVM writes its AOT cache only on an orderly exit.
@@ -82,14 +82,14 @@ public final class LabDaemon {
         }
     }
 
-    private static LabDaemon start(Setup setup, ClusterFolder directory, ServerSocketChannel listener) {
+    private static LabDaemon start(Setup setup, ClusterDirectory directory, ServerSocketChannel listener) {
         // Check only after listening, so that at least one of two concurrent starts sees the other.
         if (LabSocket.find(setup.name()).size() > 1) {
             throw new CommandException(ExitCode.FAILURE,
                     "the lab '" + setup.name() + "' is already running: stop it with 'mure lab stop --name "
                             + setup.name() + "', or give this one another --name");
         }
-        LabDaemon daemon = new LabDaemon(Lab.start(setup.managers(), setup.agents(), setup.distribution(), directory));
+        LabDaemon daemon = new LabDaemon(Lab.startHarness(setup.managers(), setup.agents(), setup.distribution(), directory));
         Thread.ofVirtual().start(() -> daemon.serve(listener));
         return daemon;
     }

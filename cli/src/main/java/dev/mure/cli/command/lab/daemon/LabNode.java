@@ -2,7 +2,7 @@ package dev.mure.cli.command.lab.daemon;
 
 import dev.mure.cli.command.lab.fault.NodeCondition;
 import dev.mure.cli.command.lab.fault.NodeCondition.RunState;
-import dev.mure.lab.LocalCluster;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.MureProcess;
 import java.time.Duration;
 import java.util.List;
@@ -13,7 +13,7 @@ import java.util.concurrent.TimeUnit;
 
 /** A node of a lab, with the faults currently applied to it. */
 final class LabNode {
-    private final LocalCluster cluster;
+    private final ClusterHarness cluster;
     private final MureProcess process;
     private final Set<String> cutFrom = new TreeSet<>();
     private Duration clockOffset = Duration.ZERO;
@@ -23,7 +23,7 @@ final class LabNode {
     private boolean paused;
     private int pauseCount;
 
-    LabNode(LocalCluster cluster, MureProcess process) {
+    LabNode(ClusterHarness cluster, MureProcess process) {
         this.cluster = cluster;
         this.process = process;
     }

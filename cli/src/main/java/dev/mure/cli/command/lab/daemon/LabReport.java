@@ -5,7 +5,7 @@ import dev.mure.cli.command.lab.fault.LabSnapshot;
 import dev.mure.cli.command.lab.fault.NodeCondition;
 import dev.mure.cli.format.HumanDuration;
 import dev.mure.cli.format.Table;
-import dev.mure.lab.LocalCluster;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.MureProcess;
 import dev.mure.node.template.GoDuration;
 import dev.mure.node.template.JsonTreeWriter;
@@ -22,9 +22,9 @@ import java.util.StringJoiner;
 public final class LabReport {
     private LabReport() {}
 
-    static LabResponse welcome(LocalCluster cluster) {
+    static LabResponse welcome(ClusterHarness cluster) {
         String certificate = cluster.certificate().toString();
-        String logs = cluster.folder().resolve("logs").toString();
+        String logs = cluster.directory().resolve("logs").toString();
         List<String> nodes = cluster.processes().stream().map(MureProcess::name).toList();
         return LabResponse.of(
                 """
@@ -42,7 +42,7 @@ public final class LabReport {
                 new TemplateObject().put("nodes", nodes).put("endpoints", cluster.endpoints())
                         .put("certificate", certificate)
                         .put("host", cluster.hosts()).put("logs", logs)
-                        .put("images", cluster.folder().resolve("images").toString())
+                        .put("images", cluster.directory().resolve("images").toString())
                         .put("pid", ProcessHandle.current().pid()));
     }
 

@@ -2,7 +2,7 @@ package dev.mure.cli.command.lab.daemon;
 
 import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.lab.ClusterFolder;
+import dev.mure.lab.ClusterDirectory;
 import dev.mure.lab.LabFailure;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -48,7 +48,7 @@ public record LabSocket(Path directory) {
     public static List<LabSocket> find(String lab) {
         List<LabSocket> found = new ArrayList<>();
         try (DirectoryStream<Path> directories =
-                Files.newDirectoryStream(ClusterFolder.PARENT.toRealPath(), prefix(lab) + "*")) {
+                Files.newDirectoryStream(ClusterDirectory.PARENT.toRealPath(), prefix(lab) + "*")) {
             for (Path directory : directories) {
                 LabSocket socket = new LabSocket(directory);
                 if (socket.isOwnedByCurrentUser() && socket.probeOrCleanUp()) {
@@ -57,7 +57,7 @@ public record LabSocket(Path directory) {
             }
         } catch (IOException | LabFailure e) {
             throw new CommandException(ExitCode.FAILURE,
-                    "cannot look for labs in " + ClusterFolder.PARENT + ": " + e.getMessage());
+                    "cannot look for labs in " + ClusterDirectory.PARENT + ": " + e.getMessage());
         }
         return found;
     }
@@ -76,7 +76,7 @@ public record LabSocket(Path directory) {
         try (SocketChannel _ = SocketChannel.open(address())) {
             return true;
         } catch (ConnectException e) {
-            ClusterFolder.sweep(directory);
+            ClusterDirectory.sweep(directory);
             return false;
         } catch (SocketException e) {
             // The socket does not exist yet, or no longer exists.

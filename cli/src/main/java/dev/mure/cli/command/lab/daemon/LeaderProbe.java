@@ -5,7 +5,7 @@ import dev.mure.cli.command.lab.fault.LabSnapshot.Leader;
 import dev.mure.cli.command.lab.fault.LabSnapshot.ReportedStatus;
 import dev.mure.cli.command.lab.fault.NodeCondition;
 import dev.mure.cli.command.lab.fault.NodeCondition.RunState;
-import dev.mure.lab.LocalCluster;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.control.ControlException;
 import dev.mure.lab.control.ManagerApi;
 import dev.mure.v1.GetSwarmStatusRequest;
@@ -32,10 +32,10 @@ final class LeaderProbe {
     /** The part of a {@link LabSnapshot} that the cluster itself reports. */
     record View(Optional<Leader> leader, Map<String, ReportedStatus> statuses) {}
 
-    private final LocalCluster cluster;
+    private final ClusterHarness cluster;
     private Optional<Leader> lastLeader = Optional.empty();
 
-    LeaderProbe(LocalCluster cluster) {
+    LeaderProbe(ClusterHarness cluster) {
         this.cluster = cluster;
     }
 

@@ -6,7 +6,7 @@ import dev.mure.cli.command.lab.fault.LabSnapshot;
 import dev.mure.cli.command.lab.fault.NodeCondition;
 import dev.mure.cli.command.lab.fault.WriteLedger;
 import dev.mure.cli.process.TimeSource;
-import dev.mure.lab.LocalCluster;
+import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ManagerNode;
 import dev.mure.lab.Polling;
 import dev.mure.lab.control.ControlException;
@@ -42,7 +42,7 @@ final class WriteProbe {
     private static final Duration WRITE_INTERVAL = Duration.ofMillis(100);
     private static final Duration ACTIVE_PERIOD = Duration.ofSeconds(5);
 
-    private final LocalCluster cluster;
+    private final ClusterHarness cluster;
     private final Supplier<List<NodeCondition>> nodes;
     private final WriteLedger ledger = new WriteLedger();
     /** Held for an entire write, unlike this object's monitor, which is held only briefly. */
@@ -54,15 +54,15 @@ final class WriteProbe {
     private OptionalLong waitingSince = OptionalLong.empty();
     private long longestWaitNanos;
 
-    private WriteProbe(LocalCluster cluster, Supplier<List<NodeCondition>> nodes) {
+    private WriteProbe(ClusterHarness cluster, Supplier<List<NodeCondition>> nodes) {
         this.cluster = cluster;
         this.nodes = nodes;
     }
 
-    static WriteProbe start(LocalCluster cluster, Supplier<List<NodeCondition>> nodes) {
+    static WriteProbe start(ClusterHarness cluster, Supplier<List<NodeCondition>> nodes) {
         WriteProbe probe = new WriteProbe(cluster, nodes);
         // A cluster accepts its first config only while all managers are reachable.
-        Polling.until("the first write", LocalCluster.SETTLE_LIMIT, () -> probe.write(1));
+        Polling.until("the first write", ClusterHarness.CONVERGENCE_TIMEOUT, () -> probe.write(1));
         Thread.ofPlatform().daemon().name("mure-witness").start(probe::run);
         return probe;
     }

@@ -1,4 +1,4 @@
-package dev.mure.lab;
+package dev.mure.lab.internal;
 
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -11,7 +11,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.concurrent.Phaser;
 
 /** The program in the {@code web} images: serves HTTP, and completes requests in flight when it is asked to stop. */
-final class DemoWebServer {
+public final class DemoWebServer {
     private DemoWebServer() {}
 
     /**

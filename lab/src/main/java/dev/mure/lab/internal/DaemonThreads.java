@@ -1,11 +1,11 @@
-package dev.mure.lab;
+package dev.mure.lab.internal;
 
 /** Starts daemon threads, which do not keep the JVM alive. */
-final class DaemonThreads {
+public final class DaemonThreads {
 
     private DaemonThreads() {}
 
-    static void start(String name, Runnable task) {
+    public static void start(String name, Runnable task) {
         Thread thread = new Thread(task, name);
         thread.setDaemon(true);
         thread.start();

@@ -123,7 +123,7 @@ public record Distribution(Path launcher, Map<String, String> environment) {
             Path launcher = Files.setPosixFilePermissions(directory.resolve("bin/mure"),
                     PosixFilePermissions.fromString("rwx------"));
             if (!Files.isExecutable(launcher)) {
-                throw new LabFailure("no program may run in " + ClusterDirectory.PARENT
+                throw new LabFailure("programs can't be executed in " + ClusterDirectory.PARENT
                         + ": unpack Mure's archive, and name it with -Dmure.dist=DIR");
             }
             return Optional.of(new Distribution(launcher, jdkEnvironment()));

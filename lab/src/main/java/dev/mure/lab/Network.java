@@ -33,7 +33,7 @@ public interface Network extends AutoCloseable {
 
     /** Drops a percentage of the packets sent to a host. */
     default void dropPackets(String to, int percent) {
-        throw new UnsupportedOperationException("this network loses no packets");
+        throw new UnsupportedOperationException("this network does not support packet loss");
     }
 
     /** @deprecated Use {@link #dropPackets}. */
@@ -44,12 +44,12 @@ public interface Network extends AutoCloseable {
 
     /** Limits a host's outgoing bandwidth, and drops packets that would be queued for more than half a second. */
     default void throttle(String from, int kilobitsPerSecond) {
-        throw new UnsupportedOperationException("this network has no slow links");
+        throw new UnsupportedOperationException("this network does not support slow links");
     }
 
     /** Delays the packets sent to a host. */
     default void delay(String to, Duration time) {
-        throw new UnsupportedOperationException("this network delays no packets");
+        throw new UnsupportedOperationException("this network does not support packet delay");
     }
 
     /** Removes all partitions, loss, throttling and delays. */

@@ -33,7 +33,7 @@ record Readiness(boolean stopping, boolean voter, Optional<String> quorumLost, O
             return Optional.of("this manager is waiting to be admitted by the leader");
         }
         if (leaderlessSince.isPresent()) {
-            return Optional.of("no leader is known since " + leaderlessSince.get()
+            return Optional.of("no leader has been known since " + leaderlessSince.get()
                     + ", though enough managers respond; can they reach each other's Raft ports?");
         }
         return applyLag > MAX_APPLY_LAG

@@ -55,7 +55,7 @@ record Backend(EventLoopGroup loop, Optional<Path> socket, Duration timeout, Sup
     static Backend manager(EventLoopGroup loop, LocalNode node, Duration timeout) {
         return new Backend(loop, node.managerSocket(), timeout, node::noManagerMessage,
                 waited -> "the manager of this node did not respond within " + waited
-                        + ": it hangs, or too few managers are online to elect a leader; see 'mure swarm status'");
+                        + ": it is hung, or too few managers are online to elect a leader; see 'mure swarm status'");
     }
 
     Backend withTimeout(Duration newTimeout) {

@@ -38,7 +38,7 @@ final class FileTemplateRenderer implements TaskTemplate.Lookup {
     ByteString render(String description, String driver, ByteString template) throws UnusableFileException {
         if (!driver.equals(TaskTemplate.DRIVER)) {
             throw new UnusableFileException(description + " needs the template driver " + driver
-                    + ", which this agent does not know: upgrade it");
+                    + ", which this agent does not support: upgrade the agent");
         }
         try {
             return ByteString.copyFromUtf8(TaskTemplate.parse(template.toStringUtf8()).render(task(), this));

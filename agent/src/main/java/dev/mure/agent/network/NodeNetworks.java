@@ -145,7 +145,7 @@ public final class NodeNetworks implements AutoCloseable {
         if (!result.conflictingRoutes().equals(previous)) {
             log.warn("Conflicting routes that capture traffic for other nodes: {}",
                     result.conflictingRoutes().isEmpty()
-                            ? "none any more"
+                            ? "none remaining"
                             : result.conflictingRoutes().stream()
                                     .map(route -> route.destination() + " (" + route.device() + ")")
                                     .collect(Collectors.joining(", ")));

@@ -11,7 +11,7 @@ public interface NetworkAccess {
             return NetworkAttachments.NONE;
         }
         throw new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE,
-                "this node takes part in no networks");
+                "this node does not support networks");
     };
 
     /**

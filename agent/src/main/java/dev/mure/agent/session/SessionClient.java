@@ -132,7 +132,7 @@ public final class SessionClient {
                 logFailure("manager " + manager + ": " + e.reason());
             } catch (ContainerRuntimeException e) {
                 failedAttempts++;
-                logFailure("the node can't take tasks yet: " + e.reason());
+                logFailure("the node can't accept tasks yet: " + e.reason());
             }
             backOff();
         }

@@ -118,7 +118,7 @@ final class ContainerWatcher implements AutoCloseable {
         long since = exitedAtNanos.orElse(now);
         exitedAtNanos = OptionalLong.of(since);
         return now - since > settings.exitConfirmationTimeout().toNanos()
-                ? Optional.of(new ContainerState.Lost("its container ended while the container engine did not answer"))
+                ? Optional.of(new ContainerState.Lost("its container exited while the container engine was unresponsive"))
                 : Optional.empty();
     }
 

@@ -156,7 +156,7 @@ class FailingEngineTest extends SupervisionTestBase {
         }
         awaitState("a", TaskState.TASK_STATE_FAILED);
         assertThat(lastStatus("a").getError())
-                .isEqualTo("task: its container ended while the container engine did not answer");
+                .isEqualTo("task: its container exited while the container engine was unresponsive");
         assertThat(lastStatus("a").getFailure()).isEqualTo(FailureKind.FAILURE_KIND_INFRASTRUCTURE);
     }
 

@@ -76,7 +76,7 @@ public record ClusterContext(String name, String description, List<String> hosts
         try (JsonReader reader = new JsonReader(new StringReader(json))) {
             fields.read(reader);
         } catch (IOException | IllegalStateException | NumberFormatException e) {
-            throw new IllegalArgumentException("it is not the JSON of a context", e);
+            throw new IllegalArgumentException("it is not a valid context file", e);
         }
         return fields.toContext();
     }

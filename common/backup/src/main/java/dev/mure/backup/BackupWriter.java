@@ -67,7 +67,7 @@ public final class BackupWriter implements Closeable {
     static BackupWriter create(Path file, BackupHeader header, Optional<Passphrase> passphrase, BackupSeal seal)
             throws IOException {
         Path absolute = file.toAbsolutePath();
-        Path directory = Objects.requireNonNull(absolute.getParent(), "a file has a directory");
+        Path directory = Objects.requireNonNull(absolute.getParent(), "a file always has a parent directory");
         BackupHeader.Builder headerBuilder = header.toBuilder().clearSeal();
         passphrase.ifPresent(_ -> headerBuilder.setSeal(seal));
         BackupFormat.Preamble preamble = BackupFormat.preamble(headerBuilder.build());
@@ -109,7 +109,7 @@ public final class BackupWriter implements Closeable {
         Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
         committed = true;
         try (FileChannel directory =
-                FileChannel.open(Objects.requireNonNull(file.getParent(), "a file has a directory"),
+                FileChannel.open(Objects.requireNonNull(file.getParent(), "a file always has a parent directory"),
                         StandardOpenOption.READ)) {
             directory.force(true);
         }

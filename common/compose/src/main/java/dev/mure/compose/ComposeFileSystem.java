@@ -48,7 +48,7 @@ record ComposeFileSystem(Path workingDirectory, ExpansionBudget budget) {
         try (InputStream in = Files.newInputStream(file)) {
             byte[] bytes = in.readNBytes(MAX_CONTENT_BYTES + 1);
             if (bytes.length > MAX_CONTENT_BYTES) {
-                throw location.error(displayName(file) + " has more than 1 MiB: put it into the image or a volume");
+                throw location.error(displayName(file) + " is larger than 1 MiB: put it into the image or a volume");
             }
             budget.charge(location, 1, bytes.length);
             return ByteString.copyFrom(bytes);

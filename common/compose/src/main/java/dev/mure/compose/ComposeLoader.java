@@ -184,7 +184,7 @@ final class ComposeLoader {
 
     private YamlValue withCycleCheck(Object target, YamlValue reference, Supplier<YamlValue> step) {
         if (!resolving.add(target)) {
-            throw reference.error("refers back to itself: leave it out");
+            throw reference.error("is a circular reference: leave it out");
         }
         try {
             ExpansionBudget.checkDepth(reference.location(), resolving.size());

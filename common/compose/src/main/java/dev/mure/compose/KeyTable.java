@@ -158,7 +158,7 @@ final class KeyTable implements ValueSyntax {
         }
         Object fieldValue = FieldValues.read(value, field, message);
         if (aliases.contains(key) && message.hasField(field) && !message.getField(field).equals(fieldValue)) {
-            throw value.error("differs from what deploy says: keep one of the two");
+            throw value.error("conflicts with the value under deploy: keep one of the two");
         }
         message.setField(field, fieldValue);
     }

@@ -30,7 +30,7 @@ final class MountKeys {
             .field("volume", "volume_options", new KeyTable(VolumeOptions.getDescriptor())
                     .field("nocopy", "no_copy")
                     .fields("subpath")
-                    .ignore("give them where the volume is declared", "labels"))
+                    .ignore("set them where the volume is declared", "labels"))
             .field("tmpfs", "tmpfs_options", new KeyTable(TmpfsOptions.getDescriptor())
                     .field("size", "size_bytes", CommonSyntaxes.scalar(size -> size.withUnquoted(Scalars.size(size))))
                     .fields("mode"))

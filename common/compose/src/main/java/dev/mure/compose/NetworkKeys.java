@@ -56,7 +56,7 @@ final class NetworkKeys {
         String mode = service.get("network_mode").text();
         if (isNetworkMode(mode)) {
             if (!networks.entries().isEmpty()) {
-                throw networks.error("not possible with network_mode: " + mode + ": keep one of the two");
+                throw networks.error("can't be used with network_mode: " + mode + ": keep one of the two");
             }
             return List.of(NetworkAttachment.newBuilder().setTarget(mode).build());
         }

@@ -56,7 +56,7 @@ record ReadContext(Path directory, Function<String, Optional<String>> variables,
         try {
             return directory.resolve(path).normalize();
         } catch (InvalidPathException e) {
-            throw value.invalidValue("a path that this machine's locale can express");
+            throw value.invalidValue("a path that can be encoded in this machine's locale");
         }
     }
 }

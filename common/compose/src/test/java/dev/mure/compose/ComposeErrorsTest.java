@@ -53,7 +53,7 @@ class ComposeErrorsTest {
             ports: [{published: 80}]               | ports.target: is missing
             ports: [{targt: 80}]                   | ports.targt: unknown key: did you mean target?
             ports: [{80: 80}]                      | ports.80: unknown key: use one of target, published
-            ports: [{target: 1, mode: host, host_ip: "::1"}] | ports: host_ip and client_address_kept are not possible
+            ports: [{target: 1, mode: host, host_ip: "::1"}] | ports: host_ip and client_address_kept can't be used
             volumes: ["data:/data"]                | volumes: "data" is not declared: add it under the top-level key volumes
             volumes: ["conf/a:/a"]                 | volumes: invalid value "conf/a": expected the name of a volume, or a path that begins with ./
             volumes: ["/a:/a:readonly"]            | volumes: invalid value "/a:/a:readonly": expected ro, rw
@@ -63,7 +63,7 @@ class ComposeErrorsTest {
             secrets: [key]                         | secrets: "key" is not declared
             depends_on: [wep]                      | depends_on: there is no service "wep": leave it out
             depends_on: [web]                      | depends_on: these services wait for each other: shop_web, shop_web
-            extends: web                           | extends: refers back to itself
+            extends: web                           | extends: is a circular reference
             extends: {service: a, file: none.yml}  | extends.file: no such file: none.yml
             env_file: none.env                     | env_file: no such file: none.env
             user: ${WHO:?the owner}                | user: the variable WHO needs a value (the owner)
@@ -93,9 +93,9 @@ class ComposeErrorsTest {
         assertThat(errorMessage("services: {web: {build: .}}"))
                 .contains("services.web: has no image, and nothing is built here");
         assertThat(errorMessage(WEB + "    scale: 2\n    deploy: {replicas: 3}"))
-                .contains("scale: differs from what deploy says");
+                .contains("scale: conflicts with the value under deploy");
         assertThat(errorMessage(WEB + "    depends_on: [db]\n  db: {profiles: [local]}")).endsWith("add --profile local");
-        assertThat(errorMessage("include: [a.yml]")).startsWith("a.yml:1: include: refers back to itself");
+        assertThat(errorMessage("include: [a.yml]")).startsWith("a.yml:1: include: is a circular reference");
         assertThat(errorMessage("include: [b.yml, c.yml]")).startsWith("c.yml:2: services.web: is also in b.yml:2");
         assertThat(errorMessage("include: [latin.yml]")).endsWith("line 2 is not in UTF-8: save the file as UTF-8");
     }
@@ -133,7 +133,7 @@ class ComposeErrorsTest {
         assertThat(errorMessage("include: [0.yml]")).contains(limitMessage);
 
         Files.write(directory.resolve("large"), new byte[2 << 20]);
-        assertThat(errorMessage(WEB + "configs: {a: {file: large}}")).contains("large has more than 1 MiB");
+        assertThat(errorMessage(WEB + "configs: {a: {file: large}}")).contains("large is larger than 1 MiB");
 
         Files.writeString(directory.resolve(".env"), "A=a\n" + lines(60, "A=$A$A"));
         assertThat(errorMessage(WEB)).startsWith(".env:").contains(limitMessage);

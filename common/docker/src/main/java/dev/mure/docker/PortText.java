@@ -41,7 +41,7 @@ public final class PortText {
         int count = publishedRange[1] - publishedRange[0];
         boolean singleTarget = targetRange[0] == targetRange[1];
         if (!singleTarget && count != targetRange[1] - targetRange[0]) {
-            throw new InvalidTextException("as many published ports as ports of the task");
+            throw new InvalidTextException("the same number of published and target ports");
         }
         List<PortEntry> entries = new ArrayList<>();
         for (int i = 0; i <= count; i++) {

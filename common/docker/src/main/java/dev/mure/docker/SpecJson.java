@@ -255,7 +255,7 @@ public final class SpecJson {
             byte[] text = serialize(json).getBytes(StandardCharsets.UTF_8);
             return ByteBuffer.wrap(MessageDigest.getInstance("SHA-256").digest(text)).getLong();
         } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every Java has SHA-256", e);
+            throw new IllegalStateException("every JDK supports SHA-256", e);
         }
     }
 

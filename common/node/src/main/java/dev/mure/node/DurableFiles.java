@@ -108,6 +108,6 @@ public final class DurableFiles {
 
     /** Returns the file's parent directory. */
     public static Path directoryOf(Path file) {
-        return Objects.requireNonNull(file.toAbsolutePath().getParent(), "a file has a directory");
+        return Objects.requireNonNull(file.toAbsolutePath().getParent(), "a file always has a parent directory");
     }
 }

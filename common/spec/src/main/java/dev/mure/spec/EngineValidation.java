@@ -53,7 +53,7 @@ final class EngineValidation {
         checkCapabilities(container.getCapabilityDropList(), problems.field("capability_drop", "cap-drop"));
         checkUlimits(container.getUlimitsList(), problems.field("ulimits", "ulimit"));
         problems.field("oom_score_adj", "oom-score-adj").require(Math.abs(container.getOomScoreAdj()) <= MAX_OOM_SCORE,
-                container.getOomScoreAdj() + " is not possible: use -1000 to 1000");
+                container.getOomScoreAdj() + " is out of range: use -1000 to 1000");
         checkLog(task.getLogDriver(), parent.field("log_driver"));
     }
 

@@ -99,7 +99,7 @@ final class FileTargets {
         problems.require(NUMBER.matcher(file.getUid()).matches(), "uid " + quote(file.getUid()) + " is not a number");
         problems.require(NUMBER.matcher(file.getGid()).matches(), "gid " + quote(file.getGid()) + " is not a number");
         problems.require(file.getMode() >= 0 && file.getMode() <= MAX_MODE,
-                "mode 0" + Integer.toUnsignedString(file.getMode(), 8) + " is not possible: use at most 0777");
+                "mode 0" + Integer.toUnsignedString(file.getMode(), 8) + " is out of range: use at most 0777");
     }
 
     private static void checkVariables(ContainerSpec container, ProblemCollector secrets) {

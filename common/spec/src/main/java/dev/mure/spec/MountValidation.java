@@ -35,7 +35,7 @@ final class MountValidation {
                         target.startsWith("/") && !segments(target).contains("..") && !normalize(target).equals("/"),
                         "the target " + quote(target) + " must be an absolute path in the container, and not /");
                 problems.require(targets.add(normalize(target)),
-                        "two have the target " + quote(target) + ": leave one of them out");
+                        "two mounts have the target " + quote(target) + ": leave one of them out");
                 checkType(mount, problems);
             }
         }
@@ -75,7 +75,7 @@ final class MountValidation {
         TmpfsOptions options = mount.getTmpfsOptions();
         problems.require(mount.getSource().isEmpty(), "a tmpfs has no source: leave it out");
         problems.require(options.getSizeBytes() >= 0, problems.spelling("tmpfs-size ", "size ") + options.getSizeBytes()
-                + " is not possible: use a size in bytes, 0 = no limit");
+                + " is invalid: use a size in bytes, 0 = no limit");
         problems.require(options.getMode() >= 0 && options.getMode() <= MAX_MODE,
                 problems.spelling("tmpfs-mode", "mode") + " must be a file mode such as "
                         + problems.spelling("1777", "01777"));
@@ -86,7 +86,7 @@ final class MountValidation {
         String source = mount.getSource();
         boolean named = !source.isEmpty();
         problems.require(!named || VOLUME_NAME.matcher(source).matches(), "the volume name " + quote(source)
-                + " is not possible: use at least two of the characters a-z, A-Z, 0-9, '_', '.' and '-'"
+                + " is invalid: use at least two of the characters a-z, A-Z, 0-9, '_', '.' and '-'"
                 + (source.startsWith("/") ? problems.spelling(", or type=bind for a directory of the node", "") : ""));
         ProblemCollector mountProblems = forMount(mount, problems);
         String subpath = problems.spelling("volume-subpath", "volume.subpath");

@@ -57,7 +57,7 @@ public final class ObjectValidation {
             problems.field("network.options", subject).entry(option.getKey()).require(
                     !option.getKey().equals(Mtu.OPTION) || Mtu.parse(option.getValue()).isPresent(),
                     "option " + Mtu.OPTION + ": " + quote(option.getValue())
-                            + " is not a valid packet size: use a number from " + Mtu.MIN + " to "
+                            + " is not a valid MTU: use a number from " + Mtu.MIN + " to "
                             + Mtu.MAX);
         }
         if (!network.getSubnet().isEmpty()) {

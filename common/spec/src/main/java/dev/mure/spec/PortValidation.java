@@ -73,7 +73,7 @@ final class PortValidation {
 
     private static boolean checkNumber(String role, int port, ProblemCollector problems) {
         return problems.require(port >= 1 && port <= MAX_PORT,
-                "the " + role + " port " + Integer.toUnsignedString(port) + " is not possible: use 1 to " + MAX_PORT);
+                "the " + role + " port " + Integer.toUnsignedString(port) + " is out of range: use 1 to " + MAX_PORT);
     }
 
     private void checkPublishedOnce(PortConfig.Protocol protocol, int port, ProblemCollector problems) {

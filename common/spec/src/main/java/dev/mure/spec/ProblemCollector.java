@@ -143,7 +143,7 @@ final class ProblemCollector {
                     && require(count >= min, count + " is too few: at least " + min);
             case PERCENT -> require(share.getPercent() >= 1 && share.getPercent() <= 100,
                     Integer.toUnsignedString(share.getPercent())
-                            + "% is not possible: use 1% to 100%, or a number of slots");
+                            + "% is out of range: use 1% to 100%, or a number of slots");
             case KIND_NOT_SET -> require(false, "give a number of slots or a percentage");
         };
     }

@@ -42,7 +42,7 @@ public final class SpecValidation {
             return;
         }
         UnknownFields.findFirst("spec", spec).ifPresent(unknown -> problems
-                .fail(unknown + " is not known to this manager: install the version that the client has"));
+                .fail(unknown + " is not known to this manager: install the same version as the client"));
         checkName(spec.getName(), problems.field("name", "name"));
         problems.field("labels", "labels").checkLabels(spec.getLabelsList());
         checkMode(spec, problems);

@@ -113,14 +113,14 @@ final class TaskSpecValidation {
                 // The other settings are ignored, for example when an override file disables a health check.
             }
             case "CMD" -> test.require(health.getTestCount() > 1 && !health.getTest(1).isEmpty(),
-                    "CMD needs the words of a command");
+                    "CMD needs a command and its arguments");
             case "CMD-SHELL" -> {
                 test.require(health.getTestCount() > 1 && !health.getTest(1).isBlank(),
                         "CMD-SHELL needs one line for the shell");
                 test.warnIf(health.getTestCount() > 2, "the shell runs only the first word after CMD-SHELL and gets"
                         + " the others as $0, $1 …, as with Docker: write the command as one string, or use CMD");
             }
-            default -> test.fail(quote(kind) + " is not a kind of check: use NONE, CMD or CMD-SHELL");
+            default -> test.fail(quote(kind) + " is not a valid health check type: use NONE, CMD or CMD-SHELL");
         }
     }
 
@@ -191,7 +191,7 @@ final class TaskSpecValidation {
         swap.require(resources.getSwapBytes() >= -1, "use a number of bytes, or -1 for no limit");
         problems.field("memory_swappiness", "memory-swappiness").require(
                 resources.getMemorySwappiness() >= 0 && resources.getMemorySwappiness() <= 100,
-                resources.getMemorySwappiness() + " is not possible: use 0 to 100");
+                resources.getMemorySwappiness() + " is out of range: use 0 to 100");
     }
 
     private static void checkGenericResources(List<GenericResource> resources, ProblemCollector problems) {
@@ -201,7 +201,7 @@ final class TaskSpecValidation {
             String kind = GenericResourceKind.of(resource);
             ProblemCollector entry = problems.entry(kind);
             if (!entry.require(GENERIC_KIND.matcher(kind).matches(),
-                    quote(kind) + " is not the name of a kind: use letters, digits, '-', '_' and '.'")) {
+                    quote(kind) + " is not a valid resource kind: use letters, digits, '-', '_' and '.'")) {
                 continue;
             }
             entry.warnIf(named, "a task gets any free " + kind + ", not necessarily "

@@ -34,9 +34,12 @@ class MountValidationTest {
         "mounts { target: 'data' } | mount: the target \"data\" must be an absolute path in the container, and not /",
         "mounts { target: '//.' } | mount: the target \"//.\" must be",
         "mounts { target: '/a/../b' } | mount: the target \"/a/../b\" must be",
-        "mounts { target: '/a' } mounts { target: '//a/./' } | mount: two have the target \"//a/./\": leave one of them out",
-        "mounts { source: '/srv' target: '/a' } | mount: the volume name \"/srv\" is not possible: use at least two of the characters a-z, A-Z, 0-9, '_', '.' and '-', or type=bind for a directory of the node",
-        "mounts { source: 'x' target: '/a' } | mount: the volume name \"x\" is not possible",
+        "mounts { target: '/a' } mounts { target: '//a/./' } | mount: two mounts have the target \"//a/./\": leave"
+                + " one of them out",
+        "mounts { source: '/srv' target: '/a' } | mount: the volume name \"/srv\" is invalid: use at least two of"
+                + " the characters a-z, A-Z, 0-9, '_', '.' and '-', or type=bind for a directory of the"
+                + " node",
+        "mounts { source: 'x' target: '/a' } | mount: the volume name \"x\" is invalid",
         "mounts { target: '/a' read_only: true } | mount \"/a\": a volume without a source is always empty",
         "mounts { target: '/a' volume_options { subpath: 'x' } } | mount \"/a\": volume-subpath needs a source",
         "mounts { source: 'db' target: '/a' volume_options { subpath: '/x' } } | mount \"/a\": volume-subpath \"/x\" must be a path within",
@@ -47,7 +50,7 @@ class MountValidationTest {
         "mounts { source: 'db' target: '/a' tmpfs_options { mode: 7 } } | mount \"/a\": cannot mix 'tmpfs-*' options with mount type 'volume'",
         "mounts { type: BIND source: '/x' target: '/a' bind_options { read_only_force_recursive: true } } | mount \"/a\": bind-recursive=readonly needs readonly",
         "mounts { type: TMPFS source: 'x' target: '/a' } | mount \"/a\": a tmpfs has no source",
-        "mounts { type: TMPFS target: '/a' tmpfs_options { size_bytes: -1 } } | mount \"/a\": tmpfs-size -1 is not possible",
+        "mounts { type: TMPFS target: '/a' tmpfs_options { size_bytes: -1 } } | mount \"/a\": tmpfs-size -1 is invalid",
         "mounts { type: TMPFS target: '/a' tmpfs_options { mode: 4096 } } | mount \"/a\": tmpfs-mode must be a file mode",
         "mounts { type: 9 target: '/a' } | mount \"/a\": the type is not known to this manager"
     })

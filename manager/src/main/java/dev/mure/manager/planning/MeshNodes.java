@@ -16,7 +16,7 @@ public final class MeshNodes {
             return Optional.of(networks.getTrouble());
         }
         if (networks.getPublicKey().isEmpty()) {
-            return Optional.of("its agent is older or knows of none");
+            return Optional.of("its agent is too old or reports no network support");
         }
         return node.getDescription().getTrafficAddress().isEmpty()
                 ? Optional.of("its agent has no address for other nodes")

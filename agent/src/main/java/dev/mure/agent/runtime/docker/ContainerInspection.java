@@ -70,7 +70,7 @@ record ContainerInspection(ContainerState state, EngineHealthStatus engineHealth
 
     /** Returns a copy whose container is lost because the engine restarted. */
     ContainerInspection asLostWithEngine() {
-        return new ContainerInspection(new ContainerState.Lost("ended when the container engine was restarted"),
+        return new ContainerInspection(new ContainerState.Lost("exited when the container engine was restarted"),
                 engineHealth, ports,
                 loopbackPorts, image, imageVolumes, finishedAt, address, false);
     }

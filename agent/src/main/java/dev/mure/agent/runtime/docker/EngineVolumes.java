@@ -79,7 +79,7 @@ record EngineVolumes(EngineConnection engine) {
         String extra = options.entrySet().stream().filter(option -> !others.entrySet().contains(option))
                 .map(option -> option.getKey() + "=" + option.getValue())
                 .collect(Collectors.joining(", "));
-        return extra.isEmpty() ? "no more options" : extra;
+        return extra.isEmpty() ? "no other options" : extra;
     }
 
     private Optional<InspectVolumeResponse> find(String name) throws ContainerRuntimeException, InterruptedException {

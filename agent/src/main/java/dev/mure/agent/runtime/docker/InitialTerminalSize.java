@@ -48,7 +48,7 @@ final class InitialTerminalSize {
     private static boolean hasShell(EngineConnection engine, String containerId)
             throws ContainerRuntimeException, InterruptedException {
         try {
-            return engine.stream("look for a shell", Method.GET,
+            return engine.stream("check for a shell", Method.GET,
                     "/containers/" + containerId + "/archive?path=" + SHELL,
                     _ -> true);
         } catch (EngineApiException e) {

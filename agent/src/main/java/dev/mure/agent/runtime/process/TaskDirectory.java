@@ -109,7 +109,7 @@ record TaskDirectory(Path path) {
                 return new ContainerState.Running(command().map(ProcessIdentity::pid).orElse(0L));
             }
             if (shim.isPresent() && !shim.get().isFromCurrentBoot()) {
-                return new ContainerState.Lost("ended when the machine was restarted");
+                return new ContainerState.Lost("exited when the machine was restarted");
             }
             return new ContainerState.Lost(Files.exists(exitFile())
                     ? "its exit code could not be recorded"

@@ -23,8 +23,8 @@ class ContainerExitTest {
     @CsvSource(delimiter = '|', textBlock = """
             false | 2026-01-01T10:00:00Z | 2026-01-01T09:00:00Z | Exited[code=0, cause=]
             true  | 2026-01-01T10:00:00Z | 2026-01-01T09:00:00Z | Lost[reason=its container was stopped outside Mure]
-            false | 2026-01-01T10:00:00Z | 2026-01-01T11:00:00Z | Lost[reason=ended when the container engine was restarted]
-            true  | 2026-01-01T10:00:00Z | 2026-01-01T11:00:00Z | Lost[reason=ended when the container engine was restarted]
+            false | 2026-01-01T10:00:00Z | 2026-01-01T11:00:00Z | Lost[reason=exited when the container engine was restarted]
+            true  | 2026-01-01T10:00:00Z | 2026-01-01T11:00:00Z | Lost[reason=exited when the container engine was restarted]
             """)
     void aContainerStoppedExternallyOrByAnEngineRestartIsLost(boolean signaled, String finishedAt, String engineStart, String expectedState)
             throws Exception {

@@ -39,7 +39,7 @@ class EngineRestartTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final Duration DETECTION_TIMEOUT = Duration.ofSeconds(20);
     private static final ContainerState LOST_WITH_ENGINE =
-            new ContainerState.Lost("ended when the container engine was restarted");
+            new ContainerState.Lost("exited when the container engine was restarted");
 
     @RegisterExtension
     static final BridgedRuntime DOCKER = new BridgedRuntime();

@@ -218,7 +218,7 @@ class ProcessRuntimeTest extends ContainerRuntimeContract {
     void aTaskIsLostAfterAReboot() throws Exception {
         ContainerRef container = prepare(RUN_UNTIL_STOPPED).container();
         Files.writeString(file(container, "identity"), ProcessHandle.current().pid() + " 1 another-boot\n");
-        assertThat(runtime.await(container)).isEqualTo(new ContainerState.Lost("ended when the machine was restarted"));
+        assertThat(runtime.await(container)).isEqualTo(new ContainerState.Lost("exited when the machine was restarted"));
     }
 
     /** A power failure or a full disk leaves recently written files empty or filled with zeros. */
@@ -250,7 +250,7 @@ class ProcessRuntimeTest extends ContainerRuntimeContract {
         Files.write(file(container, "exit"), new byte[0]);
         assertThat(stateOf(container)).isEqualTo(new ContainerState.Lost("its exit code could not be recorded"));
         Files.writeString(file(container, "identity"), "7 1 another-boot\n");
-        assertThat(stateOf(container)).isEqualTo(new ContainerState.Lost("ended when the machine was restarted"));
+        assertThat(stateOf(container)).isEqualTo(new ContainerState.Lost("exited when the machine was restarted"));
     }
 
     @Test

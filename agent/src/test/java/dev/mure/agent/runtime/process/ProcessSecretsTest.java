@@ -80,7 +80,7 @@ class ProcessSecretsTest {
     static Stream<Arguments> unsupportedFiles() {
         return Stream.of(
                 Arguments.of(List.of(SampleFiles.secret("db", "/etc/db", "0", 0400, "x")),
-                        "secret db: target /etc/db is not possible for a plain process"),
+                        "secret db: target /etc/db is not supported for a plain process"),
                 Arguments.of(
                         List.of(SampleFiles.secret("db", "db", "0", 0400, "x"), SampleFiles.config("db", "db", "x")),
                         "config db: another file is called db"),

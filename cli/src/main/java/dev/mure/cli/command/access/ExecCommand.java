@@ -103,7 +103,7 @@ public final class ExecCommand implements Command {
                     }
                 }
             }
-            throw new CommandException(ExitCode.OUTCOME_UNKNOWN, "the command ended without an exit code");
+            throw new CommandException(ExitCode.OUTCOME_UNKNOWN, "the command terminated without an exit code");
         } catch (IOException e) {
             throw new CommandException(ExitCode.OUTCOME_UNKNOWN,
                     "the connection to the command was lost, which terminated it: " + e.getMessage());

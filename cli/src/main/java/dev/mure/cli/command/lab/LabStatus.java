@@ -41,7 +41,7 @@ final class LabStatus implements Command {
         }
         lab.print(status);
         if (wait && !status.unmetExpectation().isEmpty()) {
-            throw new CommandException(ExitCode.FAILURE, "not seen within a minute: " + status.unmetExpectation());
+            throw new CommandException(ExitCode.FAILURE, "expectations not met within a minute: " + status.unmetExpectation());
         }
     }
 }

@@ -62,7 +62,7 @@ final class NetworkCreate implements Command {
         }
         List<String> subnets = flags.values("--subnet");
         if (subnets.size() > 1) {
-            throw new CliUsageException("--subnet " + subnets.get(1) + " is one too many: a network has one range");
+            throw new CliUsageException("--subnet " + subnets.get(1) + ": a network can have only one subnet");
         }
         CreateNetworkRequest request = CreateNetworkRequest.newBuilder()
                 .setRequest(invocation.newRequestId(0))

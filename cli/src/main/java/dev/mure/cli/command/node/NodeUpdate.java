@@ -144,7 +144,7 @@ final class NodeUpdate implements Command {
                 case ENDS -> "stop, and need no replacement";
                 case FINISHES -> "finish there first: it is a running job";
                 case STAYS -> "stay: " + task.getReason();
-                case STRANDED -> "stop, and nothing would run in its place: " + task.getReason();
+                case STRANDED -> "stop without a replacement: " + task.getReason();
                 case FATE_UNSPECIFIED, UNRECOGNIZED -> "leave after the period that the plan covers";
             };
         }

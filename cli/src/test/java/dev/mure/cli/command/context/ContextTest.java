@@ -153,7 +153,7 @@ class ContextTest {
         create("prod");
         Files.writeString(directory.resolve("config/contexts/prod.json"), "{\"Name\":");
         assertThat(mure("--context", "prod", "service", "ls").err()).startsWith(
-                "mure: context \"prod\" is damaged (it is not the JSON of a context): 'mure context rm prod'");
+                "mure: context \"prod\" is damaged (it is not a valid context file): 'mure context rm prod'");
         assertThat(mure("context", "ls").out()).contains("is damaged");
         assertThat(mure("context", "rm", "prod").exitCode()).isEqualTo(ExitCode.OK);
     }

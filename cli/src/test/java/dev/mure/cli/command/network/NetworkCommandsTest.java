@@ -180,8 +180,7 @@ class NetworkCommandsTest extends TestWithManager {
         "--scope local shop | --scope local is not supported: networks span all nodes",
         "--gateway 10.0.0.1 shop | --gateway 10.0.0.1 is not supported: each node allocates addresses from its own"
                 + " part of the subnet; use --subnet",
-        "--subnet 10.1.0.0/16 --subnet 10.2.0.0/16 shop"
-                + " | --subnet 10.2.0.0/16 is one too many: a network has one range",
+        "--subnet 10.1.0.0/16 --subnet 10.2.0.0/16 shop | --subnet 10.2.0.0/16: a network can have only one subnet",
         "--subnet 10.1.0.0/16 | missing argument: NETWORK"})
     void rejectsUnsupportedOptionsInOneLine(String arguments, String message) {
         assertThat(mure(("network create " + arguments).split(" "))).isEqualTo(

@@ -73,7 +73,7 @@ class PlanFlagTest extends TestWithManager {
                         2 tasks would have to leave h1.
 
                         TASK      WOULD
-                        db.1      stop, and nothing would run in its place: its data (data) is on h1
+                        db.1      stop without a replacement: its data (data) is on h1
                         web.2     move to h2
 
                         Estimated time: about 4s

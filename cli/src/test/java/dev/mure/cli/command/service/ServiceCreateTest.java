@@ -302,7 +302,8 @@ class ServiceCreateTest extends TestWithManager {
         "--constraint node.role=worker img|invalid value \"node.role=worker\" for --constraint: expected KEY==VALUE or KEY!=VALUE with the key node.labels.LABEL, engine.labels.LABEL, node.id, node.hostname, node.ip, node.role, node.platform.os, node.platform.arch",
         "--publish 8080: img|invalid value \"8080:\" for --publish: expected 8080:80, 127.0.0.1:8080:80 or target=80,published=8080 with any of mode=host, protocol=udp, only-at=ADDRESS, client-address=kept",
         "--publish 8080:80/sctp img|invalid value \"8080:80/sctp\" for --publish: expected protocol tcp or udp",
-        "--publish 8000-8002:80-81 img|invalid value \"8000-8002:80-81\" for --publish: expected as many published ports as ports of the task",
+        "--publish 8000-8002:80-81 img|invalid value \"8000-8002:80-81\" for --publish: expected the same number of"
+                + " published and target ports",
         "-p a:b:80:80 img|invalid value \"a:b:80:80\" for --publish: expected 8080:80, 127.0.0.1:8080:80 or target=80,published=8080 with any of mode=host, protocol=udp, only-at=ADDRESS, client-address=kept",
         "-p mode=host,target=80,only-at=lo img|invalid value \"mode=host,target=80,only-at=lo\" for --publish: expected only-at and client-address with mode=ingress only",
         "-p mode=host,published=8080 img|invalid value \"mode=host,published=8080\" for --publish: expected 8080:80, 127.0.0.1:8080:80 or target=80,published=8080 with any of mode=host, protocol=udp, only-at=ADDRESS, client-address=kept",

@@ -76,7 +76,7 @@ final class Printf {
 
     private String formatArgument(char verb, int precision) {
         if ("vsqdtf".indexOf(verb) < 0) {
-            throw new IllegalArgumentException("'printf' knows only %v, %s, %q, %d, %f, %t and %%");
+            throw new IllegalArgumentException("'printf' supports only %v, %s, %q, %d, %f, %t and %%");
         }
         if (nextArgument == arguments.size()) {
             throw new IllegalArgumentException("'printf' needs more arguments");

@@ -165,7 +165,7 @@ record Constraint(Attribute attribute, boolean equal, String value) {
                     + ", node.labels.LABEL or engine.labels.LABEL");
         }
         if (builtIn.get() == BuiltIn.ROLE && !isRole(value)) {
-            return invalid(text, "asks for a role that no node has: use manager or worker");
+            return invalid(text, "has an unknown role: use manager or worker");
         }
         if (builtIn.get() == BuiltIn.IP && !NodeIp.isAddressOrRange(value)) {
             return invalid(text, "has no address: write one such as 10.0.0.5, or an IPv4 range such as 10.0.0.0/24");

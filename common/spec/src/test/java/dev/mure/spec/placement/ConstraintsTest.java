@@ -114,7 +114,7 @@ class ConstraintsTest {
                 + " node.platform.os, node.platform.arch, node.labels.LABEL or engine.labels.LABEL",
         "node.labels.==a | \"node.labels.==a\" has an unknown key: use node.id, node.hostname, node.ip, node.role,"
                 + " node.platform.os, node.platform.arch, node.labels.LABEL or engine.labels.LABEL",
-        "node.role==leader | \"node.role==leader\" asks for a role that no node has: use manager or worker"})
+        "node.role==leader | \"node.role==leader\" has an unknown role: use manager or worker"})
     void reportsAnInvalidConstraintInOneLine(String line) {
         int separator = line.indexOf(" | ");
         assertThat(Constraints.findError(line.substring(0, separator))).contains(line.substring(separator + 3));

@@ -225,7 +225,7 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
             first = stream.take();
         }
         if (!isEnded() && !first.map(AgentMessage::hasHello).orElse(false)) {
-            end(Status.INVALID_ARGUMENT.withDescription("the first message of an agent must be Hello"));
+            end(Status.INVALID_ARGUMENT.withDescription("an agent's first message must be Hello"));
         }
         return first.map(AgentMessage::getHello).orElse(Hello.getDefaultInstance());
     }

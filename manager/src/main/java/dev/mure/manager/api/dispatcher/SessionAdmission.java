@@ -125,7 +125,7 @@ final class SessionAdmission {
                     .of(SessionRegistry.tryAnother("this manager's state is older than the agent's last assignments"));
         }
         return leadership.leaderId().isEmpty()
-                ? Optional.of(SessionRegistry.tryAnother("this manager knows no leader"))
+                ? Optional.of(SessionRegistry.tryAnother("this manager has no known leader"))
                 : Optional.empty();
     }
 }

@@ -126,7 +126,7 @@ public final class EnrolmentService extends EnrolmentGrpc.EnrolmentImplBase {
             if (manager.isPresent()) {
                 throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION,
                         "node " + manager.get().getName()
-                                + " is a manager as well: have its manager leave, and the agent leaves with it");
+                                + " is also a manager: make its manager leave, and the agent leaves with it");
             }
             return new LeaveCluster(nodeId, request.getEnded()).decide(pending, now);
         }, LeaderForwarding.timeLeft()));

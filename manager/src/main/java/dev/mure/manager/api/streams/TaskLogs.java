@@ -167,7 +167,7 @@ public final class TaskLogs {
                         }
                         if (merger.size() >= Limits.LOG_TASKS) {
                             reportProblem("only " + Limits.LOG_TASKS
-                                    + " tasks can be read at a time: name one to read another");
+                                    + " tasks can be read at a time: specify a task to read any of the others");
                         } else {
                             addedTaskIds.add(task.getId());
                             merger.add(task.getId(),

@@ -58,7 +58,7 @@ public record ImportService(CreateService creation, Arrival arrival) implements 
         String problem = node.getDescription().getNetworks().getTrouble();
         if (!problem.isEmpty() && !TaskNetworks.of(creation.spec().getTask()).isEmpty()) {
             throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION,
-                    "it runs on " + node.getName() + ", which can't take part in Mure's networks: " + problem);
+                    "it runs on " + node.getName() + ", which can't join Mure's networks: " + problem);
         }
         Optional<String> unmet = Constraints.of(creation.spec().getTask().getPlacement()).firstUnmetBy(node);
         if (unmet.isPresent()) {

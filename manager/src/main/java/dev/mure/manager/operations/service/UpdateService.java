@@ -305,8 +305,8 @@ public record UpdateService(UpdateServiceRequest request, ResolvedImage image,
         }
 
         static String warning(String node) {
-            return "publish: its tasks are replaced, since those on " + node
-                    + " can't be given another port while they run";
+            return "publish: the service's tasks will be replaced, because the running tasks on " + node
+                    + " can't publish a new port without a restart";
         }
     }
 }

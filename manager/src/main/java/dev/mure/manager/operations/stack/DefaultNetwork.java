@@ -49,7 +49,7 @@ public record DefaultNetwork(Optional<String> name) {
     /** Returns the warning for the user; empty if there is no network to drop. */
     public List<String> warning() {
         return name.map(network -> network
-                + ": no node can take part in networks, so the services of this stack can't find each other by name")
+                + ": no node supports networks, so the services of this stack can't find each other by name")
                 .map(List::of)
                 .orElse(List.of());
     }

@@ -185,7 +185,7 @@ public final class TaskProblem {
             return prefix + "it had a different restart policy when it exited";
         }
         boolean hasWindow = StateTime.millis(policy.getWindow()) > 0;
-        return prefix + "restart-max-attempts " + policy.getMaxAttempts() + " is used up"
+        return prefix + "restart-max-attempts " + policy.getMaxAttempts() + " is exhausted"
                 + (hasWindow ? " within " + GoDuration.formatMillis(Durations.toMillis(policy.getWindow())) : "");
     }
 

@@ -51,7 +51,7 @@ public record RequiredNetwork(String id, String name, Optional<SubnetLayout> lay
         if (!MeshNodes.isMember(node)) {
             return Optional.of(new Problem(PlacementFailure.NETWORK,
                     "no networks: "
-                            + MeshNodes.problem(node).orElse("there are more nodes than the mesh has room for")));
+                            + MeshNodes.problem(node).orElse("the cluster has more nodes than the mesh supports")));
         }
         if (FeatureLevel.of(node.getDescription().getFeatureLevel()) < level) {
             return Optional.of(new Problem(PlacementFailure.NETWORK, "network " + name + " needs a newer agent"));

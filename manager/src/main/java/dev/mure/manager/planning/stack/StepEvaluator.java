@@ -164,7 +164,7 @@ public final class StepEvaluator {
                 && state.currentRevision(service).filter(Revision::getStable).isEmpty();
         return allSlotsCreated && !monitoring
                 ? StepStatus.HEALTHY
-                : new StepStatus(Kind.IN_PROGRESS, monitoring ? "being watched" : "");
+                : new StepStatus(Kind.IN_PROGRESS, monitoring ? "being monitored" : "");
     }
 
     private boolean isDone(Service service, CurrentSpec current, Slot slot) {

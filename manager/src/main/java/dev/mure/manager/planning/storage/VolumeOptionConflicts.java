@@ -56,7 +56,7 @@ public final class VolumeOptionConflicts {
                 .filter(option -> !others.entrySet().contains(option))
                 .map(option -> option.getKey() + "=" + option.getValue())
                 .collect(Collectors.joining(", "));
-        return difference.isEmpty() ? "no more options" : difference;
+        return difference.isEmpty() ? "no other options" : difference;
     }
 
     /**

@@ -96,7 +96,7 @@ public final class HeldStops {
                 .map(service -> service.getEndpoint().getDrainPeriod())
                 .filter(period -> task.hasLeaving() && TaskStates.isRunning(task)
                         && Durations.isPositive(period) && remainingMillis + Durations.toMillis(period) > 0)
-                .map(_ -> "stops when its connections have ended, or its drain period is over")
+                .map(_ -> "stops when its connections have closed, or its drain period is over")
                 .orElse("");
     }
 

@@ -18,7 +18,7 @@ public record DataKey(int id, SecretKey secret) {
 
     public DataKey {
         if (id < 1 || secret.getEncoded().length != BYTES) {
-            throw new IllegalArgumentException("a data key has an id from 1 and " + BYTES + " bytes");
+            throw new IllegalArgumentException("a data key must have a positive id and " + BYTES + " bytes");
         }
     }
 

@@ -22,7 +22,7 @@ public record UnlockKey(SecretKey secret) {
     /** Creates a key from 32 bytes. */
     public static UnlockKey of(byte[] bytes) {
         if (bytes.length != DataKey.BYTES) {
-            throw new IllegalArgumentException("an unlock key has " + DataKey.BYTES + " bytes");
+            throw new IllegalArgumentException("an unlock key must have " + DataKey.BYTES + " bytes");
         }
         return new UnlockKey(new SecretKeySpec(bytes, "HKDF"));
     }

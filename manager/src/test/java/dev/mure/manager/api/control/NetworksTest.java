@@ -177,7 +177,7 @@ class NetworksTest {
                 .isThrownBy(() -> createWithOption("com.docker.network.driver.mtu", "1.4k"))
                 .withMessage(
                         "INVALID_ARGUMENT: network web: option com.docker.network.driver.mtu: \"1.4k\" is not a"
-                + " valid packet size: use a number from 576 to 65535");
+                + " valid MTU: use a number from 576 to 65535");
     }
 
     private void remove(String network) {

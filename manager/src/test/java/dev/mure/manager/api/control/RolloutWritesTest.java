@@ -185,7 +185,7 @@ class RolloutWritesTest {
         assertRejected(
                 () -> controlRollout(request -> request
                         .setSet(SetRollout.newBuilder().setParallelism(Share.newBuilder().setPercent(0)))),
-                Status.Code.INVALID_ARGUMENT, "parallelism: 0% is not possible");
+                Status.Code.INVALID_ARGUMENT, "parallelism: 0% is out of range");
         assertRejected(() -> controlRollout(request -> request.setService("nope").setPause(PauseRollout.newBuilder())),
                 Status.Code.NOT_FOUND, "service nope not found");
         assertRejected(() -> controlRollout(request -> request.setPause(PauseRollout.newBuilder())),

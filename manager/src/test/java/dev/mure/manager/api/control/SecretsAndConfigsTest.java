@@ -265,7 +265,7 @@ class SecretsAndConfigsTest {
                 bad(spec -> spec.addSecretsBuilder().setSecretName("db").getFileBuilder().setUid("app"),
                         "secret: uid \"app\" is not a number"),
                 bad(spec -> spec.addSecretsBuilder().setSecretName("db").getFileBuilder().setMode(04755),
-                        "secret: mode 04755 is not possible"),
+                        "secret: mode 04755 is out of range"),
                 bad(spec -> spec.addSecretsBuilder().setSecretName("db").setEnv("A-B"),
                         "secret: env \"A-B\" is not the name of a variable"),
                 bad(spec -> spec.addEnv("PASSWORD=x").addSecretsBuilder().setSecretName("db").setEnv("PASSWORD"),

@@ -365,7 +365,7 @@ class DispatcherTest extends DispatcherFixture {
             assertThat(agent.awaitClosed().getCode()).isEqualTo(Status.Code.UNAVAILABLE);
             assertThat(agent.awaitClosed().getDescription()).contains("try another manager");
             try (FakeAgent second = new FakeAgent(channel).hello("n1")) {
-                assertThat(second.awaitClosed().getDescription()).contains("knows no leader");
+                assertThat(second.awaitClosed().getDescription()).contains("has no known leader");
             }
         }
     }

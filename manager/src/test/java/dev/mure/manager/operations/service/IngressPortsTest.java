@@ -149,7 +149,8 @@ class IngressPortsTest {
         UpdateServiceResponse response = update("web", "8082:80", "8081:81", "8083:83");
         assertThat(response.getEffect()).isEqualTo(Effect.NEW_REVISION);
         assertThat(response.getWarningsList()).containsExactly(
-                "publish: its tasks are replaced, since those on n2 can't be given another port while they run");
+                "publish: the service's tasks will be replaced, because the running tasks on n2 can't publish a new"
+                + " port without a restart");
     }
 
     private void runTaskOn(String node, NodeDescription.Builder description) {

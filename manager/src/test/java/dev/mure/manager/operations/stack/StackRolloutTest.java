@@ -49,7 +49,7 @@ class StackRolloutTest {
 
         assertThat(shop.advance(4).runningImages()).isEqualTo("db=db:1");
         assertThat(shop.view().getServicesList()).extracting(StackServiceView::getMessage)
-                .containsExactly("being watched", "waits for shop_db", "waits for shop_web");
+                .containsExactly("being monitored", "waits for shop_db", "waits for shop_web");
         assertThat(shop.advance(4).runningImages()).isEqualTo("db=db:1 web=web:1,web:1");
         assertThat(shop.runToEnd()).isEqualTo(ROLLOUT_STATE_COMPLETED);
         assertThat(shop.runningImages()).isEqualTo("db=db:1 proxy=proxy:1 web=web:1,web:1");

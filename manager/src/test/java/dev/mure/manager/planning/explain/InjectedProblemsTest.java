@@ -139,7 +139,7 @@ class InjectedProblemsTest {
                         .setTrouble("the agent does not run as root")).createNetwork("shop", "10.80.0.0/18").create("v1", 0)
                         .attachNetworks("shop").scale(1), ProblemKind.NO_NETWORKS, "web.1",
                         "no suitable node (2 nodes take no part in its networks): n1: no networks: the agent does not",
-                        "n2: no networks: its agent is older or knows of none", "systemctl restart mure-agent"),
+                        "n2: no networks: its agent is too old or reports no network support", "systemctl restart mure-agent"),
                 new ProblemCase("a network hides what the machine reaches",
                         Scenario.nodes(1).reportMembership("n1", NetworkMembership.newBuilder()
                                 .setPublicKey(ByteString.copyFromUtf8("key"))
@@ -294,7 +294,7 @@ class InjectedProblemsTest {
                         SERVICE_UPDATE + "--image IMAGE web"),
                 new ProblemCase("restart attempts used up", crashRepeatedly(Scenario.nodes(1).create("v1", 1,
                         restart -> restart.setMaxAttempts(2)), 3), ProblemKind.NOT_RESTARTED, "web.1",
-                        "task: non-zero exit (1); not started again: restart-max-attempts 2 is used up",
+                        "task: non-zero exit (1); not started again: restart-max-attempts 2 is exhausted",
                         "tried on n1 (3 times)",
                         SERVICE_UPDATE + "--force web"),
                 new ProblemCase("back-off pause under way", crashRepeatedly(Scenario.nodes(1).create("v1", 1), 3),

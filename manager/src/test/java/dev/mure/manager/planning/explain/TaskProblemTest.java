@@ -45,7 +45,7 @@ class TaskProblemTest {
                 .fail(1, FAILED, FailureKind.FAILURE_KIND_APPLICATION);
         web.advance(5_000).fail(1, FAILED, FailureKind.FAILURE_KIND_APPLICATION);
         assertThat(view(web).getTrouble()).isEqualTo("web.1: FAILURE_KIND_APPLICATION; not started again:"
-                + " restart-max-attempts 1 is used up within 30s");
+                + " restart-max-attempts 1 is exhausted within 30s");
     }
 
     /** The first slot occupies the lane; the newest revision's restart policy applies to all revisions. */

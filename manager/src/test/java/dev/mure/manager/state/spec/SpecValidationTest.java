@@ -46,9 +46,9 @@ class SpecValidationTest {
                 policy(config -> config.setParallelism(count(100_001)),
                         "parallelism: 100001 is too many: at most 100000"),
                 policy(config -> config.setParallelism(percent(0)),
-                        "parallelism: 0% is not possible: use 1% to 100%, or a number of slots"),
-                policy(config -> config.setParallelism(percent(101)), "parallelism: 101% is not possible"),
-                policy(config -> config.setParallelism(percent(-1)), "parallelism: 4294967295% is not possible"),
+                        "parallelism: 0% is out of range: use 1% to 100%, or a number of slots"),
+                policy(config -> config.setParallelism(percent(101)), "parallelism: 101% is out of range"),
+                policy(config -> config.setParallelism(percent(-1)), "parallelism: 4294967295% is out of range"),
                 policy(config -> config.setParallelism(Share.getDefaultInstance()),
                         "parallelism: give a number of slots or a percentage"),
                 policy(config -> config.setDelay(seconds(-1)), "delay: -1s cannot be negative"),
@@ -65,12 +65,12 @@ class SpecValidationTest {
                         "max-failure-ratio: 1.5 cannot be less than 0 or bigger than 1"),
                 policy(config -> config.setMaxFailureRatio(Float.NaN), "max-failure-ratio: NaN cannot be"),
                 policy(config -> config.setCanary(count(0)), "canary: 0 is too few: at least 1"),
-                policy(config -> config.setCanary(percent(0)), "canary: 0% is not possible"),
+                policy(config -> config.setCanary(percent(0)), "canary: 0% is out of range"),
                 policy(config -> config.setCanaryWait(seconds(5)), "canary-wait: there is no canary to wait for"),
                 policy(config -> config.setCanary(count(1)).setCanaryWait(seconds(-5)),
                         "canary-wait: -5s cannot be negative"),
                 policy(config -> config.addPauseAfter(count(0)), "pause-after: 0 is too few: at least 1"),
-                policy(config -> config.addPauseAfter(percent(101)), "pause-after: 101% is not possible"),
+                policy(config -> config.addPauseAfter(percent(101)), "pause-after: 101% is out of range"),
                 policy(config -> config.addPauseAfter(count(2)).addPauseAfter(percent(25)).addPauseAfter(count(1)),
                         "pause-after: 1 comes after 2: each stage must be greater than the one before"),
                 policy(config -> config.addPauseAfter(count(3)).addPauseAfter(count(3)),
@@ -136,9 +136,9 @@ class SpecValidationTest {
                 spec("resources { limits { pids: -2 } }", "limit-pids: -2 is too few"),
                 spec("resources { reservations { pids: 1 } }", "limit-pids: processes can be limited, not reserved"),
                 spec("resources { swap_bytes: 1 }", "memory-swap: swap requires a memory limit"),
-                spec("resources { memory_swappiness: 101 }", "memory-swappiness: 101 is not possible"),
+                spec("resources { memory_swappiness: 101 }", "memory-swappiness: 101 is out of range"),
                 spec("resources { reservations { generic_resources { discrete_resource_spec { kind: 'a b' value: 1 } } } }",
-                        "generic-resource: \"a b\" is not the name of a kind"),
+                        "generic-resource: \"a b\" is not a valid resource kind"),
                 spec("container { hosts: 'db 10.0.0.1' }", "host: \"db\" is not an IP address, nor host-gateway"),
                 spec("networks { target: 'none' } networks { target: 'shop' }",
                         "network none: tasks without a network can't join other networks"),
@@ -155,21 +155,21 @@ class SpecValidationTest {
                 spec("container { ulimits { name: 'files' } }", "ulimit: \"files\" is not a limit"),
                 spec("container { ulimits { name: 'nofile' soft: 2 hard: 1 } }",
                         "ulimit: the soft limit of nofile is more than its hard limit"),
-                spec("container { oom_score_adj: 1001 }", "oom-score-adj: 1001 is not possible: use -1000 to 1000"),
+                spec("container { oom_score_adj: 1001 }", "oom-score-adj: 1001 is out of range: use -1000 to 1000"),
                 spec("log_driver { name: 'syslog' options { key: '' } }", "log-opt: a label needs a key"),
                 task(task -> task.addPorts(port(0, 8080)),
-                        "publish: the target port 0 is not possible: use 1 to 65535"),
-                task(task -> task.addPorts(port(65_536, 8080)), "publish: the target port 65536 is not possible"),
-                task(task -> task.addPorts(port(80, 65_536)), "publish: the published port 65536 is not possible"),
-                task(task -> task.addPorts(port(80, -1)), "publish: the published port 4294967295 is not possible"),
+                        "publish: the target port 0 is out of range: use 1 to 65535"),
+                task(task -> task.addPorts(port(65_536, 8080)), "publish: the target port 65536 is out of range"),
+                task(task -> task.addPorts(port(80, 65_536)), "publish: the published port 65536 is out of range"),
+                task(task -> task.addPorts(port(80, -1)), "publish: the published port 4294967295 is out of range"),
                 task(task -> task.addPorts(port(80, 8080).setProtocolValue(9)), "publish: the protocol is not known"),
                 task(task -> task.addPorts(port(80, 8080).clearMode()), "publish: port 80 needs mode=host"),
                 task(task -> task.addPorts(port(80, 8080)).addPorts(port(81, 8080)),
                         "publish: duplicate published ports provided: 8080/tcp"),
                 task(task -> task.addPorts(port(80, 0)).addPorts(port(80, 0).setProtocol(PortConfig.Protocol.TCP)),
                         "publish: target port 80/tcp is given twice"),
-                ingress(port(0, 80), "publish: the target port 0 is not possible"),
-                ingress(port(0, 53).setProtocol(PortConfig.Protocol.UDP), "publish: the target port 0 is not possible"),
+                ingress(port(0, 80), "publish: the target port 0 is out of range"),
+                ingress(port(0, 53).setProtocol(PortConfig.Protocol.UDP), "publish: the target port 0 is out of range"),
                 Arguments.argumentSet("twice", redis().setEndpoint(EndpointSpec.newBuilder()
                         .addPorts(IngressPort.newBuilder().setTargetPort(80).setPublishedPort(8080))
                         .addPorts(IngressPort.newBuilder().setTargetPort(81).setPublishedPort(8080))).build(),
@@ -180,9 +180,9 @@ class SpecValidationTest {
                         "labels: \"mure.only-at.81\" is for a port that the service does not publish"
                                 + " on every node: remove the label"),
                 onlyAt("256.0.0.1"), onlyAt("1.2.3"), onlyAt("a b"), onlyAt("::g"), onlyAt("interface-of-many"),
-                health(health -> health.addTest("curl"), "health-cmd: \"curl\" is not a kind of check"),
+                health(health -> health.addTest("curl"), "health-cmd: \"curl\" is not a valid health check type"),
                 health(health -> health.addTest(""), "health-cmd: the first word must be NONE, CMD or CMD-SHELL"),
-                health(health -> health.addTest("CMD"), "health-cmd: CMD needs the words of a command"),
+                health(health -> health.addTest("CMD"), "health-cmd: CMD needs a command and its arguments"),
                 health(health -> health.addTest("CMD-SHELL"), "health-cmd: CMD-SHELL needs one line for the shell"),
                 health(health -> health.addTest("CMD-SHELL").addTest(" "), "CMD-SHELL needs one line"),
                 health(health -> health.addTest("CMD").addTest("a\0b"), "health-cmd: ", "holds a NUL character"),
@@ -256,7 +256,7 @@ class SpecValidationTest {
     @Test
     void maxUnavailableMustAllowAtLeastOneSlot() {
         assertRejected(redis().setMaxUnavailable(count(0)), "", "max-unavailable: 0 is too few: at least 1");
-        assertRejected(redis().setMaxUnavailable(percent(0)), "", "max-unavailable: 0% is not possible");
+        assertRejected(redis().setMaxUnavailable(percent(0)), "", "max-unavailable: 0% is out of range");
         assertRejected(redis().setMaxUnavailable(count(100_001)), "", "max-unavailable: 100001 is too many");
     }
 
@@ -313,7 +313,7 @@ class SpecValidationTest {
     static Stream<Arguments> invalidSettings() {
         return Stream.of(
                 setting(changes -> changes, "set: specify what to change"),
-                setting(changes -> changes.setParallelism(percent(0)), "parallelism: 0% is not possible"),
+                setting(changes -> changes.setParallelism(percent(0)), "parallelism: 0% is out of range"),
                 setting(changes -> changes.setDelay(seconds(-1)), "delay: -1s cannot be negative"),
                 setting(changes -> changes.setMonitor(seconds(-1)), "monitor: -1s cannot be negative"),
                 setting(changes -> changes.setMaxFailureRatio(2), "max-failure-ratio: 2.0 cannot be"),

@@ -79,7 +79,7 @@ class ImportPlanTest {
         assertThat(plan.steps()).flatMap(ImportStep::networks).isEmpty();
         assertThat(plan.findings().notes(false)).satisfiesExactly(
                 note -> assertThat(note).contains("macvlan").endsWith("staying in the swarm: camera"),
-                note -> assertThat(note).contains("not a kind of check").endsWith("staying in the swarm: odd"),
+                note -> assertThat(note).contains("not a valid health check type").endsWith("staying in the swarm: odd"),
                 note -> assertThat(note).contains("shared with phone").endsWith("staying in the swarm: portal"),
                 note -> assertThat(note).startsWith("phone: Mure cannot read its spec: "));
         assertThat(fixture.plan("db").findings().blockers(false)).isEmpty();

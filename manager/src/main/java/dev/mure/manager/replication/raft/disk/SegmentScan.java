@@ -65,7 +65,7 @@ final class SegmentScan {
             damage = readRecord();
         }
         if (damage.isEmpty() && !isZero(position, bytes.length)) {
-            damage = damaged("there is no record of index " + (lastIndex + 1) + " before what follows",
+            damage = damaged("there is no record of index " + (lastIndex + 1) + " before the data that follows",
                     Math.min(nextSector(position), bytes.length));
         }
         return new Result(lastTerm, lastIndex, Math.min(position, bytes.length), damage);

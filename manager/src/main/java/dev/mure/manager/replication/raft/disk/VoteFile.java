@@ -26,7 +26,7 @@ public final class VoteFile {
     public static void requireTerm(Path current, long minTerm) throws IOException {
         long term = readTerm(path(current));
         if (term < minTerm) {
-            throw new LogDamagedException(path(current) + " says term " + term + ", but this manager was in term "
+            throw new LogDamagedException(path(current) + " records term " + term + ", but this manager was in term "
                     + minTerm);
         }
     }

@@ -66,7 +66,7 @@ class AotCacheIT {
     @Test
     void leavesNoIntermediateCacheFiles() throws IOException {
         try (DirectoryStream<Path> caches = Files.newDirectoryStream(LAUNCHER.resolveSibling("../lib"), "*.aot*")) {
-            assertThat(caches).as("one of each program").hasSize(3);
+            assertThat(caches).as("one cache per program").hasSize(3);
         }
     }
 }

@@ -134,14 +134,14 @@ class ClientExamplesIT {
         project.copyCodeBlocks(PAGE, files);
 
         Process program = project.startShell(ExternalProject.codeBlock(PAGE, "run " + language));
-        await("it follows the update").atMost(ExternalProject.TIMEOUT)
+        await("the example follows the update").atMost(ExternalProject.TIMEOUT)
                 .until(() -> !program.isAlive() || project.output().matches("(?s).*(\\d of 2|update in progress)\n"));
-        assertThat(program.isAlive()).as("it runs; it wrote: %s", project.output()).isTrue();
+        assertThat(program.isAlive()).as("the process is running; output: %s", project.output()).isTrue();
         leader.process().kill();
         cluster.cli().run("rollout", "set", "--delay", "0s", "web").succeeded();
 
         web.awaitRollout(RolloutState.ROLLOUT_STATE_COMPLETED);
-        assertThat(project.awaitExit(program)).as("exit code; it wrote: %s", project.output()).isZero();
+        assertThat(project.awaitExit(program)).as("exit code; output: %s", project.output()).isZero();
         assertThat(project.output()).endsWith("update completed\n");
         web.awaitRunning(2, 2);
     }
@@ -198,7 +198,7 @@ class ClientExamplesIT {
             cluster.stepClocks(Duration.ofMinutes(40));
             assertThat(renewalCli.type(renew).succeeded()).contains("was renewed");
             cluster.stepClocks(Duration.ofMinutes(70));
-            assertThat(mure.nodes()).as("after the end of the first certificate").isNotEmpty();
+            assertThat(mure.nodes()).as("after the first certificate has expired").isNotEmpty();
 
             cluster.cli().type("mure swarm client-certificate --revoke "
                     + "$(mure swarm client-certificate --list -q | tail -n 1)").succeeded();

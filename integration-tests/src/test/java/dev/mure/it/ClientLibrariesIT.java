@@ -120,7 +120,7 @@ class ClientLibrariesIT {
         Path modules = Path.of("target", "dockerode").toAbsolutePath();
         CliResult installed = shell.type("npm install --prefix " + modules + " --no-audit --no-fund --ignore-scripts "
                 + DOCKERODE);
-        assumeTrue(installed.exitCode() == 0, () -> "npm gives out nothing: " + installed.err());
+        assumeTrue(installed.exitCode() == 0, () -> "npm install failed: " + installed.err());
         assertThat(shell.with("NODE_PATH", modules.resolve("node_modules").toString())
                 .type("node " + Path.of("src/test/resources/dockerode.js").toAbsolutePath() + " " + socket())
                 .succeeded()).isEqualTo("""

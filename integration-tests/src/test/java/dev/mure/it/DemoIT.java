@@ -23,7 +23,7 @@ import org.junit.jupiter.api.parallel.Isolated;
 
 /** Tests that {@code mure demo} runs its script and leaves nothing behind, regardless of how it exits. */
 @Tag("long-1")
-@Isolated("it shows a cluster on a machine that does nothing else")
+@Isolated("the demo needs an otherwise idle host")
 class DemoIT {
 
     private static final Duration TIMEOUT = Duration.ofMinutes(5);
@@ -104,6 +104,6 @@ class DemoIT {
         List<SystemProcess> leftovers = SystemProcess.all().stream()
                 .filter(process -> process.mentions(marker) || process.mentions(directory + "/")).toList();
         assertThat(leftovers).as("processes of the demo").isEmpty();
-        assertThat(Files.exists(directory)).as("%s is there", directory).isFalse();
+        assertThat(Files.exists(directory)).as("%s exists", directory).isFalse();
     }
 }

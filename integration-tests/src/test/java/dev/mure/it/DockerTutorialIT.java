@@ -65,7 +65,7 @@ class DockerTutorialIT {
 
     /** Asserts that every running task has a running container, and that every container belongs to a known task. */
     private static void assertEngineMatchesState() {
-        await("the engine holds what the state says").atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
+        await("the engine's containers match the cluster state").atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
                 .pollInterval(Duration.ofMillis(100)).untilAsserted(() -> {
                     List<Task> tasks = SHARED.get().control().tasks().stream().map(TaskView::getTask).toList();
                     assertThat(runningContainers()).extracting(EngineContainer::taskId).containsExactlyInAnyOrderElementsOf(

@@ -69,7 +69,7 @@ class EventsIT {
             eventsCommand[4] = "1h";
             String[] historyCommand = Stream.concat(Stream.of(eventsCommand), Stream.of("--until", "0s")).toArray(String[]::new);
             assertThat(mure.with("MURE_HOST", "unix://" + manager.dataDir().resolve("mure.sock")).run(historyCommand).succeeded())
-                    .as("what %s has", manager.name()).isEqualTo(streamed.out());
+                    .as("events on %s", manager.name()).isEqualTo(streamed.out());
         }
     }
 }

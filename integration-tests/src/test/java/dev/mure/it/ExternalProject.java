@@ -113,7 +113,7 @@ final class ExternalProject implements AutoCloseable {
 
     /** Waits for the process to exit and returns its exit code. */
     int awaitExit(Process process) throws IOException, InterruptedException {
-        assertThat(process.waitFor(TIMEOUT)).as("it has ended; it wrote: %s", output()).isTrue();
+        assertThat(process.waitFor(TIMEOUT)).as("the process has exited; output: %s", output()).isTrue();
         return process.exitValue();
     }
 

@@ -34,7 +34,7 @@ class GettingStartedIT {
 
     @BeforeEach
     void createHosts() throws IOException {
-        assumeTrue(NamespaceNetwork.isSupported(), "hosts of their own need root and iproute2");
+        assumeTrue(NamespaceNetwork.isSupported(), "separate hosts need root and iproute2");
         directory = TestDirectory.create();
         network = NamespaceNetwork.create();
         hostsFile = Files.writeString(directory.path().resolve("hosts"),
@@ -54,7 +54,7 @@ class GettingStartedIT {
     @CsvSource({"'', 10.77.0.1:7370", "--advertise mure_manager, mure_manager:7370"})
     void hostsJoinWithThePrintedCommandsAndRestartWithoutFlags(String flags, String address) {
         start("first", "manager --init --election-timeout 1000 " + flags);
-        await("how others join").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).untilAsserted(() -> assertThat(processes.getFirst()
+        await("join instructions").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).untilAsserted(() -> assertThat(processes.getFirst()
                 .log()).contains("swarm join-token worker' here").doesNotContain("MURETKN"));
 
         start("second", joinCommand("manager") + " --election-timeout 1000");

@@ -36,7 +36,7 @@ class ObservabilityIT {
     void metricsOfAllManagersAreConsistent() {
         ClusterHarness cluster = SHARED.get();
         ManagerNode leader = cluster.awaitLeader();
-        await("one leads and the others are up to date").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).untilAsserted(() -> {
+        await("one manager is the leader and the others are up to date").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).untilAsserted(() -> {
             ScrapedMetrics leaderMetrics = ScrapedMetrics.of(leader);
             double sessions = 0;
             for (ManagerNode manager : cluster.managers()) {
@@ -65,7 +65,7 @@ class ObservabilityIT {
         ManagerNode survivor = cluster.follower();
         List<ManagerNode> others = cluster.managers().stream().filter(manager -> !manager.equals(survivor)).toList();
         others.forEach(other -> other.process().kill());
-        await("it says so").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).untilAsserted(() -> {
+        await("the status is reported").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).untilAsserted(() -> {
             Response response = get(survivor, "/health/ready");
             assertThat(response.status()).isEqualTo(503);
             JsonObject health = JsonParser.parseString(response.text()).getAsJsonObject();
@@ -89,7 +89,7 @@ class ObservabilityIT {
                 .addAddLabels(Label.newBuilder().setKey("asked").setValue("through a follower"))
                 .build();
         follower.control().withoutRetries().control().updateNode(request);
-        await("both have told it").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).untilAsserted(() -> {
+        await("both managers have logged it").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).untilAsserted(() -> {
             String leaderLine = logLine(leader, id);
             assertThat(leaderLine).contains(
                     "Control/UpdateNode of an operator on a manager's machine, forwarded by another manager: OK in ");

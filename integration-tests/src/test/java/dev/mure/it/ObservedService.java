@@ -51,7 +51,7 @@ public record ObservedService(ClusterHarness cluster, String name) {
 
     /** Waits until {@code count} tasks of a job have completed. */
     public void awaitCompleted(int count) {
-        await(name + " has done its work " + count + " times").atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
+        await(name + " has completed " + count + " times").atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
                 .pollDelay(Duration.ZERO).pollInterval(POLL_INTERVAL)
                 .untilAsserted(() -> assertThat(tasks())
                         .filteredOn(task -> task.getStatus().getState() == TaskState.TASK_STATE_COMPLETE)
@@ -60,7 +60,7 @@ public record ObservedService(ClusterHarness cluster, String name) {
 
     /** Waits until every task that was asked to stop has reached a terminal state. */
     public void awaitStoppedTasksExited() {
-        await(name + " has stopped what it replaced").atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
+        await(name + " has stopped its replaced tasks").atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
                 .pollDelay(Duration.ZERO).pollInterval(POLL_INTERVAL)
                 .untilAsserted(() -> assertThat(tasks()).filteredOn(task -> !isDesired(task))
                         .allMatch(task -> task.getStatus().getState().compareTo(TaskState.TASK_STATE_RUNNING) > 0));
@@ -122,7 +122,7 @@ public record ObservedService(ClusterHarness cluster, String name) {
 
     /** Waits until the host runs exactly the tasks that are running according to the state. */
     public static void assertProcessesMatchState(ClusterHarness cluster) {
-        await("the machine runs what the state says").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).pollDelay(Duration.ZERO)
+        await("the host's processes match the cluster state").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).pollDelay(Duration.ZERO)
                 .pollInterval(POLL_INTERVAL).untilAsserted(() -> {
                     List<String> running = cluster.control().tasks().stream().map(TaskView::getTask)
                             .filter(ObservedService::isRunning).map(Task::getId).toList();

@@ -38,7 +38,7 @@ class ReferenceIT {
         for (String page : fileNames(generated)) {
             assertThat(REFERENCE.resolve(page)).as(advice).hasSameTextualContentAs(generated.resolve(page));
         }
-        assertThat(fileNames(REFERENCE)).as("delete the pages of commands that are gone").isEqualTo(fileNames(generated));
+        assertThat(fileNames(REFERENCE)).as("delete the pages of removed commands").isEqualTo(fileNames(generated));
         assertThat(generated.resolve("manager.md")).content().contains("| `--election-timeout MILLIS` | 150 |",
                 "## mure manager restore", "--wait-for-agents");
         assertThat(generated.resolve("exit-codes.md")).content().contains("| `11` |", "| `71` |", "## mure agent");

@@ -88,7 +88,7 @@ class TutorialIT {
                 + "update paused due to failure or early termination of task [0-9a-z]{25}");
         golden("inspect-paused").assertMatches(inspect());
         assertThat(DockerTable.parse(ps()).column("ERROR")).contains("\"task: non-zero exit (1)\"");
-        assertThat(runningImages()).as("what the pause protects").containsExactly("redis:3.0.7", "redis:3.0.7");
+        assertThat(runningImages()).as("tasks protected by the pause").containsExactly("redis:3.0.7", "redis:3.0.7");
 
         SHARED.get().taskControl().repairBadImage();
         List<String> lines = mure.run("service", "update", "redis").succeeded().lines().toList();

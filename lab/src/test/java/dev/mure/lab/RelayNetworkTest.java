@@ -47,7 +47,7 @@ class RelayNetworkTest {
         try (Socket client = connectFrom("early"); Socket server = m1.accept()) {
             network.cut("early", "m1");
             server.getOutputStream().write(1);
-            assertThat(client.getInputStream().read()).as("the way back").isEqualTo(1);
+            assertThat(client.getInputStream().read()).as("the return path").isEqualTo(1);
 
             client.getOutputStream().write(new byte[]{2, 3});
             client.shutdownOutput();

@@ -198,7 +198,7 @@ class ExpiredManagerCertificatesTest {
         for (String name : List.of("m1", "m2", "m3")) {
             Member _ = new Member(name);
         }
-        await("all have said which root is behind their certificates").atMost(TIMEOUT)
+        await("all nodes have reported the root of their certificates").atMost(TIMEOUT)
                 .until(() -> members.stream().allMatch(member -> member.instance.raft().feed().current().nodes().stream()
                         .filter(node -> !node.getEnrolment().getRootDigest().isEmpty()).count() == 3));
         stop();

@@ -72,7 +72,7 @@ class MetricsTest {
         assertThat(documented.keySet()).containsAll(exported.keySet());
         documented.keySet().removeAll(exported.keySet());
         // These have no samples yet: there are no followers, no calls have been made, and no snapshot is due.
-        assertThat(documented.keySet()).as("named in the document and not measured")
+        assertThat(documented.keySet()).as("documented but not exported")
                 .isSubsetOf("mure_calls_total", "mure_call_seconds", "mure_raft_follower_lag_entries",
                         "mure_snapshot_bytes", "mure_snapshot_index",
                         "mure_snapshot_timestamp_seconds");

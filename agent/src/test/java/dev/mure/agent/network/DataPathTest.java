@@ -161,6 +161,6 @@ class DataPathTest {
         DataPath withExistingBridge = DataPath.of(new NetworkTable(mesh, List.of()), "node1", "mure-wg",
                 HostNetworkState.parse("""
                         [{"ifindex": 7, "ifname": "mure-shop567890"}]""", lanRoutes));
-        assertThat(withExistingBridge.bridges()).as("it was there first").hasSize(1);
+        assertThat(withExistingBridge.bridges()).as("the existing one takes precedence").hasSize(1);
     }
 }

@@ -69,7 +69,7 @@ class NetworkCapabilityProbeTest {
 
         @Override
         public String run(String input, List<String> command) throws IOException {
-            assertThat(command).as("only tries").startsWith("nft", "--check");
+            assertThat(command).as("dry run only").startsWith("nft", "--check");
             assertThat(input).contains("table ip mure");
             if (!nftError.isEmpty()) {
                 throw new IOException(nftError);

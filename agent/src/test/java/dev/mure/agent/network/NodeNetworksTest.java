@@ -179,7 +179,7 @@ class NodeNetworksTest {
         assertThat(lan.host(2).request("both2", SHOP1)).contains("shop1 " + BOTH2_SHOP);
         assertThat(lan.host(2).request("both2", BACK3)).contains("back3 " + BOTH2_BACK);
         apply(webRoute(SHOP2));
-        assertThat(lan.host(2).request("both2", WEB)).as("by a virtual IP to a neighbour").contains("shop2 " + BOTH2_SHOP);
+        assertThat(lan.host(2).request("both2", WEB)).as("via a virtual IP to a local task").contains("shop2 " + BOTH2_SHOP);
         assertThat(lan.host(1).request("shop1", BOTH2_SHOP)).contains("both2 " + SHOP1);
         assertThat(lan.host(3).request("back3", BOTH2_BACK)).contains("both2 " + BACK3);
     }
@@ -187,7 +187,7 @@ class NodeNetworksTest {
     @Test
     void aVirtualIpBalancesRoundRobin() throws Exception {
         assertThat(List.of(lan.host(2).request("shop2", WEB).orElseThrow(), lan.host(2).request("shop2", WEB).orElseThrow()))
-                .as("from a task, which meets itself by the way")
+                .as("from a task, including hairpin connections")
                 .containsExactlyInAnyOrder("shop1 " + SHOP2, "shop2 10.64.1.1");
         assertThat(List.of(lan.host(3).request(WEB).orElseThrow(), lan.host(3).request(WEB).orElseThrow()))
                 .as("from a host without a task")
@@ -247,8 +247,8 @@ class NodeNetworksTest {
         assertThat(lan.host(1).request("mine", lan.host(3).address(), 53)).isPresent();
         assertThat(lan.host(1).request("mine", lan.host(2).address(), 53)).as("a user's own rule").isEmpty();
         assertThat(lan.host(1).request("shop1", lan.host(2).address(), 53)).as("a user's own rule").isEmpty();
-        assertThat(lan.requestFromOutside(lan.host(1).address(), 8081)).as("a port of the engine's").isPresent();
-        assertThat(lan.requestFromOutside(lan.host(1).address(), 8082)).as("one that a user has closed").isEmpty();
+        assertThat(lan.requestFromOutside(lan.host(1).address(), 8081)).as("a port published by the engine").isPresent();
+        assertThat(lan.requestFromOutside(lan.host(1).address(), 8082)).as("a port that a user has blocked").isEmpty();
     }
 
     @Test
@@ -274,7 +274,7 @@ class NodeNetworksTest {
             String _ = host.run(firewall.split(" ", -1));
             host.networks().onContainersChanged();
             await().atMost(TIMEOUT).until(() -> host.request("shop2", "10.127.240.2", 53).isPresent());
-            assertThat(host.request("shop2", host.address(), 53)).as("all else").isEmpty();
+            assertThat(host.request("shop2", host.address(), 53)).as("all other traffic").isEmpty();
         } finally {
             String _ = host.run("iptables", "-P", "INPUT", "ACCEPT");
             String _ = host.run("iptables", "-D", "INPUT", "-i", "eth0", "-j", "ACCEPT");
@@ -339,9 +339,9 @@ class NodeNetworksTest {
         try (NodeNetworks second = lan.host(1).openNetworks()) {
             assertThat(second.membership().getTrouble())
                     .isEqualTo("another agent on this machine owns the interface " + lan.host(1).device());
-            assertThat(second.isInMesh()).as("before it knows of one").isFalse();
+            assertThat(second.isInMesh()).as("before any network is known").isFalse();
             assertThat(second.apply(new NetworkTable(mesh, List.of()))).isNotDone();
-            assertThat(second.isInMesh()).as("what is there needs not be its own").isTrue();
+            assertThat(second.isInMesh()).as("existing state may belong to another owner").isTrue();
         }
         assertThat(lan.host(1).request("shop1", WEB)).isPresent();
     }
@@ -421,8 +421,8 @@ class NodeNetworksTest {
         });
         for (int i = 0; i < 2; i++) {
             host.restartNetworks();
-            assertThat(host.request("shop1", SHOP2)).as("while it is away").isPresent();
-            assertThat(host.request("attached1", "192.0.2.1", 53)).as("names while it is away").get().asString()
+            assertThat(host.request("shop1", SHOP2)).as("while the agent is down").isPresent();
+            assertThat(host.request("attached1", "192.0.2.1", 53)).as("name resolution while the agent is down").get().asString()
                     .doesNotStartWith(host.name());
             apply(host, new NetworkTable(mesh, List.of(webRoute(SHOP1, SHOP2))));
             apply(host, new NetworkTable(mesh, List.of(webRoute(SHOP1, SHOP2))));
@@ -487,7 +487,7 @@ class NodeNetworksTest {
         assertThat(host.networks().membership().getOutdatedNetworkIdsList()).isEmpty();
         assertThat(host.docker("network", "inspect", "older").contains(before)).isEqualTo(!blocksOldNetworks);
         String _ = host.docker("start", "next");
-        await("a task that was prepared before").atMost(TIMEOUT).until(() -> host.request("10.64.192.35").isPresent());
+        await("a previously prepared task").atMost(TIMEOUT).until(() -> host.request("10.64.192.35").isPresent());
 
         host.removeContainers("next");
         apply(host, new NetworkTable(mesh, List.of(webRoute())));

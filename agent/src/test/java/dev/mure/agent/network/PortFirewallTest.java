@@ -101,7 +101,7 @@ class PortFirewallTest {
         assertThat(onEth0.forwards()).isEqualTo(Map.of(TCP, forward(80, false, "172.17.0.2")));
         assertThat(onEth0.render()).contains("elements = { 192.0.2.1 . tcp . 8080 }");
         assertThat(of(true, WEB.toBuilder().setOnlyAt("eth0").build(), "node2").forwards())
-                .as("other nodes don't take it from here")
+                .as("other nodes do not accept it from this node")
                 .isEmpty();
         assertThat(of(true, WEB.toBuilder().setOnlyAt("eth1").build(), "node1")).isEqualTo(PortFirewall.NONE);
     }

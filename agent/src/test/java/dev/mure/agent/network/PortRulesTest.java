@@ -114,7 +114,7 @@ class PortRulesTest {
         awaitResponse(8083, "10.9.1.1");
         assertThat(lan.requestFromOutside(host.address(), 8082)).as("closed by the host's firewall").isEmpty();
         assertThat(lan.requestFromOutside(host.address(), 8084)).as("open elsewhere").isEmpty();
-        assertThat(lan.requestFromOutside(host.address(), 53)).as("somebody listens")
+        assertThat(lan.requestFromOutside(host.address(), 53)).as("a process is listening")
                 .contains(host.name() + " 192.168.77.254");
         Process echo = startUdpEcho();
         try {

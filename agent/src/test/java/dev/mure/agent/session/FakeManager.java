@@ -196,7 +196,7 @@ public final class FakeManager implements AutoCloseable {
             send(ManagerMessage.newBuilder().setQuestion(query).build());
             AgentAnswer response = responses.poll(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
             if (response == null) {
-                throw new AssertionError("no answer");
+                throw new AssertionError("no response");
             }
             return response;
         }

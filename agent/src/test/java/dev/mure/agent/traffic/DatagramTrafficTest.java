@@ -95,13 +95,13 @@ class DatagramTrafficTest {
             UdpTestClient client = newClient();
             String first = client.request("", TIMEOUT_MILLIS).orElseThrow();
             for (int j = 0; j < 5; j++) {
-                assertThat(client.request("", TIMEOUT_MILLIS)).as("an empty one").contains(first);
+                assertThat(client.request("", TIMEOUT_MILLIS)).as("an empty datagram").contains(first);
             }
             assertThat(client.request("nothing", TIMEOUT_MILLIS)).contains("");
             responses.add(first);
         }
         assertThat(responses).containsExactlyInAnyOrder("a: ", "b: ");
-        assertThat(b.clientCount() - before).as("clients that the task of the other node tells apart").isEqualTo(3);
+        assertThat(b.clientCount() - before).as("distinct clients seen by the remote task").isEqualTo(3);
     }
 
     @Test

@@ -430,7 +430,7 @@ class IngressProxyTest {
     /** Each connection leaves a port in TIME_WAIT for a minute. */
     @Test
     void shortConnectionsDoNotExhaustEphemeralPorts() throws Exception {
-        assumeTrue(System.getProperty("user.name").equals("root"), "a machine of its own needs root");
+        assumeTrue(System.getProperty("user.name").equals("root"), "a separate network namespace needs root");
         Process process = new ProcessBuilder("unshare", "--net", "sh", "-c", ShortConnections.SETUP_SCRIPT, "sh",
                 ProcessHandle.current().info().command().orElseThrow(), "-XX:+UseSerialGC",
                 "-XX:TieredStopAtLevel=1", "--enable-native-access=ALL-UNNAMED",

@@ -39,7 +39,7 @@ class DocsTest {
     @ParameterizedTest
     @MethodSource("pages")
     void linksResolve(Path page) {
-        assertThat(Markdown.read(page).links()).filteredOn(link -> !resolves(page, link)).as("dead in %s", page)
+        assertThat(Markdown.read(page).links()).filteredOn(link -> !resolves(page, link)).as("dead links in %s", page)
                 .isEmpty();
     }
 

@@ -75,7 +75,7 @@ class BackupFileTest {
         assertThat(contains(write("clear", secret, Optional.empty()), secret)).isTrue();
         Path sealed = write("sealed", secret, Optional.of(PASSPHRASE));
         assertThat(contains(sealed, secret)).isFalse();
-        assertThat(Files.readAllBytes(write("again", secret, Optional.of(PASSPHRASE)))).as("a salt of its own")
+        assertThat(Files.readAllBytes(write("again", secret, Optional.of(PASSPHRASE)))).as("a unique salt")
                 .isNotEqualTo(Files.readAllBytes(sealed));
     }
 

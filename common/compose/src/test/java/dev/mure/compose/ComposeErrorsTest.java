@@ -147,7 +147,7 @@ class ComposeErrorsTest {
         assertThat(SampleStack.fromStdin(yaml, directory, Map.of()).config().lines()
                 .filter(line -> line.endsWith("image: web")))
                 .hasSize(3001);
-        assertThat(errorMessage(yaml).lines()).as("more than managers take")
+        assertThat(errorMessage(yaml).lines()).as("exceeds the managers' limit")
                 .allMatch(line -> line.startsWith("standard input:2: services: "))
                 .anyMatch(line -> line.contains("has 3001 elements"));
     }

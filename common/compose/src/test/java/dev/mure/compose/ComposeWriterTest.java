@@ -184,7 +184,7 @@ class ComposeWriterTest {
                         (random.nextBoolean() ? share.setCount(random.nextInt(3)) : share.setPercent(25)).build();
                 case Message.Builder part -> randomValue(part, random);
             };
-            case DOUBLE, BYTE_STRING -> throw new AssertionError("teach this test " + field);
+            case DOUBLE, BYTE_STRING -> throw new AssertionError("extend this test for " + field);
         };
     }
 

@@ -151,7 +151,7 @@ class SchemaTest {
                 assertNewFieldsHaveLevel(released, field.getMessageType(), seen);
             } else if (field.getJavaType() == FieldDescriptor.JavaType.ENUM) {
                 assertThat(valueNames(field.getEnumType())).as(
-                        "values of %s: nobody checks yet who knows a new one", field.getEnumType().getFullName())
+                        "values of %s: new values have no feature level check yet", field.getEnumType().getFullName())
                         .isEqualTo(
                                 valueNames(Objects.requireNonNull(released.enums.get(field.getEnumType().getFullName()))));
             }

@@ -131,14 +131,14 @@ class DataDirectoryTest {
         Files.createDirectories(directory.resolve("agent/tasks"));
 
         directory.restoreOwnership();
-        assertThat(Files.getOwner(directory.resolve("raft"))).as("of root's own directory").isEqualTo(root);
+        assertThat(Files.getOwner(directory.resolve("raft"))).as("owner of root's own directory").isEqualTo(root);
 
         Files.setOwner(directory.path(), unprivileged);
         directory.restoreOwnership();
         for (String name : List.of("raft", "raft/current", "raft/current/log")) {
             assertThat(Files.getOwner(directory.resolve(name))).as(name).isEqualTo(unprivileged);
         }
-        assertThat(Files.getOwner(linkTarget)).as("what a link names").isEqualTo(root);
+        assertThat(Files.getOwner(linkTarget)).as("owner of the symlink target").isEqualTo(root);
         assertThat(Files.getOwner(directory.resolve("agent/tasks"))).isEqualTo(root);
     }
 

@@ -38,7 +38,7 @@ class UnresponsiveManagerTest {
     void advisesStartingTheServiceWithoutAccessToItsDirectory() throws IOException {
         UnresponsiveManager diagnosis = new UnresponsiveManager(root);
         createFile("usr/lib/systemd/system", "mure-manager.service");
-        assertThat(diagnosis.diagnoseService()).as("installed, and nothing more").isEmpty();
+        assertThat(diagnosis.diagnoseService()).as("installed but not enabled").isEmpty();
         createFile("etc/systemd/system/multi-user.target.wants", "mure-manager.service");
         assertThat(diagnosis.diagnoseService()).contains("its manager is not running: systemctl start mure-manager");
         createFile("run/mure", "mure.sock");

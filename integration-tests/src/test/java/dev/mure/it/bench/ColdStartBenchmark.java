@@ -40,7 +40,7 @@ final class ColdStartBenchmark implements Benchmark {
         Measurements timeToReady = new Measurements();
         Measurements timeToWrite = new Measurements();
         JsonObject json = new JsonObject();
-        json.addProperty("measured", "start of 3 managers at once -> all ready, and -> a write acknowledged");
+        json.addProperty("measured", "concurrent start of 3 managers -> all ready, and -> a write acknowledged");
         json.addProperty("tasks", tasks);
         try (ClusterHarness cluster = ClusterHarness.start(ClusterShape.of(3, 0), new AgentRuntime.Processes())) {
             long startNanos = System.nanoTime();
@@ -54,7 +54,7 @@ final class ColdStartBenchmark implements Benchmark {
                 timeToReady.add(Duration.ofNanos(System.nanoTime() - startNanos));
                 cluster.control().create(Specs.service("written-" + i, "redis:3.0.6", 0));
                 timeToWrite.add(Duration.ofNanos(System.nanoTime() - startNanos));
-                BenchMain.progress("start " + i + " of " + starts + ": ready and written to after "
+                BenchMain.progress("start " + i + " of " + starts + ": ready and first write acknowledged after "
                         + Measurements.rounded(secondsSince(startNanos)) + " s");
             }
             ScrapedMetrics leader = ScrapedMetrics.of(cluster.awaitLeader());
@@ -73,10 +73,10 @@ final class ColdStartBenchmark implements Benchmark {
             cluster.control().create(Specs.service("s" + service, "redis:3.0.6", replicas));
             created += replicas;
             if (service % 10 == 0) {
-                BenchMain.progress(created + " tasks asked for");
+                BenchMain.progress(created + " tasks requested");
             }
         }
-        await("all tasks are there", () -> minTaskCount(cluster) >= tasks);
+        await("all tasks exist", () -> minTaskCount(cluster) >= tasks);
     }
 
     private static double minTaskCount(ClusterHarness cluster) throws IOException {

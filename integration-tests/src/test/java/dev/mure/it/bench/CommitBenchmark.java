@@ -34,7 +34,7 @@ final class CommitBenchmark implements Benchmark {
         JsonObject json = new JsonObject();
         json.addProperty("measured", "acknowledged writes of 256 bytes through the " + (throughLeader
                 ? "leader"
-                : "follower") + "'s HTTP door, 3 members, fsync: one client, then many");
+                : "follower") + "'s HTTP API, 3 members, fsync: one client, then many");
         try (ReplicatedStore mure = MureStore.start(throughLeader)) {
             measure(mure, options, json);
         }

@@ -37,7 +37,7 @@ final class DockerClientsBenchmark implements Benchmark {
         int count = options.number("--clients", 200);
         int seconds = options.number("--seconds", 20);
         JsonObject json = new JsonObject();
-        json.addProperty("measured", "processors that the leader needs for clients that wait for services");
+        json.addProperty("measured", "leader CPU usage with clients that wait for services");
         json.addProperty("clients", count);
         try (ClusterHarness cluster = ClusterHarness.start(ClusterShape.of(3, 1), new AgentRuntime.Processes())) {
             ManagerNode leader = cluster.awaitLeader();
@@ -75,7 +75,7 @@ final class DockerClientsBenchmark implements Benchmark {
                 for (String path : paths) {
                     int status = connection.exchange(Request.get(path)).status();
                     if (status != 200) {
-                        throw new IOException(path + " is answered with " + status);
+                        throw new IOException(path + " returned " + status);
                     }
                     requests.incrementAndGet();
                 }
@@ -83,7 +83,7 @@ final class DockerClientsBenchmark implements Benchmark {
             }
         } catch (InterruptedException | IOException e) {
             if (!Thread.currentThread().isInterrupted() && e instanceof IOException) {
-                BenchMain.progress("a client ended: " + e.getMessage());
+                BenchMain.progress("a client exited: " + e.getMessage());
             }
         }
     }

@@ -49,7 +49,7 @@ final class FailoverBenchmark implements Benchmark {
     public JsonObject run(CommandLineOptions options) throws IOException, InterruptedException {
         int kills = options.number("--kills", 20);
         if (options.has("--planned") && options.has("--rollout")) {
-            throw new IllegalArgumentException("--planned and --rollout are two benchmarks: give one of them");
+            throw new IllegalArgumentException("--planned and --rollout are separate benchmarks: specify only one");
         }
         if (options.has("--planned")) {
             return measure(

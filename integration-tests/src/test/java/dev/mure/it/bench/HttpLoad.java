@@ -79,7 +79,7 @@ final class HttpLoad {
     static double parseValue(String text) {
         Matcher matcher = NUMBER.matcher(text.strip());
         if (!matcher.matches()) {
-            throw new IllegalArgumentException("not a figure: " + text);
+            throw new IllegalArgumentException("not a number: " + text);
         }
         double number = Double.parseDouble(matcher.group(1));
         return switch (matcher.group(2)) {
@@ -88,7 +88,7 @@ final class HttpLoad {
             case "KB" -> number / 1024;
             case "ms", "k" -> number * 1_000;
             case "s", "M" -> number * 1_000_000;
-            default -> throw new IllegalArgumentException("not a figure: " + text);
+            default -> throw new IllegalArgumentException("not a number: " + text);
         };
     }
 }

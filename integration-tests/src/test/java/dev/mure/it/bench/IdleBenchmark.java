@@ -44,7 +44,7 @@ final class IdleBenchmark implements Benchmark {
         });
         Duration period = Duration.ofSeconds(options.number("--seconds", 60));
         JsonObject json = new JsonObject();
-        json.addProperty("measured", "resident memory and share of a core at rest");
+        json.addProperty("measured", "resident memory and CPU usage when idle");
         EngineHosts hosts = new EngineHosts(AGENT, STANDALONE, SWARM);
         AgentRuntime runtime = hosts.start();
         int electionTimeoutMillis = options.number("--election-ms", 150);

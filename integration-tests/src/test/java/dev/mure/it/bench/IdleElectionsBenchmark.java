@@ -39,7 +39,7 @@ final class IdleElectionsBenchmark implements Benchmark {
         int minutes = options.number("--minutes", 10);
         boolean busy = options.has("--busy");
         JsonObject json = new JsonObject();
-        json.addProperty("measured", "elections among 3 managers left alone" + (busy ? ", all processors busy" : ""));
+        json.addProperty("measured", "elections among 3 idle managers" + (busy ? ", all processors busy" : ""));
         json.addProperty("minutes", minutes);
         try (ClusterHarness cluster = ClusterHarness.start(ClusterShape.of(3, 0), new AgentRuntime.Processes())) {
             cluster.awaitLeader();

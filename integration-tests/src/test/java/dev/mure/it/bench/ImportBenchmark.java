@@ -46,7 +46,7 @@ final class ImportBenchmark implements Benchmark {
                 toSwarm.add(measureDowntime(swarm, cluster.cli(), "--back"));
             }
             JsonObject json = new JsonObject();
-            json.addProperty("measured", "the longest time between two answers while a service moves");
+            json.addProperty("measured", "the longest gap between two responses while a service is imported");
             toMure.describe(json, "to_mure_");
             toSwarm.describe(json, "back_");
             return json;
@@ -70,7 +70,7 @@ final class ImportBenchmark implements Benchmark {
      */
     private static void awaitLoad(RealSwarm swarm) {
         LongSupplier nextConnectionId = () -> Long.parseLong(swarm.redis(RealSwarm.WORKER, PORT, "client id"));
-        CommandWaits.awaiting("the visitors get answers").untilAsserted(() -> {
+        CommandWaits.awaiting("the clients get responses").untilAsserted(() -> {
             long first = nextConnectionId.getAsLong();
             assertThat(nextConnectionId.getAsLong()).isGreaterThan(first + 1);
         });

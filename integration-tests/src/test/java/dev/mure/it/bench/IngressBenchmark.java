@@ -156,7 +156,7 @@ final class IngressBenchmark implements Benchmark {
         }
         comparison.measure(rounds);
         JsonObject json = new JsonObject();
-        json.addProperty("measured", "a published port beside haproxy and a direct connection");
+        json.addProperty("measured", "a published port compared with haproxy and a direct connection");
         comparison.describe(json);
         for (Workload workload : Workload.values()) {
             for (Placement placement : routes.keySet()) {

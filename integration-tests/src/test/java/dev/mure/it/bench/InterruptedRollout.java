@@ -112,7 +112,7 @@ final class InterruptedRollout {
             long deadline = System.nanoTime() + TIMEOUT.toNanos();
             while (running < count) {
                 if (failure != null || System.nanoTime() > deadline) {
-                    throw new IllegalStateException("the update stands at " + running + " of " + TASKS, failure);
+                    throw new IllegalStateException("the update is at " + running + " of " + TASKS, failure);
                 }
                 wait(100);
             }

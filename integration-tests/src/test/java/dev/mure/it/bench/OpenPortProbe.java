@@ -44,7 +44,7 @@ final class OpenPortProbe implements AutoCloseable {
         process.getOutputStream().flush();
         String line = output.readLine();
         if (line == null) {
-            throw new IOException("the program that looks for open ports has ended");
+            throw new IOException("the open port probe has exited");
         }
         return Long.parseLong(line);
     }

@@ -52,7 +52,7 @@ final class PortChangesBenchmark implements Benchmark {
                 samples.add(Duration.ofNanos(probe.awaitOpen(port) - updateNanos));
             }
             JsonObject json = new JsonObject();
-            json.addProperty("measured", "a published port is added, until all nodes answer on it");
+            json.addProperty("measured", "time from publishing a port until all nodes respond on it");
             json.addProperty("services", services);
             json.addProperty("agents", agents);
             samples.describe(json);

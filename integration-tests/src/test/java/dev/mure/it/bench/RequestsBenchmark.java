@@ -35,7 +35,7 @@ final class RequestsBenchmark implements Benchmark {
     public JsonObject run(CommandLineOptions options) {
         int rounds = options.number("--rounds", 10);
         JsonObject json = new JsonObject();
-        json.addProperty("measured", "requests to a published port without an answer while everything changes");
+        json.addProperty("measured", "failed requests to a published port during cluster changes");
         boolean containers = options.choice("--runtime", "process", "docker").equals("docker");
         EngineHosts hosts = new EngineHosts(NODES.toArray(String[]::new));
         AgentRuntime runtime = containers ? hosts.start() : new AgentRuntime.Processes();

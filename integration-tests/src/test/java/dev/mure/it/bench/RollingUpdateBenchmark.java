@@ -61,7 +61,7 @@ final class RollingUpdateBenchmark implements Benchmark {
         JsonObject json = new JsonObject();
         json.addProperty("measured",
                 "update of " + tasks + " tasks, parallelism " + parallelism + ", runtime " + runtime
-                        + ", " + agents + " agents: its answer -> last new task RUNNING");
+                        + ", " + agents + " agents: response -> last new task RUNNING");
         if (runtime.equals("docker")) {
             DockerEngine.unavailableReason().ifPresent(reason -> {
                 throw new IllegalArgumentException("--runtime docker: " + reason);
@@ -108,7 +108,7 @@ final class RollingUpdateBenchmark implements Benchmark {
             List<Duration> gaps = controlLatencies(engine, beforeManual).stream().limit(tasks).toList();
             BenchMain.progress((round > 0 ? "round " + round : "warm-up") + ": update " + update.getLast().toMillis()
                     + " ms, rollback " + rollback.getLast().toMillis() + " ms"
-                    + manual.map(elapsed -> ", by hand " + elapsed.toMillis() + " ms").orElse(""));
+                    + manual.map(elapsed -> ", manual " + elapsed.toMillis() + " ms").orElse(""));
             if (round > 0) {
                 updates.add(update.getLast());
                 rollbacks.add(rollback.getLast());

@@ -117,7 +117,7 @@ final class VirtualIpBenchmark implements Benchmark {
         }
         comparison.measure(rounds);
         JsonObject json = new JsonObject();
-        json.addProperty("measured", "requests a second to a virtual IP, a task's own address and haproxy");
+        json.addProperty("measured", "requests per second to a virtual IP, a task's own address and haproxy");
         comparison.describe(json);
         for (Workload workload : Workload.values()) {
             for (String placement : routesByPlacement.keySet()) {

@@ -166,7 +166,7 @@ class WebUiIT {
         driver.click(head, "Update image");
         dialog.getByLabel("Image").fill("redis:3.0.7");
         driver.assertShows(dialog, "image 3.0.6 → 3.0.7", "In this order");
-        assertThat(service("redis").getRevision()).as("nothing is done before it is confirmed").isEqualTo(1);
+        assertThat(service("redis").getRevision()).as("no action before confirmation").isEqualTo(1);
         driver.confirm("mure service update --image redis:3.0.7 redis", "Roll out");
         driver.assertHeading("redis runs redis:3.0.7");
         assertThat(runningTasks("redis")).map(TaskView::getImage).hasSize(3).containsOnly("redis:3.0.7");
@@ -448,7 +448,7 @@ class WebUiIT {
         assertThat(screen).containsText(Pattern.compile("process \\d+\\."));
         long pid = Long.parseLong(screen.innerText().replaceAll("(?s).*process (\\d+)\\..*", "$1"));
         driver.navigate("#/");
-        eventually(() -> assertThat(ProcessHandle.of(pid)).as("the shell of a page that was left").isEmpty());
+        eventually(() -> assertThat(ProcessHandle.of(pid)).as("the shell after navigating away").isEmpty());
     }
 
     @Test

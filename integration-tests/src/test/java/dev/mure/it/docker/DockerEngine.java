@@ -281,7 +281,7 @@ public final class DockerEngine implements AutoCloseable {
             long containerd = Long.parseLong(read(directory.path().resolve("exec/containerd/containerd.pid")).strip());
             killed = true;
             process.destroyForcibly();
-            await("dockerd is gone").atMost(STOP_TIMEOUT).pollInterval(Duration.ofMillis(50))
+            await("dockerd has exited").atMost(STOP_TIMEOUT).pollInterval(Duration.ofMillis(50))
                     .until(() -> !process.isAlive()
                             && ProcessHandle.of(containerd).filter(ProcessHandle::isAlive).isEmpty());
         }
@@ -335,7 +335,7 @@ public final class DockerEngine implements AutoCloseable {
         private void awaitReady() {
             EngineApi api = new EngineApi(socket());
             try {
-                await("dockerd answers").atMost(START_TIMEOUT).pollInterval(Duration.ofMillis(100))
+                await("dockerd responds").atMost(START_TIMEOUT).pollInterval(Duration.ofMillis(100))
                         .until(() -> !process.isAlive() || api.isReachable());
                 if (!process.isAlive()) {
                     throw new IllegalStateException("dockerd did not start");

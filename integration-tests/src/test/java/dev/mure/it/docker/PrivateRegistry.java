@@ -58,7 +58,7 @@ public final class PrivateRegistry implements AutoCloseable {
     /** Restarts the registry with its existing images. */
     public void restart() throws IOException {
         process = launch();
-        await("the registry answers").until(this::isListening);
+        await("the registry responds").until(this::isListening);
     }
 
     /** Replaces the registry's only user, keeping the password, and logs in as the new user. */
@@ -81,7 +81,7 @@ public final class PrivateRegistry implements AutoCloseable {
     public static PrivateRegistry start() {
         try {
             PrivateRegistry registry = new PrivateRegistry(TestDirectory.create());
-            await("the registry answers").until(registry::isListening);
+            await("the registry responds").until(registry::isListening);
             return registry;
         } catch (IOException e) {
             throw new UncheckedIOException(e);

@@ -71,7 +71,7 @@ class DockerSocketIT {
         assertThat(docker.type("printf 'ECHO one\\nECHO two\\n' | docker exec -i " + task + " /usr/bin/redis-cli")
                 .succeeded()).isEqualTo("one\ntwo\n");
 
-        await("the second is over in which it happened").atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
+        await("the second of the event has passed").atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
                 .untilAsserted(() -> assertThat(docker.type("docker events --since 5m --until 0s").succeeded())
                         .contains("service create", "container create", "network create"));
 

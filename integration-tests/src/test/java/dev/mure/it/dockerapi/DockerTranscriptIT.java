@@ -68,7 +68,7 @@ class DockerTranscriptIT {
     @BeforeAll
     static void startAgents() {
         assumeTrue(SHARED.get().cli().type("docker --version").out().startsWith("Docker version 28."),
-                "other clients than 28, which was recorded, have other words");
+                "the transcript was recorded with client version 28; other versions print different text");
         for (String node : NODES) {
             HostImages.createBusybox(HOSTS.engine(node).api());
             HOSTS.shareMounts(node);
@@ -154,10 +154,10 @@ class DockerTranscriptIT {
     /** Repeats the actions and waits that happened between the recorded commands. */
     private void prepare(RecordedCommand next) throws IOException {
         if (next.matches("service (scale|update|rollback) .*redis(=5)?|service inspect redis --format .*")) {
-            await("redis has come to rest").atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
+            await("redis has converged").atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
                     .until(() -> cluster.control().service("redis"), DockerTranscriptIT::isSettled);
         } else if (next.matches("service ps --no-trunc redis")) {
-            CommandWaits.awaiting("its first revision is one to go back to").untilAsserted(
+            CommandWaits.awaiting("the first revision is stable").untilAsserted(
                     () -> assertThat(cluster.cli().run("service", "history", "redis").out()).contains("stable"));
         } else if (next.matches("stack deploy .*")) {
             Path file = directory.resolve("stack.yml");

@@ -60,7 +60,7 @@ public final class ChaosMain {
         Set<FaultRequirement> available = FaultRequirement.available();
         System.out.println("seed " + seed);
         Stream.of(FaultRequirement.values()).filter(requirement -> !available.contains(requirement))
-                .forEach(requirement -> System.out.println("left out: what needs " + requirement));
+                .forEach(requirement -> System.out.println("skipped: faults that need " + requirement));
         Network network = available.contains(FaultRequirement.HOSTS) ? NamespaceNetwork.create() : new Network.Loopback();
         List<ManagerFault> faults = Stream.of(ManagerFault.values())
                 .filter(fault -> available.containsAll(fault.requirements()) && (selectedFault.equals(ANY) || selectedFault.equals(fault.name())))

@@ -78,7 +78,7 @@ class CorruptFilesIT {
     private static boolean tryStart(ManagerNode manager, List<String> services, String fault) {
         int logOffset = manager.process().log().length();
         manager.process().start();
-        await(fault + ": it starts or ends").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).pollDelay(POLL_INTERVAL).pollInterval(POLL_INTERVAL)
+        await(fault + ": the manager starts or exits").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).pollDelay(POLL_INTERVAL).pollInterval(POLL_INTERVAL)
                 .ignoreExceptionsInstanceOf(StatusRuntimeException.class)
                 .until(() -> !manager.process().isAlive() || !serviceNames(manager).isEmpty());
         if (manager.process().isAlive()) {
@@ -89,9 +89,9 @@ class CorruptFilesIT {
         }
         assertThat(manager.process().awaitExit()).as("exit code with %s", fault).isNotZero();
         String output = manager.process().log().substring(logOffset);
-        assertThat(output).as("what it says with %s", fault).doesNotContain("\tat ");
+        assertThat(output).as("output with %s", fault).doesNotContain("\tat ");
         assertThat(output.lines().filter(line -> line.startsWith("mure manager: ")))
-                .as("what it says with %s: %s", fault, output)
+                .as("output with %s: %s", fault, output)
                 .singleElement().asString().contains(manager.dataDir().toString()).containsPattern(ADVICE);
         return false;
     }

@@ -78,7 +78,7 @@ final class FaultRounds {
             checkedCalls = clients.assertLinearizable();
         }
         service.assertEachSlotReplacedOnce(before, 2);
-        assertThat(bystander.processes()).as("processes of a service that nobody touched").isEqualTo(bystanderProcesses);
+        assertThat(bystander.processes()).as("processes of an unchanged service").isEqualTo(bystanderProcesses);
         ObservedService.assertProcessesMatchState(cluster);
         published.ifPresent(PublishedService::assertResponsesMatchState);
         assertManagersAgree();

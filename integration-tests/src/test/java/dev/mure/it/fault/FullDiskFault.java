@@ -23,10 +23,10 @@ record FullDiskFault(ClusterHarness cluster, ManagerNode manager, SmallDisk disk
     void inject() {
         try {
             disk.fill();
-            assertThat(manager.process().awaitExit()).as("exit code without room").isEqualTo(EXIT_LOG_FAILED);
+            assertThat(manager.process().awaitExit()).as("exit code with a full disk").isEqualTo(EXIT_LOG_FAILED);
             assertThat(manager.process().log()).contains("the log can't be written", "No space left on device");
             manager.process().start();
-            assertThat(manager.process().awaitExit()).as("exit code of a start without room")
+            assertThat(manager.process().awaitExit()).as("exit code of a start with a full disk")
                     .isEqualTo(EXIT_START_FAILED);
             assertThat(manager.process().log()).contains(
                     "mure manager: only 0 MiB are free on the disk of " + manager.dataDir() + ": free up at least");

@@ -28,9 +28,9 @@ final class LostManagerFault {
         TestDirectory.empty(lost.dataDir());
         ManagerNode replacement = cluster.withFlags(lost, "--join", cluster.awaitLeader().address());
         replacement.process().start();
-        await("the new manager is in").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).until(
+        await("the new manager has joined").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).until(
                 () -> findNode(cluster, replacement).filter(node -> !node.getId().equals(oldNode.getId())).isPresent());
-        CommandWaits.awaiting("the old one is removed").untilAsserted(
+        CommandWaits.awaiting("the old task is removed").untilAsserted(
                 () -> assertThat(cluster.cli().run("node", "rm", "--force", oldNode.getId()).succeeded())
                         .isEqualTo(oldNode.getId() + "\n"));
         return replacement;

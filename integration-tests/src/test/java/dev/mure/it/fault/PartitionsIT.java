@@ -34,7 +34,7 @@ class PartitionsIT {
     }
 
     private static Network createNetwork() {
-        assumeTrue(NamespaceNetwork.isSupported(), "hosts of their own need root and iproute2");
+        assumeTrue(NamespaceNetwork.isSupported(), "separate hosts need root and iproute2");
         network = NamespaceNetwork.create();
         return network;
     }

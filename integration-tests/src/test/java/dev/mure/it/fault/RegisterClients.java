@@ -151,7 +151,7 @@ final class RegisterClients implements AutoCloseable {
         assertThat(failures).as("failures of clients").isEmpty();
         histories.forEach((register, history) -> {
             assertThat(history).as("history of %s", register).isNotEmpty();
-            assertThat(Linearizability.violation(List.copyOf(history), INITIAL_VALUE)).as("what is wrong with %s", register)
+            assertThat(Linearizability.violation(List.copyOf(history), INITIAL_VALUE)).as("violations in %s", register)
                     .isEmpty();
         });
         return histories.values().stream().mapToInt(Queue::size).sum();

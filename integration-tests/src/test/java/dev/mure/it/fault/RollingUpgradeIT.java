@@ -32,7 +32,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Upgrades a cluster of an earlier release to this build, node by node and during a rolling update. Downgrades it again
  * while no new feature is in use, and checks that an older manager stops once one is.
  */
-@Isolated("an agent that takes more than 15 s to restart loses its tasks, and older builds start slowly")
+@Isolated("an agent that takes more than 15 s to restart loses its tasks, and older versions start slowly")
 class RollingUpgradeIT {
 
     /** Exit code of a manager that finds data written by a newer version. */
@@ -138,7 +138,7 @@ class RollingUpgradeIT {
     private static void assertOlderManagerExits(ClusterHarness cluster, Distribution previous, Distribution current) {
         ManagerNode old = cluster.restartFrom(cluster.follower(), previous);
         // The manager replays six rounds of log entries before it reaches an unsupported one.
-        await("the older manager ends").atMost(Duration.ofMinutes(3)).until(() -> !old.process().isAlive());
+        await("the older manager exits").atMost(Duration.ofMinutes(3)).until(() -> !old.process().isAlive());
         assertThat(old.process().awaitExit()).isEqualTo(EXIT_UNSUPPORTED);
         assertThat(old.process().log()).contains("install the version that the other managers run");
         cluster.awaitLeader();

@@ -67,7 +67,7 @@ public record DockerTable(List<String> header, List<List<String>> rows) {
             int from = Math.min(offsets.get(i), line.length());
             int to = i + 1 < offsets.size() ? Math.min(offsets.get(i + 1), line.length()) : line.length();
             assertThat(from == 0 || from == line.length() || line.charAt(from - 1) == ' ')
-                    .as("a blank before column %s of: %s", i + 1, line).isTrue();
+                    .as("a space before column %s of: %s", i + 1, line).isTrue();
             cells.add(line.substring(from, to).stripTrailing());
         }
         return cells;

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  */
 @Order(1)
 @Tag("long-3")
-@DisabledIfSystemProperty(named = "mure.docker", matches = "host", disabledReason = "has a host of its own")
+@DisabledIfSystemProperty(named = "mure.docker", matches = "host", disabledReason = "needs a dedicated host")
 class DockerDocsIT {
 
     private static final String NODE = "m1";

@@ -35,7 +35,7 @@ final class ManualShell {
 
             String errors = cli.startTyping(". " + file).await(TIMEOUT).err();
 
-            assertThat(errors).as("what the shell says").isEmpty();
+            assertThat(errors).as("shell output").isEmpty();
             for (int i = 0; i < steps.size(); i++) {
                 ManualStep step = steps.get(i);
                 String output = Files.readString(results.resolve(i + ".out"));

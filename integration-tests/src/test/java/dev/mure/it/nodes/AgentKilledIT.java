@@ -49,9 +49,9 @@ class AgentKilledIT {
 
         service.awaitRollout(RolloutState.ROLLOUT_STATE_COMPLETED);
         service.assertEachSlotReplacedOnce(before, 2);
-        assertThat(service.processes()).as("the task that was there when its agent was killed")
+        assertThat(service.processes()).as("the task that existed when its agent was killed")
                 .containsEntry(first.getId(), firstProcesses);
-        assertThat(bystander.processes()).as("processes of a service that nobody touched").isEqualTo(untouched);
+        assertThat(bystander.processes()).as("processes of an unchanged service").isEqualTo(untouched);
         ObservedService.assertProcessesMatchState(cluster);
         cluster.awaitReady();
     }
@@ -69,7 +69,7 @@ class AgentKilledIT {
         MureProcess agent = agentOf(victim.getId());
         agent.kill();
         cluster.taskControl().exit(victim.getId(), 3);
-        await("the task has ended").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).pollInterval(Duration.ofMillis(20))
+        await("the task has terminated").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).pollInterval(Duration.ofMillis(20))
                 .until(() -> !cluster.taskProcesses().containsKey(victim.getId()));
         agent.start();
 

@@ -57,7 +57,7 @@ class AgentLeavesIT {
         cluster.cli().run("node", "rm", "leaver").succeeded();
         agent.start();
         awaitState("leaver", NodeState.NODE_STATE_READY);
-        assertThat(node("leaver").orElseThrow().getId()).as("another id").isNotEqualTo(id);
+        assertThat(node("leaver").orElseThrow().getId()).as("a different id").isNotEqualTo(id);
         cluster.control().remove("moves");
         agent.terminate();
         cluster.cli().run("node", "rm", "--force", "leaver").succeeded();

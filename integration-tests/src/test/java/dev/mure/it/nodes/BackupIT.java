@@ -59,7 +59,7 @@ class BackupIT {
         Cluster before = cluster.reader().cluster().getCluster();
 
         cluster.control().update("rolled", spec -> Specs.withDelay(Specs.withImage(spec, "redis:3.0.7"), 500));
-        rolled.awaitTask("the first slot is rolled", task -> task.getRevision() == 2 && ObservedService.isRunning(task));
+        rolled.awaitTask("the first slot is updated", task -> task.getRevision() == 2 && ObservedService.isRunning(task));
         Path file = dir.resolve("backup");
         try (AcknowledgedWrites writes = AcknowledgedWrites.start(cluster, "meanwhile")) {
             assertThat(cluster.cli(cluster.follower().host()).run("swarm", "backup", file.toString()).succeeded())
@@ -88,7 +88,7 @@ class BackupIT {
         restored.process().start();
         cluster.awaitReady();
 
-        assertThat(kept.processes()).as("processes that nobody should have touched").isEqualTo(keptProcesses);
+        assertThat(kept.processes()).as("processes that should be unaffected").isEqualTo(keptProcesses);
         Cluster after = cluster.reader().cluster().getCluster();
         assertThat(after.getId()).isEqualTo(before.getId());
         assertThat(after.getEpoch()).isGreaterThan(before.getEpoch());
@@ -100,7 +100,7 @@ class BackupIT {
         rolled.awaitRunning(2, 4);
         rolled.awaitRollout(RolloutState.ROLLOUT_STATE_COMPLETED);
         ObservedService.assertProcessesMatchState(cluster);
-        assertThat(kept.processes()).as("processes that nobody should have touched").isEqualTo(keptProcesses);
+        assertThat(kept.processes()).as("processes that should be unaffected").isEqualTo(keptProcesses);
 
         ensureThreeManagers();
         assertThat(cluster.cli().run("swarm", "status").succeeded())
@@ -140,7 +140,7 @@ class BackupIT {
         }
         cluster.awaitReady();
 
-        assertThat(service.processes()).as("processes that nobody should have touched").isEqualTo(processes);
+        assertThat(service.processes()).as("processes that should be unaffected").isEqualTo(processes);
         cluster.control().update("moved", spec -> Specs.withImage(spec, "redis:3.0.7"));
         service.awaitRunning(2, 2);
         cluster.control().remove("moved");

@@ -65,7 +65,7 @@ class LeaderKilledDuringUpdateIT {
             @Override
             public void reach(ObservedService service) {
                 List<String> ids = service.tasks().stream().map(Task::getId).toList();
-                await("a task was told to stop").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).pollInterval(Duration.ofMillis(10))
+                await("a task was asked to stop").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).pollInterval(Duration.ofMillis(10))
                         .until(() -> cluster.taskControl().stoppingTasks().stream().anyMatch(ids::contains));
             }
 
@@ -141,7 +141,7 @@ class LeaderKilledDuringUpdateIT {
         }
 
         service.assertEachSlotReplacedOnce(before, 2);
-        assertThat(bystander().processes()).as("processes of a service that nobody touched").isEqualTo(untouched);
+        assertThat(bystander().processes()).as("processes of an unchanged service").isEqualTo(untouched);
         ObservedService.assertProcessesMatchState(cluster);
         leader.process().start();
         cluster.awaitReady();

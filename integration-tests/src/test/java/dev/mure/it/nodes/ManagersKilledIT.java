@@ -49,12 +49,12 @@ class ManagersKilledIT {
         Map<String, SortedSet<Long>> running = cluster.taskProcesses();
         cluster.managers().forEach(manager -> manager.process().kill());
 
-        assertThat(cluster.taskProcesses()).as("what runs without managers").isEqualTo(running);
+        assertThat(cluster.taskProcesses()).as("tasks running without managers").isEqualTo(running);
         cluster.managers().forEach(manager -> manager.process().start());
         assertThat(specsOnly(cluster.control().services())).isEqualTo(specsBefore);
         service.awaitRollout(RolloutState.ROLLOUT_STATE_COMPLETED);
         service.assertEachSlotReplacedOnce(before, 2);
-        assertThat(bystander.processes()).as("processes of a service that nobody touched").isEqualTo(untouched);
+        assertThat(bystander.processes()).as("processes of an unchanged service").isEqualTo(untouched);
         ObservedService.assertProcessesMatchState(cluster);
         cluster.awaitReady();
     }
@@ -71,7 +71,7 @@ class ManagersKilledIT {
         }
 
         follower.process().start();
-        await(follower.name() + " knows what it missed").atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
+        await(follower.name() + " has caught up").atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
                 .pollInterval(Duration.ofMillis(100)).ignoreExceptions()
                 .untilAsserted(() -> assertThat(servicesAppliedBy(follower)).containsAll(written));
         cluster.awaitReady();

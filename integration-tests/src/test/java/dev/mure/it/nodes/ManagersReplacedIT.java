@@ -40,7 +40,7 @@ class ManagersReplacedIT {
         String joinAddress = cluster.follower().address();
         dead.process().kill();
 
-        CommandWaits.awaiting("the others miss it").untilAsserted(
+        CommandWaits.awaiting("the other managers report it unreachable").untilAsserted(
                 () -> assertThat(cluster.cli().run("node", "rm", "--force", dead.name()).succeeded())
                         .isEqualTo(dead.name() + "\n"));
         cluster.untrack(dead);
@@ -50,7 +50,7 @@ class ManagersReplacedIT {
         assertThat(cluster.control().nodes()).extracting(node -> node.getNode().getName()).doesNotContain(dead.name());
         assertThat(cluster.cli().run("swarm", "status").succeeded())
                 .contains("3 of 3 managers online, 2 needed: 1 more may fail");
-        assertThat(service.processes()).as("processes of a service that nobody touched").isEqualTo(running);
+        assertThat(service.processes()).as("processes of an unchanged service").isEqualTo(running);
 
         dead.process().start();
         assertThat(dead.process().awaitExit()).as("exit code of the removed manager").isNotZero();
@@ -90,7 +90,7 @@ class ManagersReplacedIT {
         cluster.managers().stream().filter(manager -> !manager.equals(leader) && !manager.equals(alive))
                 .forEach(manager -> manager.process().kill());
 
-        await("the dead one is missed").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).pollInterval(Duration.ofMillis(200))
+        await("the dead manager is reported unreachable").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).pollInterval(Duration.ofMillis(200))
                 .until(() -> cluster.control().nodes().stream().anyMatch(
                         node -> node.getNode().hasManager() && !node.getReachable()));
         for (ManagerNode manager : new ManagerNode[]{alive, leader}) {

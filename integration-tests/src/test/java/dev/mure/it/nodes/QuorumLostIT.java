@@ -48,7 +48,7 @@ class QuorumLostIT {
             }
         });
         MureCli cli = cluster.cli(survivor.host());
-        CommandWaits.awaiting("the survivor knows").untilAsserted(
+        CommandWaits.awaiting("the surviving manager has noticed").untilAsserted(
                 () -> assertThat(cli.run("service", "ls").err()).contains("2 of 3 managers are unreachable"));
 
         for (List<String> command : List.of(List.of("service", "ls"), List.of("service", "rm", service),

@@ -57,10 +57,10 @@ class RecoverIT {
         survivor.process().start();
         cluster.awaitReady();
 
-        await("it says that it was made anew").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).untilAsserted(
+        await("the manager reports the recovery").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).untilAsserted(
                 () -> assertThat(cluster.reader().cluster().getCluster()).extracting(Cluster::getId, Cluster::getEpoch)
                         .containsExactly(before.getId(), before.getEpoch() + 1));
-        assertThat(service.processes()).as("processes that nobody should have touched").isEqualTo(running);
+        assertThat(service.processes()).as("processes that should be unaffected").isEqualTo(running);
         cluster.addManager("--join", survivor.address()).process().start();
         cluster.awaitReady();
         cluster.control().update("kept", spec -> Specs.withImage(spec, "redis:3.0.7"));

@@ -60,7 +60,7 @@ class RolesIT {
         assertThat(cluster.cli().run("node", "update", "--role", "worker", "a1").succeeded()).isEqualTo("a1\n");
         cluster.markDemoted(standby);
         assertThat(role("a1")).isEqualTo("worker");
-        await("it stands by again").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).until(
+        await("the manager is in standby again").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).until(
                 () -> standby.process().log().split("standing by until", -1).length == 3);
         cluster.cli().run("node", "promote", "a1").succeeded();
         cluster.markPromoted(standby);
@@ -72,7 +72,7 @@ class RolesIT {
         standby.process().terminate();
         assertThat(standby.process().awaitExit()).as("exit code of the planned stop").isZero();
         cluster.awaitReady();
-        assertThat(service.processes()).as("processes of a service that nobody touched").isEqualTo(running);
+        assertThat(service.processes()).as("processes of an unchanged service").isEqualTo(running);
         cluster.control().remove("steady");
     }
 
@@ -100,7 +100,7 @@ class RolesIT {
 
         leader.process().kill();
         leader.process().start();
-        await("it stands by after a restart").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).until(
+        await("the manager is in standby after a restart").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).until(
                 () -> leader.process().log().split("standing by until", -1).length == 3);
         cluster.cli().run("node", "promote", leader.name()).succeeded();
         cluster.markPromoted(leader);
@@ -112,7 +112,7 @@ class RolesIT {
     void managerDemotedWhileDownDetectsItOnRestart() {
         ManagerNode down = cluster.follower();
         down.process().kill();
-        await("it is missed").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).until(() -> !isReachable(down.name()));
+        await("the manager is reported unreachable").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).until(() -> !isReachable(down.name()));
         assertThat(cluster.cli().run("node", "demote", down.name()).succeeded()).contains("demoted in the swarm");
         cluster.markDemoted(down);
         down.process().start();
@@ -142,7 +142,7 @@ class RolesIT {
         ManagerNode leader = cluster.awaitLeader();
         ManagerNode dead = cluster.follower();
         dead.process().kill();
-        await("the dead one is missed").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).until(() -> !isReachable(dead.name()));
+        await("the dead manager is reported unreachable").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).until(() -> !isReachable(dead.name()));
         for (ManagerNode manager : cluster.managers()) {
             if (!manager.equals(dead)) {
                 CliResult demotion = cluster.cli().run("node", "demote", manager.name());
@@ -152,7 +152,7 @@ class RolesIT {
                 assertThat(role(manager.name())).isEqualTo("manager");
             }
         }
-        assertThat(cluster.awaitLeader()).as("the leader after the refusals").isEqualTo(leader);
+        assertThat(cluster.awaitLeader()).as("the leader after the rejected requests").isEqualTo(leader);
     }
 
     @Test

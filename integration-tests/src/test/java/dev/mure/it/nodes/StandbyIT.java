@@ -26,7 +26,7 @@ class StandbyIT {
     void isPromotedAlthoughItsJoinTargetIsDead() {
         ManagerNode joinTarget = cluster.awaitLeader();
         ManagerNode standby = cluster.startStandby("a1");
-        await("it has heard of the others").atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
+        await("the standby manager knows the other managers").atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
                 .until(() -> Files.exists(cluster.directory().resolve("a1/standby")));
         standby.process().kill();
         joinTarget.process().kill();
@@ -46,7 +46,7 @@ class StandbyIT {
         awaitLog(first, "standing by until");
         try (ServerSocket _ = new ServerSocket(first.raftPort(), 1, InetAddress.getLoopbackAddress())) {
             cluster.cli().run("node", "promote", "m1").succeeded();
-            assertThat(first.process().awaitExit()).as("exit code with its port taken").isNotZero();
+            assertThat(first.process().awaitExit()).as("exit code with its port in use").isNotZero();
         }
 
         first.process().start();

@@ -45,7 +45,7 @@ class AutolockIT {
         locked.process().kill();
         locked.process().start();
         awaitLocked(cluster, locked);
-        assertThat(cluster.cli().run("node", "ls").succeeded()).as("what the others say").contains(locked.name());
+        assertThat(cluster.cli().run("node", "ls").succeeded()).as("status reported by the other managers").contains(locked.name());
 
         CliResult wrong = cluster.cli(locked.host()).withInput(wrongKey(first) + "\n").run("swarm", "unlock");
         assertThat(wrong.exitCode()).isEqualTo(FAILURE);
@@ -129,7 +129,7 @@ class AutolockIT {
         ManagerNode missingKeyFile = cluster.manager("m2");
         missingKeyFile.process().kill();
         missingKeyFile.process().start();
-        assertThat(missingKeyFile.process().awaitExit()).as("with a file that is not there").isEqualTo(WRONG_USAGE);
+        assertThat(missingKeyFile.process().awaitExit()).as("with a missing file").isEqualTo(WRONG_USAGE);
         assertThat(missingKeyFile.process().log()).contains("--unlock-key-file " + file + " can't be read");
         ManagerNode restarted = cluster.withFlags(missingKeyFile);
         restarted.process().start();
@@ -164,7 +164,7 @@ class AutolockIT {
     }
 
     private static void awaitLocked(ClusterHarness cluster, ManagerNode manager) {
-        CommandWaits.awaiting(manager.name() + " says that it is locked").untilAsserted(() -> {
+        CommandWaits.awaiting(manager.name() + " reports that it is locked").untilAsserted(() -> {
             CliResult rejected = cluster.cli(manager.host()).run("node", "ls");
             assertThat(rejected.exitCode()).as("%s", rejected).isNotZero();
             assertThat(rejected.err()).isEqualTo("mure: " + LOCKED_MESSAGE + "\n");

@@ -46,7 +46,7 @@ class EncryptedStorageIT {
     @Test
     void secretsStayEncryptedThroughoutTheManagerLifecycle() throws IOException {
         ClusterHarness cluster = SHARED.get();
-        assertThat(privateKeyOf(cluster.manager("m1"))).as("what is looked for is what keys look like").contains(KEY_PREFIX);
+        assertThat(privateKeyOf(cluster.manager("m1"))).as("the search pattern matches real keys").contains(KEY_PREFIX);
         ServiceSpec.Builder spec = Specs.service("secretive", "redis:3.0.6", 1).toBuilder();
         spec.getTaskBuilder().getContainerBuilder().addEnv("PASSWORD=" + CANARY_SECRET);
         cluster.control().create(spec.build());
@@ -64,7 +64,7 @@ class EncryptedStorageIT {
         ManagerNode replaced = cluster.follower();
         replaced.process().kill();
         cluster.cli().run("swarm", "update", "--rotate-data-key").succeeded();
-        CommandWaits.awaiting("the others miss it").untilAsserted(
+        CommandWaits.awaiting("the other managers report it unreachable").untilAsserted(
                 () -> cluster.cli().run("node", "rm", "--force", replaced.name()).succeeded());
         cluster.untrack(replaced);
         ManagerNode replacement = cluster.addManager("--join", cluster.awaitLeader().address());

@@ -65,7 +65,7 @@ class RootRotationIT {
         assertThat(web.processes()).as("processes of the tasks").isEqualTo(before);
 
         offline.start();
-        await("the node that was away does not trust the others").atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
+        await("the node that was offline does not trust the others").atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
                 .until(() -> offline.log().contains("which requires a new join token"));
         offline.kill();
         cluster.withFreshToken(offline).start();

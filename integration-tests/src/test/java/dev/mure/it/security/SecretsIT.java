@@ -97,7 +97,7 @@ class SecretsIT {
                         mure.run("node", "inspect", "--format", "{{.ID}}", "a1").succeeded().strip());
         assertThat(tmpfsPath).isDirectory();
         cluster.agents().forEach(MureProcess::terminate);
-        assertThat(tmpfsPath).as("what the agent mounted").doesNotExist();
+        assertThat(tmpfsPath).as("the agent's mounts").doesNotExist();
     }
 
     private static void assertContainersHave(String secret) {

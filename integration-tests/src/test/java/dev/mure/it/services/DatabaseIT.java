@@ -143,12 +143,12 @@ class DatabaseIT {
     private void verifyWaitsForItsNode(String nodeName) {
         List<ContainerStatus> before = containerStatuses();
         cluster.agent(nodeName).kill();
-        CommandWaits.awaiting("it waits and says why").untilAsserted(
+        CommandWaits.awaiting("the task is pending with a reason").untilAsserted(
                 () -> assertThat(mure.run("service", "ps", "--no-trunc", "--format", "{{.Error}}", "db").succeeded())
                         .containsPattern("its data \\(dbdata-1\\) is on " + nodeName
                                 + ", down since [^;]*; 'mure volume release dbdata-1' lets it start empty elsewhere"));
         cluster.agent(nodeName).start();
-        await("it goes on").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).untilAsserted(() -> {
+        await("the database keeps running").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).untilAsserted(() -> {
             assertThat(containerStatuses()).isEqualTo(before);
             assertThat(List.of("db", "bound")).allSatisfy(service -> assertThat(cluster.control().tasks(service))
                     .filteredOn(task -> task.getTask().getNodeId().isEmpty())
@@ -170,7 +170,7 @@ class DatabaseIT {
         TaskView before = runningTask();
         cluster.reinstall(cluster.agent(nodeName));
         // Allow extra time, because the old node must first be marked down.
-        await("the new node has it").atMost(ClusterHarness.CONVERGENCE_TIMEOUT.multipliedBy(2)).ignoreExceptions()
+        await("the database is on the new node").atMost(ClusterHarness.CONVERGENCE_TIMEOUT.multipliedBy(2)).ignoreExceptions()
                 .untilAsserted(() -> assertThat(runningTask().getTask().getNodeId())
                         .isNotEqualTo(before.getTask().getNodeId()));
         assertThat(engine.api().containers(EngineContainer.TASK_LABEL)).extracting(EngineContainer::taskId)
@@ -180,7 +180,7 @@ class DatabaseIT {
     }
 
     private void assertDataIntact(DockerEngine engine, String nodeName, String... keys) {
-        await("it serves with all its data").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).ignoreExceptions().untilAsserted(() -> {
+        await("the database serves all its data").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).ignoreExceptions().untilAsserted(() -> {
             assertThat(runningTask().getNodeName()).isEqualTo(nodeName);
             assertThat(List.of(keys)).allSatisfy(key -> assertThat(sendCommand(engine, "EXISTS " + key)).isEqualTo(":1"));
         });

@@ -63,11 +63,11 @@ class EngineFailureIT {
         assertThat(mure.run("node", "inspect", "a2", "--format", "{{json .Description.Engine}}").succeeded())
                 .containsPattern("\"Unsupported\":\\[[^]]*\"resources.limits.nano_cpus\"")
                 .contains("\"Ignored\":[\"resources.limits.memory_bytes\"");
-        await("it is warned of").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).until(() -> cluster.agent("a2").log()
+        await("a warning is shown").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).until(() -> cluster.agent("a2").log()
                 .contains("Service settings ignored on this node: resources.limits.memory_bytes"));
 
         createService("half", 2, "--limit-cpu", "0.5");
-        assertThat(cluster.control().tasks("half")).as("would be refused elsewhere")
+        assertThat(cluster.control().tasks("half")).as("would be rejected elsewhere")
                 .extracting(TaskView::getNodeName).containsOnly("a1");
         createService("small", 2, "--limit-memory", "64M");
         assertThat(cluster.control().tasks("small")).as("runs everywhere")
@@ -85,14 +85,14 @@ class EngineFailureIT {
 
         FAILING_ENGINE.get().kill();
 
-        await("the node says so").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).untilAsserted(
+        await("the node reports the failure").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).untilAsserted(
                 () -> assertThat(nodeStatuses()).contains("a1 Ready \"the container engine is in trouble: ", "a2 Ready \n"));
         cluster.agent("a1").kill();
         cluster.agent("a1").start();
         // By the time this task's replacement runs, any task that is wrongly replaced because of the unresponsive
         // engine would have been replaced too.
         ProcessSignals.send("KILL", pid(victim));
-        await("what ended starts elsewhere").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).until(() -> cluster.control()
+        await("exited tasks are rescheduled elsewhere").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).until(() -> cluster.control()
                 .tasks("ends").stream().anyMatch(task -> isRunning(task) && task.getNodeName().equals("a2")));
         createService("late", 2);
         assertThat(cluster.control().tasks("late")).extracting(TaskView::getNodeName).containsOnly("a2");
@@ -100,7 +100,7 @@ class EngineFailureIT {
 
         FAILING_ENGINE.get().restart();
 
-        await("the node is fine again").atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
+        await("the node has recovered").atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
                 .until(() -> nodeStatuses().equals("a1 Ready \na2 Ready \nm1 Ready \n"));
         createService("next", 2);
         assertThat(cluster.control().tasks("next")).extracting(TaskView::getNodeName).contains("a1");

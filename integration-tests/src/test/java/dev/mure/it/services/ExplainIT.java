@@ -93,7 +93,7 @@ class ExplainIT {
         List<ManagerNode> others = cluster.managers().stream().filter(manager -> !manager.equals(survivor)).toList();
         others.forEach(other -> other.process().kill());
         MureCli survivorCli = cluster.cli(survivor.host());
-        CommandWaits.awaiting("the survivor knows")
+        CommandWaits.awaiting("the surviving manager has noticed")
                 .untilAsserted(() -> assertThat(survivorCli.run("explain").succeeded())
                         .startsWith("cluster: 2 of 3 managers are unreachable: ")
                         .contains("next step: start the missing managers again"));

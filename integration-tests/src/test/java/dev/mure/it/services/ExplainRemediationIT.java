@@ -75,7 +75,7 @@ class ExplainRemediationIT {
     }
 
     private void assertResolvedAndCleanUp() {
-        CommandWaits.awaiting("nothing is wrong any more")
+        CommandWaits.awaiting("no problems remain")
                 .untilAsserted(() -> assertThat(mure.run("explain").succeeded()).isEqualTo("no problems found\n"));
         runCommands("mure service rm $(mure service ls -q)");
     }

@@ -212,7 +212,7 @@ class PrivateImageIT {
         try {
             user.run("service", "update", "--detach", "--no-resolve-image", "--image", image + 2,
                     "--update-failure-action", "rollback", "--update-start-deadline", "2s", "calm").succeeded();
-            await("the clock of the first slot stands still").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).until(() -> {
+            await("the first slot's clock is paused").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).until(() -> {
                 List<SlotProgress> slots = cluster.control().service("calm").getRollout().getSlotsList();
                 return !slots.isEmpty() && slots.getFirst().getDeadlineClockMillis() == 0;
             });
@@ -239,7 +239,7 @@ class PrivateImageIT {
                             image)
                     .succeeded();
             ObservedService late = new ObservedService(cluster, "late");
-            late.awaitTask("one was refused", task -> task.getStatus().getError().contains("to the login of me"));
+            late.awaitTask("one was rejected", task -> task.getStatus().getError().contains("to the login of me"));
             MureCli renewed = cluster.cli().with("DOCKER_CONFIG", registry.dockerConfigDirectory());
             renewed.run("service", "update", "--detach", "--with-registry-auth", "late").succeeded();
             late.awaitRunning(1, 2);

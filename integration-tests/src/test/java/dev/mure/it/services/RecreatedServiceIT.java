@@ -65,7 +65,7 @@ class RecreatedServiceIT {
     }
 
     private static void awaitLog(Path data, String expected) {
-        await("the tasks take turns").atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
+        await("the tasks do not overlap").atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
                 .untilAsserted(() -> assertThat(data.resolve("log")).hasContent(expected));
     }
 }

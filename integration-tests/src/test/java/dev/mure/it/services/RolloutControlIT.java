@@ -77,7 +77,7 @@ class RolloutControlIT {
         mure.run("rollout", "pause", "web").succeeded();
         long started = countStarted(2);
         killLeader();
-        await("nothing more is begun").during(Duration.ofSeconds(3)).atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
+        await("no more slots are started").during(Duration.ofSeconds(3)).atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
                 .until(() -> countStarted(2) == started);
         assertThat(rollout().getState()).isEqualTo(RolloutState.ROLLOUT_STATE_PAUSED);
         assertThat(rollout().getMessage()).isEqualTo("update paused by request");

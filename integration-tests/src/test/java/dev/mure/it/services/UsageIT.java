@@ -49,7 +49,7 @@ class UsageIT {
         MureProcess unresponsive = cluster.agent(usage().getNodes(0).getNodeName());
         unresponsive.pause();
         try {
-            CommandWaits.awaiting("the silent node is named").untilAsserted(() -> {
+            CommandWaits.awaiting("the unresponsive node is reported").untilAsserted(() -> {
                 GetUsageResponse usage = usage();
                 assertThat(usage.getUnmeasuredList()).extracting(UnmeasuredNode::getNodeName)
                         .containsExactly(unresponsive.name());

@@ -173,7 +173,7 @@ class ImportIT {
     }
 
     private static void awaitConditionOrExit(RunningCli command, BooleanSupplier condition) {
-        CommandWaits.awaiting("the import gets that far").atMost(TIMEOUT).pollInterval(Duration.ofMillis(200))
+        CommandWaits.awaiting("the import reaches that phase").atMost(TIMEOUT).pollInterval(Duration.ofMillis(200))
                 .until(() -> !command.isAlive() || condition.getAsBoolean());
     }
 

@@ -51,7 +51,7 @@ class AgentRestartedIT {
                 assertThat(exchange(connection, "after")).isEqualTo("AFTER");
                 assertThat(oldProxyProcess.isAlive()).isTrue();
             }
-            await("the end of the process before").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).until(() -> !oldProxyProcess.isAlive());
+            await("the previous proxy process exits").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).until(() -> !oldProxyProcess.isAlive());
             agent.terminate();
         }
     }

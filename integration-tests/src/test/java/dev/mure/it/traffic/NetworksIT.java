@@ -124,7 +124,7 @@ class NetworksIT {
         List<String> command = new ArrayList<>(network.host("visitors").launcher());
         command.addAll(
                 List.of("redis-cli", "-h", network.host(agent.name()).address(), "-p", Integer.toString(port), "PING"));
-        await("an answer from " + agent.name()).atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
+        await("a response from " + agent.name()).atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
                 .untilAsserted(() -> assertThat(SystemCommand.run(command)).isEqualTo("PONG"));
     }
 

@@ -30,7 +30,7 @@ class PublishedPortsIT {
     static final SharedCluster SHARED = SharedCluster.ofProcesses(ClusterShape.of(3, 3), PublishedPortsIT::createNetwork);
 
     private static Network createNetwork() {
-        assumeTrue(NamespaceNetwork.isSupported(), "hosts of their own need root and iproute2");
+        assumeTrue(NamespaceNetwork.isSupported(), "separate hosts need root and iproute2");
         network = NamespaceNetwork.create();
         return network;
     }

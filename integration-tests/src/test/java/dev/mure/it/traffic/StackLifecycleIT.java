@@ -65,7 +65,7 @@ class StackLifecycleIT {
             deployUpdate();
             deployBrokenRelease();
             killLeaderDuring(mure.start("stack", "rollback", "shop"), "rolling back").succeeded();
-            assertThat(fetchPage("a2", 8080)).as("what jobs did stays").isEqualTo("release 1, open, migrations:3");
+            assertThat(fetchPage("a2", 8080)).as("the effects of jobs persist").isEqualTo("release 1, open, migrations:3");
             exportAndRedeploy(directory.resolve("exported.yml"));
 
             RequestLoad.Result result = load.stop();

@@ -39,11 +39,11 @@ final class CapacityInvariant {
         if (node.isEmpty() || tasks.isEmpty()) {
             return;
         }
-        assertThat(peakDemand(state, tasks, CapacityInvariant::cpus)).as("CPUs promised on " + nodeId)
+        assertThat(peakDemand(state, tasks, CapacityInvariant::cpus)).as("CPUs reserved on " + nodeId)
                 .isLessThanOrEqualTo(node.get().getDescription().getNanoCpus());
-        assertThat(peakDemand(state, tasks, CapacityInvariant::memory)).as("memory promised on " + nodeId)
+        assertThat(peakDemand(state, tasks, CapacityInvariant::memory)).as("memory reserved on " + nodeId)
                 .isLessThanOrEqualTo(node.get().getDescription().getMemoryBytes());
-        assertThat(portClaims(state, tasks)).as("ports promised on " + nodeId).doesNotHaveDuplicates();
+        assertThat(portClaims(state, tasks)).as("ports reserved on " + nodeId).doesNotHaveDuplicates();
     }
 
     /** Checks that the containers that actually run on a host fit it. */

@@ -24,14 +24,14 @@ final class EventReplay {
             String subject = event.getType() + ' ' + event.getId();
             switch (event.getAction()) {
                 case "create" -> assertThat(existing.add(subject)).as("%s is new", subject).isTrue();
-                case "remove" -> assertThat(existing.remove(subject)).as("%s was there", subject).isTrue();
-                default -> assertThat(existing).as("what changes").contains(subject);
+                case "remove" -> assertThat(existing.remove(subject)).as("%s existed", subject).isTrue();
+                default -> assertThat(existing).as("the updated object exists").contains(subject);
             }
         }
     }
 
     void check(ClusterState state) {
-        assertThat(existing).as("what is there by the events").isEqualTo(Stream.concat(
+        assertThat(existing).as("objects according to the events").isEqualTo(Stream.concat(
                 state.services().stream().filter(service -> !service.getRemoved())
                         .map(service -> "service " + service.getId()),
                 state.nodes().stream().map(node -> "node " + node.getId())).collect(Collectors.toSet()));

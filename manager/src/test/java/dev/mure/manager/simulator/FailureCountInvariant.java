@@ -149,7 +149,7 @@ final class FailureCountInvariant {
         boolean ratioExceeded = (float) counted.size() / rollout.getSlotsTotal() > rollout.getPolicy().getMaxFailureRatio();
         boolean stopsOnFailure = rollout.getPolicy().getFailureAction() != UpdateConfig.FailureAction.CONTINUE;
         assertThat(ratioExceeded && stopsOnFailure && RolloutStates.isInProgress(rollout) && !observed.policyChanged)
-                .as("goes on although " + counted + " of " + rollout.getSlotsTotal() + " failed" + context)
+                .as("continues although " + counted + " of " + rollout.getSlotsTotal() + " failed" + context)
                 .isFalse();
     }
 

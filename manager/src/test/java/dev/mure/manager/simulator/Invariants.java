@@ -127,7 +127,7 @@ final class Invariants {
                 && (!TaskStates.isTerminal(old) || task.getStatus().getState() == old.getStatus().getState())
                 && (old.getNodeId().isEmpty() || task.getNodeId().equals(old.getNodeId()));
         if (!forward) {
-            assertThat(TraceText.task(task)).as("a task goes back or moves").isEqualTo(TraceText.task(old));
+            assertThat(TraceText.task(task)).as("a task's state regresses or its node changes").isEqualTo(TraceText.task(old));
         }
     }
 
@@ -159,7 +159,7 @@ final class Invariants {
             startFirstTasks.add(task.getId());
             rollouts.checkStartFirst(before, after, slot, task, blocking.getFirst());
         } else {
-            assertThat(blocking.stream().map(TraceText::task)).as("others beside the started " + TraceText.task(task))
+            assertThat(blocking.stream().map(TraceText::task)).as("tasks running alongside the started " + TraceText.task(task))
                     .isEmpty();
         }
         Optional<Service> job = after.service(task.getServiceId()).filter(Service::hasJob);
@@ -232,7 +232,7 @@ final class Invariants {
         boolean retainedForData = EffectiveTaskState.isLost(before, old) && LocalVolumes.hasPersistentData(before, old)
                 && after.node(old.getNodeId()).isPresent();
         assertThat(!retainedForData && (EffectiveTaskState.isReleased(before, old) || EffectiveTaskState.isReleased(after, old)))
-                .as("forgets a task that may run: " + TraceText.task(old))
+                .as("deletes a task that may be running: " + TraceText.task(old))
                 .isTrue();
     }
 
@@ -259,7 +259,7 @@ final class Invariants {
             assertThat(slots).hasSize(service.getReplicated().getReplicas());
         }
         for (Slot slot : slots) {
-            assertThat(slot.tasks()).as("what runs in slot " + slot.number() + " of a stable revision")
+            assertThat(slot.tasks()).as("tasks in slot " + slot.number() + " of a stable revision")
                     .anyMatch(task -> current.isUpToDate(task) && (EffectiveTaskState.hasSucceeded(after, task)
                             || (TaskStates.isRunning(task) && (EffectiveTaskState.holdsSlot(after, task)
                                     // A node drain may take the task out of service in the same step.
@@ -276,12 +276,12 @@ final class Invariants {
                 .stream()
                 .anyMatch(other -> other.getStable() && other.getNumber() > number);
         boolean stable = before.revision(serviceId, number).filter(Revision::getStable).isPresent();
-        assertThat(serviceRemoved || hasNewerStable || !stable).as("forgets revision " + number + ", the newest stable one").isTrue();
+        assertThat(serviceRemoved || hasNewerStable || !stable).as("prunes revision " + number + ", the newest stable one").isTrue();
     }
 
     /** Checks the target of an aborted update: a stable revision, or else one that all slots ran at least briefly. */
     static void checkAbortTarget(ClusterState state, Service service) {
-        assertThat(state.currentRevision(service)).as("the revision to go back to")
+        assertThat(state.currentRevision(service)).as("the rollback target")
                 .hasValueSatisfying(revision -> assertThat(revision.hasStableAt()).isTrue());
     }
 
@@ -308,12 +308,12 @@ final class Invariants {
                 if (container.isAlive() && !exemptTasks.contains(task.getId())) {
                     running.add(container.spec);
                     task.getAddressesList().forEach(address -> assertThat(addresses.add(address))
-                            .as(address.getAddress() + " of " + task.getId() + " is used once").isTrue());
+                            .as(address.getAddress() + " of " + task.getId() + " is unique").isTrue());
                     SlotId slot = new SlotId(task.getServiceId(), task.getSlot());
                     String other = alive.put(slot, task.getId());
                     boolean allowed = other == null
                             || ((startFirstTasks.contains(task.getId()) || startFirstTasks.contains(other)) && slotsWithTwoTasks.add(slot));
-                    assertThat(allowed).as(task.getId() + " runs beside " + other + " in slot " + task.getSlot())
+                    assertThat(allowed).as(task.getId() + " runs alongside " + other + " in slot " + task.getSlot())
                             .isTrue();
                 }
             }
@@ -333,7 +333,7 @@ final class Invariants {
                 int slot = task.getOnlyNodeId().isEmpty() ? task.getSlot() : 0;
                 String other = alive.put(new SlotId(task.getServiceId(), slot), task.getId());
                 assertThat(other == null || startFirstTasks.contains(task.getId()) || startFirstTasks.contains(other))
-                        .as(task.getId() + " runs beside " + other + " on " + agent.nodeId() + ", on the same data")
+                        .as(task.getId() + " runs alongside " + other + " on " + agent.nodeId() + ", on the same data")
                         .isTrue();
             }
         }

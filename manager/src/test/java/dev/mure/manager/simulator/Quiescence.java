@@ -95,7 +95,7 @@ final class Quiescence {
                 inspect(state, service, current, slot, mayBeOutdated, problems);
             }
             if (!isExplained(state, slot)) {
-                problems.add(service.getId() + "." + slot.number() + " does not run, and nobody can say why");
+                problems.add(service.getId() + "." + slot.number() + " is not running, and has no explanation");
             }
         }
     }
@@ -162,7 +162,7 @@ final class Quiescence {
         boolean noDesiredTask = desired.isEmpty();
         if (noDesiredTask && !simulation.files().hadRestartPolicyChange(service)
                 && slot.lastDesired().filter(task -> mayStayTerminated(state, task)).isEmpty()) {
-            problems.add(name + " was given up although its policy restarts it");
+            problems.add(name + " was abandoned although its policy restarts it");
         }
         if (!noDesiredTask && allLongRunning && !(unschedulable && desired.size() == 1)
                 && desired.stream()
@@ -219,7 +219,7 @@ final class Quiescence {
         for (SimulatedContainer container : agent.containers()) {
             Optional<Task> task = state.task(container.task.getId());
             if (container.isAlive() && task.filter(TaskStates::isDesired).isEmpty()) {
-                problems.add(agent.nodeId() + " runs " + container.task.getId() + ", which nobody wants");
+                problems.add(agent.nodeId() + " runs " + container.task.getId() + ", which is not desired");
             }
         }
     }

@@ -82,14 +82,14 @@ final class RolloutInvariants {
             default -> "no such state";
         });
         assertHolds(sorted, "slots in order, each once", rollout);
-        assertHolds(rollout.getSlotsTotal() > 0, "slots to move", rollout);
-        assertHolds(messageMatches, "the message of its state", rollout);
-        assertHolds(rollout.hasCompletedAt() == completed, "a time of completion only then", rollout);
+        assertHolds(rollout.getSlotsTotal() > 0, "slots to update", rollout);
+        assertHolds(messageMatches, "the message matches the state", rollout);
+        assertHolds(rollout.hasCompletedAt() == completed, "a completion time only when completed", rollout);
         assertHolds((rollout.getPauseCause() != PauseCause.PAUSE_CAUSE_UNSPECIFIED) == RolloutStates.isPaused(rollout),
                 "a cause only while it is paused", rollout);
         assertHolds((rollout.getProgressDeadlineClockMillis() > 0) == RolloutStates.isInProgress(rollout),
-                "a deadline only while it is under way", rollout);
-        assertHolds(rollout.getPauseCause() != PauseCause.PAUSE_CAUSE_FAILURE || rollout.hasFailure(), "what failed",
+                "a deadline only while it is in progress", rollout);
+        assertHolds(rollout.getPauseCause() != PauseCause.PAUSE_CAUSE_FAILURE || rollout.hasFailure(), "a failure pause records the failure",
                 rollout);
     }
 
@@ -126,7 +126,7 @@ final class RolloutInvariants {
         if (newlyStarted.isEmpty()) {
             return;
         }
-        assertThat(RolloutStates.isInProgress(rollout)).as("begins " + newlyStarted + " while it is " + rollout.getState())
+        assertThat(RolloutStates.isInProgress(rollout)).as("starts " + newlyStarted + " while it is " + rollout.getState())
                 .isTrue();
         int size = Slot.existingOf(after, rollout.getServiceId()).size();
         UpdateConfig policy = rollout.getPolicy();
@@ -138,11 +138,11 @@ final class RolloutInvariants {
                 .map(slot -> Slot.of(after, new SlotId(rollout.getServiceId(), slot.getSlot())))
                 .filter(slot -> slot.exists() && hasUsableNode(after, slot.tasks().getLast()))
                 .count();
-        assertThat(occupied).as("lanes taken, with those of " + newlyStarted)
+        assertThat(occupied).as("lanes in use, including those of " + newlyStarted)
                 .isLessThanOrEqualTo(DisruptionBudgetInvariant.lanes(policy.getParallelism(), size));
         int startedSlots = (int) rollout.getSlotsList().stream().filter(slot -> slot.getStartedClockMillis() > 0).count();
         stageLimit(rollout, size).ifPresent(
-                limit -> assertThat(startedSlots).as("slots begun, with " + newlyStarted).isLessThanOrEqualTo(limit));
+                limit -> assertThat(startedSlots).as("slots started, including " + newlyStarted).isLessThanOrEqualTo(limit));
     }
 
     /** Returns the number of slots that may be started before the rollout has to pause. */
@@ -174,7 +174,7 @@ final class RolloutInvariants {
             boolean carriedOver = previous.getStartedClockMillis() != rollout.getStartedClockMillis();
             if (newlyHealthy && !carriedOver) {
                 assertThat(Slot.of(after, new SlotId(service.getId(), slot.getSlot())).tasks())
-                        .as("good task of slot " + slot.getSlot())
+                        .as("healthy task of slot " + slot.getSlot())
                         .anyMatch(task -> current.isUpToDate(task) && (task.getStatus()
                                 .getState() == TaskState.TASK_STATE_COMPLETE
                                 || (TaskStates.isRunning(task) && after.clockMillis() >= minHealthy
@@ -206,18 +206,18 @@ final class RolloutInvariants {
             boolean monitored = previous.getPauseCause() == PauseCause.PAUSE_CAUSE_CANARY
                     || previous.getPauseCause() == PauseCause.PAUSE_CAUSE_STAGE;
             assertThat(monitored || (state == previous.getState() && rollout.getPauseCause() == previous.getPauseCause()))
-                    .as("goes on by itself from " + previous.getMessage() + " to " + rollout.getMessage())
+                    .as("advances automatically from " + previous.getMessage() + " to " + rollout.getMessage())
                     .isTrue();
             assertThat(RolloutStates.isInProgress(rollout) && !RolloutStates.isRollback(rollout))
-                    .as("goes on by itself from " + previous.getMessage())
+                    .as("advances automatically from " + previous.getMessage())
                     .isFalse();
         }
         boolean startsRollback = state == RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED
                 && (previous.getToRevision() != rollout.getToRevision() || !RolloutStates.isRollback(previous));
         if (startsRollback) {
-            assertThat(after.revision(service.getId(), rollout.getToRevision())).as("where a rollback by itself goes")
+            assertThat(after.revision(service.getId(), rollout.getToRevision())).as("target of an automatic rollback")
                     .hasValueSatisfying(revision -> assertThat(revision.hasStableAt()).isTrue());
-            assertThat(RolloutStates.isRollback(previous)).as("turns back on the way back").isFalse();
+            assertThat(RolloutStates.isRollback(previous)).as("rolls back during a rollback").isFalse();
         }
     }
 
@@ -286,7 +286,7 @@ final class RolloutInvariants {
         boolean paused = rollout.filter(RolloutStates::isPaused).isPresent()
                 && rollout(before, service.get()).filter(RolloutStates::isPaused).isPresent();
         assertThat(paused && EffectiveTaskState.mayBeRunning(after, predecessor.get()))
-                .as("starts beside another while it is paused: " + TraceText.task(task))
+                .as("starts alongside another task while paused: " + TraceText.task(task))
                 .isFalse();
     }
 
@@ -301,7 +301,7 @@ final class RolloutInvariants {
                 current.isUpToDate(task) && !current.isUpToDate(other) && task.getRevision() != other.getRevision();
         if (!updated) {
             assertThat(Eviction.isDue(after, other) || Eviction.isDue(before, other))
-                    .as("runs beside " + TraceText.task(other))
+                    .as("runs alongside " + TraceText.task(other))
                     .isTrue();
             assertThat(service.getUpdate().getOrder()).isNotEqualTo(UpdateConfig.Order.STOP_FIRST);
             return;

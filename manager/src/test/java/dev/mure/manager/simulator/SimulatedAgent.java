@@ -339,7 +339,7 @@ final class SimulatedAgent {
     }
 
     private void prepare(SimulatedContainer container) {
-        assertThat(NewFields.of(container.spec).level()).as("what %s asks of %s", container.task.getId(), nodeId)
+        assertThat(NewFields.of(container.spec).level()).as("feature level that %s requires of %s", container.task.getId(), nodeId)
                 .isLessThanOrEqualTo(description.getFeatureLevel());
         container.interrupted = false;
         schedule(container, simulation.faults().prepareTime(), () -> {

@@ -208,7 +208,7 @@ final class SimulatedFiles {
     }
 
     private static void checkReferencesExist(ClusterState state, TaskSpec spec, String owner) {
-        assertThat(FileReference.firstMissing(state, spec)).as("what " + owner + " refers to and is gone").isEmpty();
+        assertThat(FileReference.firstMissing(state, spec)).as("what " + owner + " references but is missing").isEmpty();
     }
 
     private static boolean needsFiles(Task task) {

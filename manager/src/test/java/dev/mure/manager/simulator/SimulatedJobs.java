@@ -64,7 +64,7 @@ final class SimulatedJobs {
     static void checkStart(ClusterState after, Service service, Task task) {
         CurrentSpec current = new CurrentSpec(after, service);
         assertThat(after.tasksOfSlot(service.getId(), task.getSlot()))
-                .as("starts " + TraceText.task(task) + " though the slot has done its work")
+                .as("starts " + TraceText.task(task) + " although the slot has completed")
                 .noneMatch(other -> (current.isInCurrentRun(task)
                         ? current.isInCurrentRun(other)
                         : other.getRevision() == task.getRevision())
@@ -74,7 +74,7 @@ final class SimulatedJobs {
                 .filter(slot -> slot.desiredTasks().stream().anyMatch(current::isInCurrentRun))
                 .count();
         if (service.hasReplicated()) {
-            assertThat(activeSlots).as("slots at work with " + TraceText.task(task))
+            assertThat(activeSlots).as("active slots, including " + TraceText.task(task))
                     .isLessThanOrEqualTo(service.getJob().getMaxConcurrent());
         }
     }
@@ -105,7 +105,7 @@ final class SimulatedJobs {
                     .filter(task -> current.isInCurrentRun(task) && mayRemainIncomplete(state, task))
                     .isPresent();
             if (finished && !queued && !done && !mayRemainIncomplete) {
-                problems.add("job " + service.getId() + "." + slot.number() + " was given up");
+                problems.add("job " + service.getId() + "." + slot.number() + " was abandoned");
             }
         }
     }

@@ -170,7 +170,7 @@ final class SimulatedLeader {
     void depose(int survivors) {
         simulation.trace()
                 .log(() -> "--- leader of term " + term + " gone, " + survivors + " of " + inFlight.size()
-                        + " entries on their way survive");
+                        + " in-flight entries survive");
         deposed = true;
         for (int i = 0; i < survivors && !inFlight.isEmpty(); i++) {
             commit(inFlight.remove());
@@ -191,7 +191,7 @@ final class SimulatedLeader {
             // Finishes work that is spread over several rounds.
         }
         Plan plan = round.run(pending, Changes.everything(pending), clock());
-        assertThat(plan.mutations()).as("what the planners missed").isEmpty();
+        assertThat(plan.mutations()).as("mutations that the planners missed").isEmpty();
     }
 
     private void plan(Changes changes) {

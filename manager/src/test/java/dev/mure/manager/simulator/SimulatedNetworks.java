@@ -148,7 +148,7 @@ final class SimulatedNetworks {
         Set<Integer> numbers = new HashSet<>();
         for (Node node : after.nodes()) {
             int number = node.getMeshNumber();
-            assertThat(number == 0 || numbers.add(number)).as("number " + number + " is one node's only").isTrue();
+            assertThat(number == 0 || numbers.add(number)).as("number " + number + " is unique to one node").isTrue();
             before.node(node.getId()).map(Node::getMeshNumber).filter(old -> old > 0)
                     .ifPresent(old -> assertThat(number).as("number of " + node.getId()).isEqualTo(old));
         }
@@ -169,7 +169,7 @@ final class SimulatedNetworks {
     }
 
     private static void claim(Set<NetworkAddress> allocated, NetworkAddress address, String holder) {
-        assertThat(allocated.add(address)).as(address.getAddress() + " of " + holder + " is held by one only").isTrue();
+        assertThat(allocated.add(address)).as(address.getAddress() + " of " + holder + " has a single holder").isTrue();
     }
 
     /** Checks that the task has one address for each network of its spec, from its node's range. */
@@ -181,7 +181,7 @@ final class SimulatedNetworks {
                         spec.getNetworksList().stream().map(NetworkAttachment::getTarget).sorted().toList());
         Node node = state.node(task.getNodeId()).orElseThrow();
         for (NetworkAddress address : task.getAddressesList()) {
-            assertThat(isInMesh(node)).as(node.getId() + " takes part in networks").isTrue();
+            assertThat(isInMesh(node)).as(node.getId() + " is in the mesh").isTrue();
             AddressRange nodeRange = layout(state, address.getNetworkId()).orElseThrow().nodeSubnet(node.getMeshNumber());
             assertThat(nodeRange.contains(AddressRange.parse(address.getAddress()).orElseThrow()))
                     .as(address.getAddress() + " is in " + nodeRange + " of " + node.getId()).isTrue();

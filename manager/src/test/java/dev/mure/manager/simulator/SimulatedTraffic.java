@@ -175,7 +175,7 @@ final class SimulatedTraffic {
                             .filter(opened -> opened < leaving.get().getLeaving().getClockMillis())
                             .isPresent();
             assertThat(uninterrupted && nodeRoutes.tasks.contains(taskId))
-                    .as(agent.nodeId() + " passes connections on to " + taskId + ", which stops").isFalse();
+                    .as(agent.nodeId() + " forwards connections to " + taskId + ", which is stopping").isFalse();
         }
     }
 }

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.parallel.Isolated;
  * Simulates random cluster histories. {@code -Dmure.sim.histories=N} sets how many, and {@code -Dmure.seed=N} the seed
  * of the first. {@code -Dmure.sim.seed=N} replays one history with a readable trace.
  */
-@Isolated("lives its histories on all cores")
+@Isolated("runs its histories on all cores")
 @Tag("random")
 class SimulationTest {
 

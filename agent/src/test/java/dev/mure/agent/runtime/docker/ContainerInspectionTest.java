@@ -94,7 +94,7 @@ class ContainerInspectionTest {
         assertThat(inspection.loopbackEndpoint(PortConfig.Protocol.UDP, 80))
                 .contains(new InetSocketAddress(InetAddress.getLoopbackAddress(), 49_154));
         assertThat(inspection.loopbackEndpoint(PortConfig.Protocol.TCP, 443)).isEmpty();
-        assertThat(inspection(false, running).ports()).as("an engine may be told to publish there").hasSize(3);
+        assertThat(inspection(false, running).ports()).as("an engine may be configured to publish there").hasSize(3);
     }
 
     private static ContainerInspection inspection(boolean rootless, String json) throws Exception {

@@ -22,9 +22,9 @@ class TransparentDialerTest {
         "2001:db8::7, 172.17.0.2, false"})
     void usesTheClientAddressOnlyIfResponsesPassThroughTheAgent(String client, String task, boolean expected) {
         TransparentDialer dialer = new TransparentDialer(new LocalTaskDialer((_, _, _) -> {
-            throw new AssertionError("nobody is called");
+            throw new AssertionError("unexpected call");
         }, (_, _, _) -> {
-            throw new AssertionError("nobody is called");
+            throw new AssertionError("unexpected call");
         }, _ -> Set.of()), TransparentReturnPath.NONE, _ -> AddressRange.parse("172.17.0.1/16"));
         assertThat(dialer.canUseClientAddress(InetAddress.ofLiteral(client), InetAddress.ofLiteral(task)))
                 .isEqualTo(expected);

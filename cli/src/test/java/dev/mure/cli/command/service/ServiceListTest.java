@@ -48,7 +48,7 @@ class ServiceListTest extends TestWithManager {
     void showsWhyTasksDoNotRun() {
         manager.respond("ListServices", ListServicesResponse.newBuilder().addServices(SampleViews.redis())
                 .addServices(named("web", "web:9").toBuilder().setTrouble("web.2: no such image: web:9")).build());
-        assertThat(mure("service", "ls").out()).as("the answer that all tests get first").doesNotContain("ERROR");
+        assertThat(mure("service", "ls").out()).as("the default first response").doesNotContain("ERROR");
         assertThat(mure("service", "ls").out()).isEqualTo("""
                 ID             NAME      MODE         REPLICAS   IMAGE         PORTS     ERROR
                 9mil5ulekirt   redis     replicated   3/3        redis:3.0.6            \s

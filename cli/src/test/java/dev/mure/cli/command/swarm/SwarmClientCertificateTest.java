@@ -159,7 +159,7 @@ class SwarmClientCertificateTest extends TestWithManager {
 
         assertThat(mure("swarm", "client-certificate", "--docker", docker.toString(), "bob").err())
                 .startsWith("mure: " + docker + " contains another certificate's files");
-        assertThat(manager.bodies("IssueClientCertificate")).as("nothing was given in vain").hasSize(1);
+        assertThat(manager.bodies("IssueClientCertificate")).as("no certificate was issued needlessly").hasSize(1);
     }
 
     @Test

@@ -72,7 +72,7 @@ class CredentialRenewalTest {
             }
             return cluster.signer(NODE, now).sign(request);
         }, _ -> {
-            throw new AssertionError("the certificate is good, and was not shown");
+            throw new AssertionError("the certificate is valid, but was not presented");
         }, reportedRoots::add, cluster.random);
     }
 
@@ -82,7 +82,7 @@ class CredentialRenewalTest {
      */
     private CredentialRenewal lockedOutRenewal(Instant now, byte[]... known) {
         return new CredentialRenewal(directory, tls, _ -> {
-            throw new AssertionError("nobody accepts the certificate that was shown");
+            throw new AssertionError("no peer accepts the presented certificate");
         }, request -> {
             requestCount.incrementAndGet();
             if (signerError.isPresent()) {

@@ -105,7 +105,7 @@ class ImageDetailsTest {
         assertThat(currentRevision().getNumber()).isOne();
 
         update(spec(REGISTRY_IMAGE), ImageChoice.IMAGE_CHOICE_UNSPECIFIED);
-        assertThat(currentRevision().getNumber()).as("unchecked on request").isEqualTo(2);
+        assertThat(currentRevision().getNumber()).as("check skipped on request").isEqualTo(2);
     }
 
     @Test

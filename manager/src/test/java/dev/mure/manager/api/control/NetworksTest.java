@@ -99,7 +99,7 @@ class NetworksTest {
         create("given", "10.127.0.0/17");
         assertThat(list()).extracting(NamedObject::getName).containsExactly("db", "given", "web");
         assertThat(subnet("web")).isEqualTo("10.64.0.0/18");
-        assertThat(subnet("db")).as("beside what h2 uses").isEqualTo("10.64.128.0/18");
+        assertThat(subnet("db")).as("avoids the range that h2 uses").isEqualTo("10.64.128.0/18");
         assertThat(state.current().cluster().orElseThrow().getMeshSubnet()).isEqualTo("10.127.240.0/20");
     }
 

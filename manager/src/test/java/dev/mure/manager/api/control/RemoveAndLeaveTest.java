@@ -156,8 +156,8 @@ class RemoveAndLeaveTest {
             leave(stub(follower), false);
             assertThat(follower.leaveActions.calls).containsExactly("hand over", "end");
             assertThat(leader.voters).containsExactly("m1-1");
-            assertThat(state.current().node("m2")).as("a node without an agent is nothing any more").isEmpty();
-            assertThat(state.current().isNodeRemoved("m2")).as("it may come back").isFalse();
+            assertThat(state.current().node("m2")).as("a node without an agent has no role left").isEmpty();
+            assertThat(state.current().isNodeRemoved("m2")).as("the node may rejoin").isFalse();
         }
     }
 

@@ -89,7 +89,7 @@ class VolumeWritesTest {
         assertThat(jobTask().getStatus().getError()).startsWith("its data (data) is on n1, which is paused; 'mure");
         decide(new ReleaseVolume("data"));
         assertThat(jobTask().getNodeId()).isEqualTo("n2");
-        assertThat(web.settleFor(1_000).placement()).as("who runs there").isEqualTo("1@n1");
+        assertThat(web.settleFor(1_000).placement()).as("task placement").isEqualTo("1@n1");
     }
 
     private Task jobTask() {
@@ -107,7 +107,7 @@ class VolumeWritesTest {
         web.settleFor(10_000);
         assertThat(web.tasks(1)).hasSize(2);
         assertThat(decide(new RemoveVolume("data")).getAwaitedNodesList()).isEmpty();
-        assertThat(web.tasks(1)).as("its container has to go first").hasSize(1);
+        assertThat(web.tasks(1)).as("its container must be removed first").hasSize(1);
         assertThat(onlyVolumeNode().getDeleting()).isTrue();
         assertThat(onlyVolumeNode().getUsersList()).isEmpty();
     }
@@ -117,7 +117,7 @@ class VolumeWritesTest {
         web.nodeDown("n1").settleFor(1_000).remove().settleFor(1_000);
         assertThat(decide(new RemoveVolume("data")).getAwaitedNodesList()).containsExactly("n1");
         web.removeNode("n1").settle();
-        assertThat(web.state().objects(NamedObject.KindCase.VOLUME)).as("gone with its node").isEmpty();
+        assertThat(web.state().objects(NamedObject.KindCase.VOLUME)).as("removed with its node").isEmpty();
         assertThat(web.state().tasks()).noneMatch(task -> task.getDesired().getState() == TaskState.TASK_STATE_RUNNING);
     }
 }

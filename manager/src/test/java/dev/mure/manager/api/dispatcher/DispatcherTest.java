@@ -168,7 +168,7 @@ class DispatcherTest extends DispatcherFixture {
             advance(Duration.ofMillis(200));
             assertThat(agent.awaitClosed().getCode()).isEqualTo(Status.Code.UNAVAILABLE);
             await().until(() -> session("n1").getLostClockMillis() != 0);
-            assertThat(session("n1").getEndedByAgent()).as("said to have been ended by the agent").isFalse();
+            assertThat(session("n1").getEndedByAgent()).as("session marked as ended by the agent").isFalse();
         }
     }
 
@@ -184,7 +184,7 @@ class DispatcherTest extends DispatcherFixture {
             advance(Duration.ofMillis(100));
             return session("n1").getLostClockMillis() != 0;
         });
-        assertThat(session("n1").getEndedByAgent()).as("said to have been ended by the agent").isTrue();
+        assertThat(session("n1").getEndedByAgent()).as("session marked as ended by the agent").isTrue();
     }
 
     @Test

@@ -142,7 +142,7 @@ final class FakeAgent implements AutoCloseable {
     ManagerMessage next() throws InterruptedException {
         ManagerMessage message = received.poll(10, TimeUnit.SECONDS);
         if (message == null) {
-            throw new AssertionError("nothing came; the stream's end: " + finalStatus);
+            throw new AssertionError("no message received; stream status: " + finalStatus);
         }
         return message;
     }

@@ -128,7 +128,7 @@ class NodeFilesTest {
                 changed.add(id);
             }
             List<Assignments> messages = assignments.changes(state.current(), changed);
-            assertThat(messages).as("look %d", round).isEqualTo(fullScan.changes(state.current()));
+            assertThat(messages).as("round %d", round).isEqualTo(fullScan.changes(state.current()));
             sent.addAll(messages);
         }
 

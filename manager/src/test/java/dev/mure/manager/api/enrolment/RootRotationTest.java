@@ -124,14 +124,14 @@ class RootRotationTest {
         JoinToken oldToken = InMemoryManager.TRUST.token(NodeRole.WORKER);
         rotate();
         ByteString newDigest = trust().getRotation().getRootDigest();
-        assertThat(trust().getRootCertificate().toByteArray()).as("what is trusted").isEqualTo(OLD_ROOT.encoded());
+        assertThat(trust().getRootCertificate().toByteArray()).as("trusted roots").isEqualTo(OLD_ROOT.encoded());
         assertThat(root().getReplacing()).isTrue();
         assertThat(root().getAwaitedList()).extracting(AwaitedNode::getName).containsExactly("host-m1", "w1", "w2");
         assertThat(rootStatus("w1")).isEqualTo(RootStanding.newBuilder().setDigest(newDigest).setExchanging(true)
                 .setKnownDigest(ByteString.copyFrom(OLD_ROOT.digest())).build());
 
         for (String node : new String[]{"m1", "w1", "w2"}) {
-            assertThat(tryCompleteRotation()).as("before %s has exchanged its certificate", node).isFalse();
+            assertThat(tryCompleteRotation()).as("before %s has rotated its certificate", node).isFalse();
             confirmCertificate(node, newDigest);
         }
         assertThat(tryCompleteRotation()).isTrue();
@@ -196,7 +196,7 @@ class RootRotationTest {
         assertThat(trust().getRootCertificate().toByteArray()).isEqualTo(OLD_ROOT.encoded());
         confirmCertificate("w1", second);
         confirmCertificate("w2", second);
-        assertThat(tryCompleteRotation()).as("while m1 has a certificate of the first").isFalse();
+        assertThat(tryCompleteRotation()).as("while m1 has a certificate from the first root").isFalse();
         confirmCertificate("m1", second);
         assertThat(tryCompleteRotation()).isTrue();
     }

@@ -158,7 +158,7 @@ class RpcFuzzTest {
         String description = String.valueOf(status.getDescription());
         boolean crashed = CRASH_CODES.contains(status.getCode()) && !description.startsWith("outcome unknown")
                 && isParseable(method, request);
-        assertThat(crashed).as("%s answers %s to %s", method.getFullMethodName(), status, input).isFalse();
+        assertThat(crashed).as("%s returns %s for %s", method.getFullMethodName(), status, input).isFalse();
     }
 
     /**

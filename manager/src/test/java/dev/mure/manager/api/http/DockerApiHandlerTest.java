@@ -159,7 +159,7 @@ class DockerApiHandlerTest extends HttpServerFixture {
         stubRegistry(first);
         assertThat(get("/distribution/host:5000/team/web:1/json").toString())
                 .isEqualTo("{\"Descriptor\":{\"digest\":\"" + first + "\"},\"Platforms\":[]}");
-        assertThat(get("/distribution/local:1/json").toString()).as("it came from no registry").isEqualTo("{}");
+        assertThat(get("/distribution/local:1/json").toString()).as("the image is not from a registry").isEqualTo("{}");
 
         String image = "host:5000/team/web:1";
         assertThat(send("POST", "/services/create", WEB.replace("web:1", image + '@' + first)).status())
@@ -383,7 +383,7 @@ class DockerApiHandlerTest extends HttpServerFixture {
         String services = "&filters=%7B%22type%22%3A%7B%22service%22%3Atrue%7D%7D";
         assertThat(readEvents("/v1.41/events?since=0&until=1700000099.5" + services, 1)).containsExactly(eventLine(web, "web"));
         assertThat(readEvents("/events?until=1600000000" + services, 0)).isEmpty();
-        assertThat(readEvents("/events?since=1700000000" + services, 2)).as("the second comes while it is read")
+        assertThat(readEvents("/events?since=1700000000" + services, 2)).as("the second event arrives while streaming")
                 .containsExactly(eventLine(web, "web"), eventLine("0000000000000000000000002", "next"));
     }
 

@@ -39,6 +39,6 @@ class LastStartTest {
         LastStart moved = CONFIGURED.withRaftAddress(NodeAddress.parse("10.0.0.9:7000"));
         assertThat(moved.advertise()).contains("10.0.0.9");
         assertThat(moved.raftPort()).contains(7000);
-        assertThat(moved.listen()).as("where it is no more").isEmpty();
+        assertThat(moved.listen()).as("the old listen address is dropped").isEmpty();
     }
 }

@@ -97,7 +97,7 @@ class IngressPortsTest {
         assertThat(update("a", "0:80", "30001:81").getEffect()).isEqualTo(Effect.UNCHANGED);
         decide(new RemoveService("a"));
         assertThat(update("b", "0:90", "0:80", "0:80", "30003:90h").getEffect()).isEqualTo(Effect.SPEC_CHANGED);
-        assertThat(publishedPorts("b")).as("the new one is free since a is gone").containsExactly(30_000, 30_002, 30_004);
+        assertThat(publishedPorts("b")).as("the new port is free because a was removed").containsExactly(30_000, 30_002, 30_004);
     }
 
     @Test
@@ -144,7 +144,7 @@ class IngressPortsTest {
         runTaskOn("n1", NodeDescription.newBuilder().setRuntime("docker"));
         assertThat(update("web", "8080:80", "8081:81").getEffect()).isEqualTo(Effect.SPEC_CHANGED);
         runTaskOn("n2", NodeDescription.newBuilder().setRuntime("docker").setPortsAtStart(true));
-        assertThat(update("web", "8082:80", "8081:81").getEffect()).as("it is reached already")
+        assertThat(update("web", "8082:80", "8081:81").getEffect()).as("the target port is already reachable")
                 .isEqualTo(Effect.SPEC_CHANGED);
         UpdateServiceResponse response = update("web", "8082:80", "8081:81", "8083:83");
         assertThat(response.getEffect()).isEqualTo(Effect.NEW_REVISION);

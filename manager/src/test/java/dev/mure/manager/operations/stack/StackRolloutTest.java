@@ -132,7 +132,7 @@ class StackRolloutTest {
         shop.service("migrate", "job:1", job()).service("web", "crash:1").deploy();
 
         assertThat(shop.advance(200).view().getState()).isEqualTo(ROLLOUT_STATE_UPDATING);
-        assertThat(shop.completeJob("migrate").advance(5).view().getState()).as("until it has had another try")
+        assertThat(shop.completeJob("migrate").advance(5).view().getState()).as("until it has been retried")
                 .isEqualTo(ROLLOUT_STATE_UPDATING);
         assertThat(shop.advance(200).view().getState()).isEqualTo(ROLLOUT_STATE_ROLLBACK_COMPLETED);
     }

@@ -367,7 +367,7 @@ class InjectedProblemsTest {
         Explanation found = explanations.stream()
                 .filter(explanation -> explanation.getCause().equals(problem.cause.code()) && explanation.getName().equals(problem.name))
                 .findFirst()
-                .orElseThrow(() -> new AssertionError("not explained; told was: " + explanations));
+                .orElseThrow(() -> new AssertionError("not explained; got: " + explanations));
         assertThat(found.getSummary()).contains(problem.summary);
         assertThat(String.join("\n", found.getDetailsList())).contains(problem.detail);
         assertThat(found.getStep()).isNotEmpty();
@@ -536,7 +536,7 @@ class InjectedProblemsTest {
     void aHealthyClusterHasNoExplanations() {
         assertThat(explainAll(Scenario.nodes(2).create("v1", 3).settleFor(6_000), ManagerObservations.HEALTHY)).isEmpty();
         assertThat(explainAll(Scenario.nodes(2).create("v1", 3).settleFor(6_000).availability("n1", Node.Availability.DRAIN)
-                .settleFor(30_000), ManagerObservations.HEALTHY)).as("an empty node that is drained is as wanted")
+                .settleFor(30_000), ManagerObservations.HEALTHY)).as("an empty drained node is not a problem")
                 .isEmpty();
     }
 

@@ -48,7 +48,7 @@ class AddressAllocationTest {
         scenario.reportMembership("n2", NetworkMembership.newBuilder().setTrouble("no TUN device"));
         assertThat(meshNumber(scenario, "n2")).isEqualTo(2);
         scenario.removeNode("n1").joinMesh("n4");
-        assertThat(meshNumber(scenario, "n4")).as("the lowest that is free").isEqualTo(1);
+        assertThat(meshNumber(scenario, "n4")).as("the lowest free one").isEqualTo(1);
     }
 
     @Test
@@ -59,7 +59,7 @@ class AddressAllocationTest {
         assertThat(addresses(web.newest(2))).containsExactly("10.80.1.2");
         assertThat(addresses(web.newest(3))).containsExactly("10.80.0.131");
         web.settle().observe(3, TaskState.TASK_STATE_FAILED).settleFor(6_000);
-        assertThat(addresses(web.newest(3))).as("not that of the one before").containsExactly("10.80.0.132");
+        assertThat(addresses(web.newest(3))).as("differs from its predecessor's").containsExactly("10.80.0.132");
     }
 
     @Test
@@ -72,7 +72,7 @@ class AddressAllocationTest {
         Task failed = web.newest(1);
         web.observe(failed, TaskState.TASK_STATE_FAILED);
         assertThat(web.newest(5).getNodeId()).isEqualTo("n1");
-        assertThat(addresses(web.newest(5))).as("others come first").isNotEqualTo(addresses(failed));
+        assertThat(addresses(web.newest(5))).as("other addresses are allocated first").isNotEqualTo(addresses(failed));
     }
 
     @Test
@@ -117,12 +117,12 @@ class AddressAllocationTest {
         List<NetworkAddress> before = web.service().getVirtualIpsList();
         assertThat(networksWithVirtualIp(web)).containsExactly("id-of-shop");
         web.attachNetworks("back");
-        assertThat(networksWithVirtualIp(web)).as("old tasks are still called").containsExactly("id-of-back", "id-of-shop");
+        assertThat(networksWithVirtualIp(web)).as("old tasks still receive traffic").containsExactly("id-of-back", "id-of-shop");
         assertThat(web.service().getVirtualIpsList()).containsAll(before);
         long version = web.service().getSpecVersion();
         web.settleFor(30_000);
         assertThat(networksWithVirtualIp(web)).containsExactly("id-of-back");
-        assertThat(web.service().getSpecVersion()).as("nobody asked for it").isEqualTo(version);
+        assertThat(web.service().getSpecVersion()).as("not requested").isEqualTo(version);
         web.commit(Mutation.newBuilder().setPutService(web.service().toBuilder()
                 .setEndpoint(EndpointSpec.newBuilder().setMode(EndpointSpec.Mode.DNSRR))));
         assertThat(networksWithVirtualIp(web)).isEmpty();

@@ -102,7 +102,7 @@ class LargeChangesTest {
                     .map(Map.Entry::getKey).toList());
         }
         assertThat(counts).containsExactly(expectedCounts.split(" ", -1));
-        assertThat(round.run(state, Changes.everything(state), state.clockMillis()).mutations()).as("what is left")
+        assertThat(round.run(state, Changes.everything(state), state.clockMillis()).mutations()).as("remaining mutations")
                 .isEmpty();
     }
 

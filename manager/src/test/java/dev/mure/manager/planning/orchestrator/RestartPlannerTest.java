@@ -88,7 +88,7 @@ class RestartPlannerTest {
         Scenario web = failRepeatedly(singleReplica(policy -> policy.setMaxAttempts(2).setWindow(Durations.fromSeconds(60))), 2);
         assertThat(web.newest(1).getRestart().getRecentClockMillisList()).hasSize(2);
         web.advance(60_000).observe(1, FAILED);
-        assertThat(web.newest(1).getRestart().getRecentClockMillisList()).as("the old ones are out of the window")
+        assertThat(web.newest(1).getRestart().getRecentClockMillisList()).as("old restarts are outside the window")
                 .hasSize(1);
         assertThat(web.newest(1).getRestart().getAttempts()).isEqualTo(3);
     }
@@ -119,7 +119,7 @@ class RestartPlannerTest {
         assertThat(web.newest(1).getDesired().getState()).isEqualTo(RUNNING);
         assertThat(web.newest(1).getRestart().getAttempts()).isEqualTo(1);
         web.settle().observe(1, FAILED);
-        assertThat(web.desiredTasks()).as("the count went on").isEqualTo("1 ");
+        assertThat(web.desiredTasks()).as("the count continued").isEqualTo("1 ");
     }
 
     @Test
@@ -220,7 +220,7 @@ class RestartPlannerTest {
         assertThat(web.slot(1)).isEqualTo("db:1 running/running, db:1 ready/pending");
         (newLeader ? web.leaderChange() : web).nodeUp("n2").settleFor(1_000);
         assertThat(web.slot(1)).isEqualTo("db:1 running/running");
-        assertThat(web.newest(1)).as("the container that ran all the time").isEqualTo(running);
+        assertThat(web.newest(1)).as("the container that kept running").isEqualTo(running);
     }
 
     @Test

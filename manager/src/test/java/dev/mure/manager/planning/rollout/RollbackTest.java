@@ -40,7 +40,7 @@ class RollbackTest {
     void slotsThatTheUpdateDidNotReachAreNotTouched() {
         Scenario web = withAutoRollback(3).update("crash").settleFor(20_000);
         assertThat(web.slot(3)).isEqualTo("v1 running/running");
-        assertThat(web.rollout().getSlotsTotal()).as("only what the update had moved").isEqualTo(1);
+        assertThat(web.rollout().getSlotsTotal()).as("only the slots that were updated").isEqualTo(1);
     }
 
     @Test
@@ -83,7 +83,7 @@ class RollbackTest {
         assertThat(web.service().getRevision()).isEqualTo(3);
         web.rollback().settleFor(10_000);
         assertThat(web.update()).isEqualTo("rollback_completed: rollback completed");
-        assertThat(web.service().getRevision()).as("not revision 2, which is what is to be left").isEqualTo(1);
+        assertThat(web.service().getRevision()).as("not revision 2, which is being rolled back").isEqualTo(1);
         assertThat(web.countRunning("v1")).isEqualTo(2);
     }
 

@@ -72,7 +72,7 @@ class RolloutDeadlinesTest {
         assertThat(web.rollout().getFailure().getError())
                 .isEqualTo(
                         "not running within 30s: no suitable node (1 node not available for new tasks): n1 is paused");
-        assertThat(web.desiredTasks()).as("the old tasks serve, the new ones are taken back")
+        assertThat(web.desiredTasks()).as("the old tasks keep serving, the new ones are withdrawn")
                 .isEqualTo("1 v1 running/running, 2 v1 running/running");
     }
 
@@ -251,7 +251,7 @@ class RolloutDeadlinesTest {
     void aNodeFailureDelaysTheRolloutButDoesNotFailIt() {
         Scenario web = Scenario.nodes(3).create("v1", 3).settleFor(5_000).update("v2");
         web.nodeDown(web.newest(3).getNodeId()).observe(1, TaskState.TASK_STATE_READY);
-        assertThat(web.slot(1)).as("slot 3 is out, so slot 1 has to wait")
+        assertThat(web.slot(1)).as("slot 3 is unavailable, so slot 1 has to wait")
                 .startsWith("v1 running/running, v2 ready/ready");
         web.settleFor(12_000);
         assertThat(web.update()).isEqualTo("completed: update completed");

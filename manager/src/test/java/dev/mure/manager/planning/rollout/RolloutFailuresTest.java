@@ -106,7 +106,7 @@ class RolloutFailuresTest {
         Scenario web = running(2).updatePolicy(update -> update.setDelay(Durations.fromSeconds(60))).update("v2").settle();
         String firstNode = web.newest(1).getNodeId();
         web.nodeDown(firstNode).settle();
-        assertThat(web.update()).as("the loss of a node is no failure").isEqualTo("updating: update in progress");
+        assertThat(web.update()).as("losing a node does not count as a failure").isEqualTo("updating: update in progress");
         web.observe(1, FAILED);
         assertThat(web.update()).startsWith("paused: ");
     }
@@ -147,7 +147,7 @@ class RolloutFailuresTest {
                 running(2).updatePolicy(update -> update.setFailureAction(UpdateConfig.FailureAction.CONTINUE)).update("bad");
         web.observe(1, REJECTED);
         assertThat(web.rollout().getSlots(0).getRetryClockMillis()).isEqualTo(web.now() + 5_000);
-        assertThat(web.rollout().getSlotsList()).as("the lane went on").hasSize(2);
+        assertThat(web.rollout().getSlotsList()).as("the lane advanced").hasSize(2);
         web.observe(2, REJECTED).advance(4_999);
         assertThat(web.desiredTasks()).isEqualTo("1 v1 running/running, 2 v1 running/running");
         web.advance(1);

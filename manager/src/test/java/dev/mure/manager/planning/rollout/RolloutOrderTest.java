@@ -47,7 +47,7 @@ class RolloutOrderTest {
         assertThat(web.slot(1)).isEqualTo("v1 running/running, v2 running/running");
         web.observe(1, FAILED).settleFor(10_000);
         assertThat(web.update()).isEqualTo("rollback_completed: rollback completed");
-        assertThat(web.tasks(1)).as("the old task served all the time").hasSize(2)
+        assertThat(web.tasks(1)).as("the old task kept serving").hasSize(2)
                 .first()
                 .satisfies(old -> assertThat(TaskStates.isLive(old)).isTrue());
     }
@@ -74,13 +74,13 @@ class RolloutOrderTest {
         Scenario web = startFirst(3).update("crash").settleFor(30_000);
         assertThat(web.update()).startsWith("paused: update paused due to failure");
         assertThat(web.desiredTasks()).isEqualTo("1 v1 running/running, 2 v1 running/running, 3 v1 running/running");
-        assertThat(web.tasks(1)).as("and is not restarted beside it").hasSize(2);
+        assertThat(web.tasks(1)).as("and is not restarted alongside it").hasSize(2);
     }
 
     @Test
     void aNewerUpdateLeavesNoThirdTaskInTheSlot() {
         Scenario web = startFirst(2).update("v2").observe(1, READY).update("v3");
-        assertThat(web.slot(1)).as("the newest waits for the one that stops")
+        assertThat(web.slot(1)).as("the newest task waits for the stopping task")
                 .isEqualTo("v1 running/running, v2 shutdown/ready, v3 ready/assigned");
         web.observe(web.tasks(1).get(1), SHUTDOWN);
         assertThat(web.slot(1)).isEqualTo("v1 running/running, v2 shutdown/shutdown, v3 running/assigned");

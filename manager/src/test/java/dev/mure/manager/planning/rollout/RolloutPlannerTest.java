@@ -102,7 +102,7 @@ class RolloutPlannerTest {
         web.observe(1, READY);
         assertThat(web.slot(1)).isEqualTo("v1 shutdown/running, v2 ready/ready");
         web.advance(120_000);
-        assertThat(web.slot(1)).as("no time after which two run").isEqualTo("v1 shutdown/running, v2 ready/ready");
+        assertThat(web.slot(1)).as("no timeout lets two tasks run concurrently").isEqualTo("v1 shutdown/running, v2 ready/ready");
         web.observe(web.oldest(1), SHUTDOWN);
         assertThat(web.slot(1)).isEqualTo("v1 shutdown/shutdown, v2 running/ready");
         assertThat(web.newest(1).getDesired().getStartAfterStopOf()).isEmpty();

@@ -71,7 +71,7 @@ class RolloutStagesTest {
     @Test
     void aCanaryThatFailsWithinTheMonitorPeriodNeverCountsAsDone() {
         Scenario web = updating(3, update -> update.setCanary(count(1))).settle().advance(4_999);
-        assertThat(web.update()).as("it is watched for the monitor time").isEqualTo("updating: update in progress");
+        assertThat(web.update()).as("the task is monitored for the monitor period").isEqualTo("updating: update in progress");
         web.observe(1, TaskState.TASK_STATE_FAILED);
         assertThat(web.update()).startsWith("paused: update paused due to failure");
     }
@@ -149,7 +149,7 @@ class RolloutStagesTest {
         assertThat(web.update()).startsWith("paused: ");
         String waitingTaskId = web.newest(1).getId();
         web.resume();
-        assertThat(web.newest(1).getId()).as("what was prepared before the user mended it is not used")
+        assertThat(web.newest(1).getId()).as("a task prepared before the user's fix is not used")
                 .isNotEqualTo(waitingTaskId);
         assertThat(web.slot(1)).endsWith("crash running/assigned");
     }
@@ -193,7 +193,7 @@ class RolloutStagesTest {
         assertThat(web.countRunning("v2")).isEqualTo(6);
         assertThat(web.service().getUpdate().getParallelism().getCount()).isEqualTo(1);
         web.settleFor(6_000);
-        assertThat(web.update()).as("the old delay holds up nothing").isEqualTo("completed: update completed");
+        assertThat(web.update()).as("the old delay blocks nothing").isEqualTo("completed: update completed");
     }
 
     @Test

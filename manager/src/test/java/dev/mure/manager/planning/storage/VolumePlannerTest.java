@@ -136,10 +136,10 @@ class VolumePlannerTest {
         assertThat(VolumeOptionConflicts.conflict(web.state(), existing, other))
                 .contains("volume files is there with device=/a, not device=/b: give the new one another name");
         assertThat(VolumeOptionConflicts.conflict(web.state(), emptySpec, other)).isPresent();
-        assertThat(VolumeOptionConflicts.conflict(web.state(), other, other)).as("it was so before").isEmpty();
+        assertThat(VolumeOptionConflicts.conflict(web.state(), other, other)).as("the options are unchanged").isEmpty();
         assertThat(VolumeOptionConflicts.conflict(web.state(), emptySpec, mounting("files", "device=/a", "type=" + type)))
                 .isEmpty();
-        assertThat(VolumeOptionConflicts.conflict(web.state(), emptySpec, mounting("files"))).as("takes what is there")
+        assertThat(VolumeOptionConflicts.conflict(web.state(), emptySpec, mounting("files"))).as("uses the existing volume")
                 .isEmpty();
         assertThat(VolumeOptionConflicts.conflict(web.state(), emptySpec, mounting("files-2", "device=/b"))).isEmpty();
     }
@@ -244,7 +244,7 @@ class VolumePlannerTest {
         assertThat(web.newest(1).getStatus().getError()).startsWith("its data (data) is on n1, down since ")
                 .endsWith("; 'mure volume release data' lets it start empty elsewhere");
         web.leaderChange().nodeUp("n1").settleFor(10_000);
-        assertThat(web.newest(1)).as("the container that ran all the time").isEqualTo(running);
+        assertThat(web.newest(1)).as("the container that kept running").isEqualTo(running);
         assertThat(web.placement()).isEqualTo("1@n1");
     }
 
@@ -326,7 +326,7 @@ class VolumePlannerTest {
     void aReleasedServiceCanReturnToItsOldData() {
         Scenario web = release(database(3, 1).nodeDown("n1").settleFor(10_000)).settleFor(10_000).nodeUp("n1");
         pinTo(web, "n1");
-        assertThat(web.placement()).as("the old one serves meanwhile").isEqualTo("1@n2 1@");
+        assertThat(web.placement()).as("the old task keeps serving").isEqualTo("1@n2 1@");
         assertThat(web.newest(1).getStatus().getError()).isEqualTo("its data (data) is on n2, but its constraints require another node; 'mure volume"
                 + " release data' lets it start there");
         release(web).leaderChange().settleFor(10_000);

@@ -100,9 +100,9 @@ class RouteConvergenceTest {
 
         long index = state.current().index();
         assertThat(effectiveDesiredState("t1")).isEqualTo(TaskState.TASK_STATE_SHUTDOWN);
-        assertThat(state.current().index()).as("nothing waits, nothing is written").isEqualTo(index);
+        assertThat(state.current().index()).as("no held stops, so no writes").isEqualTo(index);
         desire("t1", TaskState.TASK_STATE_REMOVE);
-        assertThat(effectiveDesiredState("t1")).as("what was told is not taken back").isEqualTo(TaskState.TASK_STATE_REMOVE);
+        assertThat(effectiveDesiredState("t1")).as("a released stop is not revoked").isEqualTo(TaskState.TASK_STATE_REMOVE);
     }
 
     @Test

@@ -65,6 +65,6 @@ class ServiceRoutesTest {
         Route bothDown = markDown("n2");
         assertThat(bothDown.getTargetsList()).isEmpty();
         assertThat(bothDown.getAwayList()).extracting(RouteTarget::getTrafficAddress).containsExactly("", "");
-        assertThat(bothDown.getTasksExpected()).as("nothing takes their place").isFalse();
+        assertThat(bothDown.getTasksExpected()).as("nothing replaces them").isFalse();
     }
 }

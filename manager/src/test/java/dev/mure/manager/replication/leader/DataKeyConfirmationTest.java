@@ -74,7 +74,7 @@ class DataKeyConfirmationTest {
 
         setKeyIds(3, 2);
         confirmation.poll();
-        assertThat(settledKeyId()).as("of the next key it begins anew").isEqualTo(2);
+        assertThat(settledKeyId()).as("confirmation restarts for the next key").isEqualTo(2);
         replicatedIndex = 90;
         confirmation.poll();
         assertThat(settledKeyId()).isEqualTo(3);

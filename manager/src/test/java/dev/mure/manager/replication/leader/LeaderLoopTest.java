@@ -280,7 +280,7 @@ class LeaderLoopTest {
             leadership.drain(TIMEOUT);
             return true;
         });
-        await("it takes nothing more").atMost(TIMEOUT).until(() -> !leadership.isLeader());
+        await("no more requests are accepted").atMost(TIMEOUT).until(() -> !leadership.isLeader());
         assertThatThrownBy(() -> leadership.commit(put("n2"), TIMEOUT)).isInstanceOf(NotLeadingException.class);
         assertThat(drained.isDone()).isFalse();
 

@@ -61,7 +61,7 @@ class LeaderStepBenchmarkTest {
 
     private static void print(String label, List<Mutation> setup, List<Mutation> request) throws Exception {
         for (int i = 1; i <= RUNS; i++) {
-            System.out.printf("%s, try %d: %s%n", label, i, measure(setup, request));
+            System.out.printf("%s, attempt %d: %s%n", label, i, measure(setup, request));
         }
     }
 

@@ -36,7 +36,7 @@ class AddressChangeTest {
                     .hasMessageContaining("swarm leave");
 
             RaftMember restarted = cluster.restart(moved);
-            TestCluster.awaitTrue("it is back under its address", () -> restarted.leaderPeerId().isPresent());
+            TestCluster.awaitTrue("the member is back at its address", () -> restarted.leaderPeerId().isPresent());
             cluster.awaitConvergence();
         }
     }

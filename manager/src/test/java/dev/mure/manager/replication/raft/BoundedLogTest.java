@@ -48,7 +48,7 @@ public class BoundedLogTest {
             try (Subscription subscription = restarted.feed().subscribe("test", _ -> true)) {
                 // The member's previous state index was 0, so catching up required the leader's snapshot.
                 cluster.awaitConvergence();
-                TestCluster.awaitTrue("it was told that everything changed", () -> wasRestored(subscription));
+                TestCluster.awaitTrue("the subscriber was notified of a full change", () -> wasRestored(subscription));
             }
             // The state machine keeps working afterwards: more entries, its own snapshot, leadership.
             cluster.commitWithRetry("after", "the snapshot");

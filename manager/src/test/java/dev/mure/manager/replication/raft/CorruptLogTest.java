@@ -76,7 +76,7 @@ class CorruptLogTest {
             Files.write(log, torn);
             Files.delete(AppliedIndexFile.path(settings));
             try (RaftMember member = RaftBootstrap.restart(settings, TestCluster.plaintextEnvironment())) {
-                TestCluster.awaitTrue("it leads", () -> member.openTerm().isPresent());
+                TestCluster.awaitTrue("the member is the leader", () -> member.openTerm().isPresent());
                 assertThat(member.feed().current().node("n10")).isPresent();
                 assertThat(member.feed().current().node("n19")).isEmpty();
             }

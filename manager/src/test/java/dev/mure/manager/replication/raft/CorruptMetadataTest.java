@@ -45,7 +45,7 @@ class CorruptMetadataTest {
         Files.delete(file);
         try (RaftMember member = RaftBootstrap.restart(settings, TestCluster.plaintextEnvironment())) {
             assertThat(file).hasBinaryContent(intact);
-            TestCluster.awaitTrue("it leads", () -> member.openTerm().isPresent());
+            TestCluster.awaitTrue("the member is the leader", () -> member.openTerm().isPresent());
             assertThat(member.voters()).hasSize(1);
         }
     }
@@ -81,7 +81,7 @@ class CorruptMetadataTest {
             }
             Files.write(file, intact);
             RaftMember restarted = cluster.restart(member);
-            TestCluster.awaitTrue("it leads", () -> restarted.openTerm().isPresent());
+            TestCluster.awaitTrue("the member is the leader", () -> restarted.openTerm().isPresent());
         }
     }
 }

@@ -43,7 +43,7 @@ class ForcedRecoveryTest {
             assertThat(ForcedRecovery.forceNewCluster(settings, settings, cluster.environment())).isEqualTo(inspection);
 
             RaftMember recovered = cluster.restart(survivor);
-            TestCluster.awaitTrue("it leads", () -> recovered.openTerm().isPresent());
+            TestCluster.awaitTrue("the member is the leader", () -> recovered.openTerm().isPresent());
             assertThat(recovered.peerId()).isEqualTo(survivor.peerId());
             assertThat(recovered.voters()).extracting(Voter::peerId).containsExactly(recovered.peerId());
             assertThat(recovered.feed().current().node("a")).isPresent();
@@ -77,7 +77,7 @@ class ForcedRecoveryTest {
 
             assertThat(RaftIdentity.addressIn(before.dataDir())).contains(after.advertisedAddress());
             try (RaftMember moved = RaftBootstrap.restart(after, cluster.environment())) {
-                TestCluster.awaitTrue("it leads", () -> moved.openTerm().isPresent());
+                TestCluster.awaitTrue("the member is the leader", () -> moved.openTerm().isPresent());
                 assertThat(moved.feed().current().node("a")).isPresent();
                 assertThat(moved.hasMoved()).isTrue();
             }

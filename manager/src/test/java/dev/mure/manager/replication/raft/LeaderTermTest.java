@@ -65,7 +65,7 @@ class LeaderTermTest {
         TestCluster.awaitTrue("all are in the log", () -> raftLog.size() == LeaderTerm.MAX_IN_FLIGHT);
         assertThat(waiting).isNotDone();
         raftLog.getFirst().onApplied(List.of(), 1);
-        TestCluster.awaitTrue("the place is taken", () -> raftLog.size() == LeaderTerm.MAX_IN_FLIGHT + 1);
+        TestCluster.awaitTrue("the free in-flight slot is used", () -> raftLog.size() == LeaderTerm.MAX_IN_FLIGHT + 1);
         assertThat(term.isOpen()).isTrue();
         term.close("end of test");
         assertThat(TestCluster.awaitOutcome(waiting)).isInstanceOf(CommitOutcome.Unknown.class);
@@ -111,7 +111,7 @@ class LeaderTermTest {
         CompletableFuture<CommitOutcome> first = term.submit(batch(0));
         assertThat(TestCluster.awaitOutcome(first)).isInstanceOf(CommitOutcome.Unknown.class);
         assertThat(term.isOpen()).isFalse();
-        TestCluster.awaitTrue("the one who opened it knows", () -> closeCount.get() == 1);
+        TestCluster.awaitTrue("the close listener was called", () -> closeCount.get() == 1);
     }
 
     @Test

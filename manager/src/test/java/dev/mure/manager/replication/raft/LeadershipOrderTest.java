@@ -133,7 +133,7 @@ class LeadershipOrderTest {
             assertThat(leader.transferLeadership(Duration.ofSeconds(5))).isTrue();
             assertThat(leader.openTerm()).isEmpty();
             assertThat(cluster.leader()).isNotSameAs(leader);
-            assertThat(leader.transferLeadership(Duration.ofSeconds(5))).as("nothing to hand over").isTrue();
+            assertThat(leader.transferLeadership(Duration.ofSeconds(5))).as("no leadership to transfer").isTrue();
         }
     }
 
@@ -146,7 +146,7 @@ class LeadershipOrderTest {
             cluster.stop(dead);
             cluster.commit("a", "alpha");
             assertThat(leader.transferLeadership(Duration.ofSeconds(5))).isTrue();
-            TestCluster.awaitTrue("the one that answers leads", () -> alive.openTerm().isPresent());
+            TestCluster.awaitTrue("the responsive member is the leader", () -> alive.openTerm().isPresent());
         }
     }
 }

@@ -54,7 +54,7 @@ class ReadBarrierTest {
         peerTerms.put("b", 5L);
         assertThat(barrier().readIndex(TIMEOUT)).isEqualTo(42);
         peerTerms.put("b", 3L);
-        assertThat(barrier().readIndex(TIMEOUT)).as("one that lags behind has not voted for another").isEqualTo(42);
+        assertThat(barrier().readIndex(TIMEOUT)).as("a lagging voter has not voted for another candidate").isEqualTo(42);
     }
 
     @Test
@@ -69,7 +69,7 @@ class ReadBarrierTest {
     @Test
     void failsWithoutAMajority() {
         assertThatThrownBy(() -> barrier().readIndex(TIMEOUT)).isInstanceOf(NotLeaderException.class);
-        assertThat(term.isOpen()).as("silence alone proves nothing").isTrue();
+        assertThat(term.isOpen()).as("a missing response alone proves nothing").isTrue();
     }
 
     @Test
@@ -77,7 +77,7 @@ class ReadBarrierTest {
         voters = new Voters(voters("a", "b", "c", "d", "e"), voters("a", "b", "c"), 2);
         peerTerms.put("d", 5L);
         peerTerms.put("e", 5L);
-        assertThatThrownBy(() -> barrier().readIndex(TIMEOUT)).as("no majority of the old")
+        assertThatThrownBy(() -> barrier().readIndex(TIMEOUT)).as("no majority in the old configuration")
                 .isInstanceOf(NotLeaderException.class);
         peerTerms.remove("e");
         peerTerms.put("b", 5L);
@@ -132,7 +132,7 @@ class ReadBarrierTest {
                 }));
             }
             started.await();
-            TestCluster.awaitTrue("all wait",
+            TestCluster.awaitTrue("all reads are waiting",
                     () -> threads.stream().allMatch(t -> t.getState() == Thread.State.TIMED_WAITING));
             release.countDown();
             assertThat(first.get(20, TimeUnit.SECONDS)).isEqualTo(42);

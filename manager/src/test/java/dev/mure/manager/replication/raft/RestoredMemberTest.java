@@ -26,7 +26,7 @@ class RestoredMemberTest {
         ClusterState saved = SnapshotFilesTest.state(120);
         try (TestCluster cluster = new TestCluster(dir)) {
             RaftMember first = cluster.restored(saved);
-            TestCluster.awaitTrue("it leads", () -> first.openTerm().isPresent());
+            TestCluster.awaitTrue("the member is the leader", () -> first.openTerm().isPresent());
             assertThat(first.identity().clusterId()).isEqualTo(TestCluster.CLUSTER_ID);
             assertThat(first.voters()).extracting(Voter::peerId).containsExactly(first.peerId());
             assertThat(TestCluster.contents(first.feed().current())).isEqualTo(TestCluster.contents(saved));

@@ -44,7 +44,7 @@ class SnapshotTest {
         }, () -> 0, System::nanoTime)) {
             writer.start();
             ClusterState state = SnapshotFilesTest.state(5);
-            TestCluster.awaitTrue("the writer takes a state", () -> {
+            TestCluster.awaitTrue("the writer accepts a state", () -> {
                 writer.onApplied(state, TermIndex.valueOf(1, 1), 10);
                 return started.getCount() == 0;
             });
@@ -54,7 +54,7 @@ class SnapshotTest {
             }
             assertThat(directory.adopt()).contains(TermIndex.valueOf(1, 1));
             release.countDown();
-            TestCluster.awaitTrue("the next one is of now", () -> {
+            TestCluster.awaitTrue("the next snapshot is of the current state", () -> {
                 writer.onApplied(state, TermIndex.valueOf(1, 10_000), 10);
                 return directory.adopt().filter(TermIndex.valueOf(1, 10_000)::equals).isPresent();
             });
@@ -127,7 +127,7 @@ class SnapshotTest {
             List<Object> before = TestCluster.contents(member.feed().current());
             cluster.stop(member);
             RaftMember restarted = cluster.restart(member);
-            assertThat(restarted.feed().current().index()).as("at once, from the snapshot").isPositive();
+            assertThat(restarted.feed().current().index()).as("immediately, from the snapshot").isPositive();
             assertThat(TestCluster.contents(cluster.leader().feed().current())).isEqualTo(before);
             cluster.stop(restarted);
 

@@ -79,7 +79,7 @@ class VoterChangesTest {
             RaftMember dead = cluster.followers().getFirst();
             RaftMember alive = cluster.followers().getLast();
             cluster.stop(dead);
-            TestCluster.awaitTrue("the dead one is missed",
+            TestCluster.awaitTrue("the dead manager is reported unreachable",
                     () -> leader.reachableVoters(Duration.ofSeconds(1)).size() == 2);
             assertThatThrownBy(() -> leader.removeVoter(alive.peerId(), TestCluster.TIMEOUT))
                     .isInstanceOf(MembershipException.class)

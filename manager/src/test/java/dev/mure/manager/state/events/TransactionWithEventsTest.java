@@ -49,7 +49,7 @@ class TransactionWithEventsTest {
                 .addAllMutations(List.of(mutations))
                 .build(), author);
         state = withEvents.applied().state();
-        assertThat(state.eventsAfter(state.index() - 1).values()).as("what is kept of it")
+        assertThat(state.eventsAfter(state.index() - 1).values()).as("stored events")
                 .allSatisfy(stored -> assertThat(stored).hasSameSizeAs(withEvents.transaction().getEventsList()));
         return withEvents.transaction().getEventsList().stream().map(TransactionWithEventsTest::format).toList();
     }
@@ -86,10 +86,10 @@ class TransactionWithEventsTest {
                 .containsExactly("service create s1 (by=admin alice, name=web)");
         assertThat(
                 events(Mutation.newBuilder().setCreateTask(Task.newBuilder().setId("t1").setServiceId("s1")).build()))
-                .as("tasks are too many").isEmpty();
+                .as("tasks produce no events").isEmpty();
         assertThat(
                 events(Mutation.newBuilder().setSetVirtualIps(SetVirtualIps.newBuilder().setServiceId("s1")).build()))
-                .as("nobody asked for it").isEmpty();
+                .as("not requested").isEmpty();
         assertThat(eventsOf("admin bob", service(5, 1, false)))
                 .containsExactly("service update s1 (by=admin bob, name=web, replicas.new=5, replicas.old=2)");
         assertThat(events(revision(2, "web:2"), service(5, 2, false)))
@@ -97,7 +97,7 @@ class TransactionWithEventsTest {
         assertThat(eventsOf("admin bob", service(5, 2, true)))
                 .containsExactly("service remove s1 (by=admin bob, name=web)");
         assertThat(events(rollout(RolloutState.ROLLOUT_STATE_UPDATING, "", ""),
-                Mutation.newBuilder().setRemoveService("s1").build())).as("it is gone for users").isEmpty();
+                Mutation.newBuilder().setRemoveService("s1").build())).as("already removed from the user's view").isEmpty();
     }
 
     @Test
@@ -123,7 +123,7 @@ class TransactionWithEventsTest {
                 .containsExactly("node create n1 (name=host)");
         Mutation session = Mutation.newBuilder().setOpenSession(OpenSession.newBuilder().setNodeId("n1")).build();
         assertThat(events(session)).containsExactly("node update n1 (name=host, state.new=ready, state.old=unknown)");
-        assertThat(events(session)).as("another session of a node that is there").isEmpty();
+        assertThat(events(session)).as("a new session of a connected node").isEmpty();
         assertThat(eventsOf("admin alice", Mutation.newBuilder().setPutNode(PutNode.newBuilder().setId("n1")
                 .setName("host").setAvailability(Node.Availability.DRAIN)).build()))
                 .containsExactly(

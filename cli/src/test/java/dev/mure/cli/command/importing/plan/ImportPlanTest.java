@@ -179,7 +179,7 @@ class ImportPlanTest {
     @Test
     void resumesAnInterruptedImport() {
         fixture.service("web", "s1").imported(Arrival.Phase.HELD, "m3");
-        assertThat(fixture.plan("web").steps().getFirst().services()).as("only prepared, so made anew").hasSize(1);
+        assertThat(fixture.plan("web").steps().getFirst().services()).as("only prepared, so it is recreated").hasSize(1);
         for (Arrival.Phase phase : List.of(Arrival.Phase.HELD, Arrival.Phase.STARTED)) {
             ImportPlan plan = fixture.parked(false, "s1").imported(phase, "m1").plan();
             assertThat(steps(plan)).containsExactly("web", "db");

@@ -80,7 +80,7 @@ class EventWatchesTest {
     void streamsNewEvents() {
         create("before");
         Iterator<WatchEventsResponse> events = control.watchEvents(WatchEventsRequest.getDefaultInstance());
-        assertThat(events.next().getEventsList()).as("the first answer comes at once").isEmpty();
+        assertThat(events.next().getEventsList()).as("the first response arrives immediately").isEmpty();
         create("web");
         WatchEventsResponse next = events.next();
         assertThat(next.getIndex()).isEqualTo(manager.state.current().index());

@@ -54,7 +54,7 @@ class AppendDuringSnapshotTest {
                 append -> append.getEntriesList().forEach(entry -> written.put(entry.getIndex(), entry)));
         cluster.commitWithRetry("before", "it goes away");
         RaftMember offline = cluster.followers().getFirst();
-        TestCluster.awaitTrue("all is applied", () -> offline.feed().logIndex() == cluster.leader().feed().logIndex());
+        TestCluster.awaitTrue("all entries are applied", () -> offline.feed().logIndex() == cluster.leader().feed().logIndex());
         LogEntryProto lastReceived = written.lastEntry().getValue();
         String address = cluster.settingsOf(offline).advertisedAddress();
         AppendEntriesRequestProto sample = cluster.network().firstAppend(cluster.leader().peerId(), offline.peerId());

@@ -41,7 +41,7 @@ class EarlyCandidateTest {
             });
             cluster.admit(joiner);
 
-            assertThat(heartbeat.join().getInitializing()).as("told to wait, until the entry has arrived").isTrue();
+            assertThat(heartbeat.join().getInitializing()).as("asked to wait until the entry has arrived").isTrue();
             assertThat(cluster.commit("a", "with both")).isInstanceOf(CommitOutcome.Applied.class);
         }
     }

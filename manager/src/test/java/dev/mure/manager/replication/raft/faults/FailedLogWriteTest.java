@@ -29,7 +29,7 @@ class FailedLogWriteTest {
         // A file size limit fails the write like a full disk, and needs no root privileges.
         try (MemberProcess member = MemberProcess.start("ulimit -f 6144;", dir, Duration.ZERO)) {
             for (int written = 0; member.commit(200_000); written++) {
-                assertThat(written).as("the limit should have been met").isLessThan(100);
+                assertThat(written).as("the limit should have been reached").isLessThan(100);
             }
             assertThat(member.exitCode(TestCluster.TIMEOUT)).isEqualTo(FatalReason.Kind.LOG_FAILED.exitCode());
         }

@@ -32,7 +32,7 @@ class IsolatedLeaderTest {
             List<CompletableFuture<CommitOutcome>> uncommitted = writeWhileOpen(term);
 
             assertThat(uncommitted)
-                    .as("it was closed while there was room for more writes, so not for want of something to do")
+                    .as("the term closed while it still had capacity for more writes")
                     .hasSizeLessThan(LeaderTerm.MAX_IN_FLIGHT);
             assertThat(leader.openTerm()).isEmpty();
             assertThat(cluster.leader()).isNotSameAs(leader);

@@ -31,7 +31,7 @@ class ReusedAddressTest {
             cluster.admit(replacement);
             RaftMember leader = cluster.leader();
             assertThat(leader.voters()).hasSize(4);
-            TestCluster.awaitTrue("the old one is missed", () -> !leader.reachableVoters(Duration.ofSeconds(1))
+            TestCluster.awaitTrue("the old member is reported unreachable", () -> !leader.reachableVoters(Duration.ofSeconds(1))
                     .contains(wiped.peerId()));
             assertThat(leader.reachableVoters(Duration.ofSeconds(1))).contains(replacement.peerId());
 

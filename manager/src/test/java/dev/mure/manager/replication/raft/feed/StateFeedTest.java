@@ -55,7 +55,7 @@ class StateFeedTest {
         advance(Duration.ofMillis(1_500));
         assertThat(feed.now()).isEqualTo(11_500);
         apply("b", 11_400, false);
-        assertThat(feed.now()).as("the leader's count holds").isEqualTo(11_400);
+        assertThat(feed.now()).as("the leader's count is authoritative").isEqualTo(11_400);
     }
 
     @Test
@@ -173,7 +173,7 @@ class StateFeedTest {
         Subscription subscription = feed.subscribe("test", _ -> true);
         CompletableFuture<Optional<StateChange>> result = new CompletableFuture<>();
         Thread consumer = Thread.ofVirtual().start(() -> take(subscription, result));
-        TestCluster.awaitTrue("it waits", () -> consumer.getState() == Thread.State.WAITING);
+        TestCluster.awaitTrue("the thread is waiting", () -> consumer.getState() == Thread.State.WAITING);
         subscription.close();
         assertThat(result.get(20, TimeUnit.SECONDS)).isEmpty();
         apply("a", 1, false);

@@ -24,6 +24,6 @@ class PeerResponsesTest {
         assertThat(responses.isResponsive("a", SECOND)).isTrue();
         assertThat(responses.isResponsive("b", SECOND)).isTrue();
         assertThat(responses.isResponsive("c", SECOND)).isFalse();
-        assertThat(responses.isResponsive("d", SECOND)).as("who is no follower").isFalse();
+        assertThat(responses.isResponsive("d", SECOND)).as("a peer that is not a follower").isFalse();
     }
 }

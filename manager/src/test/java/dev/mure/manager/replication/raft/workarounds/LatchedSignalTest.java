@@ -36,7 +36,7 @@ class LatchedSignalTest {
                 Thread.currentThread().interrupt();
             }
         });
-        TestCluster.awaitTrue("it waits", () -> waiter.getState() == Thread.State.WAITING);
+        TestCluster.awaitTrue("the thread is waiting", () -> waiter.getState() == Thread.State.WAITING);
         signal.signal();
         assertThat(waiter.join(Duration.ofSeconds(20))).isTrue();
     }

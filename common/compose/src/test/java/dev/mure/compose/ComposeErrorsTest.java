@@ -116,13 +116,13 @@ class ComposeErrorsTest {
     void rejectsInputThatExpandsBeyondTheLimits() throws IOException {
         String limitMessage = "more than 200000 values or 32 MiB";
         assertThat(errorMessage("#".repeat(ExpansionBudget.MAX_FILE_BYTES + 1))).endsWith("it has more than 8388608 bytes");
-        assertThat(errorMessage("[".repeat(100_000))).contains("nested more than 50 deep");
-        assertThat(errorMessage("name: " + "${A:-".repeat(100_000))).contains("nested more than 50 deep");
+        assertThat(errorMessage("[".repeat(100_000))).contains("nested more than 50 levels deep");
+        assertThat(errorMessage("name: " + "${A:-".repeat(100_000))).contains("nested more than 50 levels deep");
         assertThat(errorMessage("x-0: &a0 x\n" + lines(40, "x-NEXT: &aNEXT [*aTHIS, *aTHIS]"))).contains(limitMessage);
         assertThat(errorMessage("x-0: &a0 {}\n" + lines(20, "x-NEXT: &aNEXT {<<: [*aTHIS, *aTHIS]}"))).contains(limitMessage);
         assertThat(errorMessage(WEB + "    ports:\n" + lines(1000, "      - 1-65535"))).contains(limitMessage);
         assertThat(errorMessage("services:\n" + lines(1000, "  sTHIS: {extends: sNEXT}")))
-                .contains("nested more than 50 deep");
+                .contains("nested more than 50 levels deep");
         assertThat(errorMessage(WEB + "    volumes:\n" + lines(1000, "      - v:/THIS") + "volumes:\n  v:\n    labels:\n"
                 + lines(1000, "      aTHIS: b"))).contains(limitMessage);
 

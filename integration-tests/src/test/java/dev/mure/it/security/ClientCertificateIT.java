@@ -116,7 +116,7 @@ class ClientCertificateIT {
         // Progress may never be printed: with one manager, the rotation can finish before the first poll.
         rotation.succeeded();
         assertThat(rotation.err()).contains("the root was rotated, so this command's client certificate is no longer valid");
-        assertRejected(frank.run("service", "ls"), "the cluster's root was replaced since");
+        assertRejected(frank.run("service", "ls"), "the cluster's root has been rotated");
         assertThat(SHARED.get().cli().run("swarm", "client-certificate", "--list", "--format", "{{.Name}} {{.Status}}")
                 .succeeded()).contains("frank Revoked\n");
         operator("grace", "admin").run("service", "ls").succeeded();

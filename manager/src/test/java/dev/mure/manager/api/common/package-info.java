@@ -1,4 +1,4 @@
-/** Tests of the gRPC door, and fakes of what is behind it for other tests too. */
+/** Tests of the shared API code, and fakes of the state and the leader for other tests. */
 @NullMarked
 package dev.mure.manager.api.common;
 

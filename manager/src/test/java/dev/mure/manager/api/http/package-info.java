@@ -1,4 +1,4 @@
-/** Tests of the HTTP door with real sockets. */
+/** Tests of the HTTP server with real sockets. */
 @NullMarked
 package dev.mure.manager.api.http;
 

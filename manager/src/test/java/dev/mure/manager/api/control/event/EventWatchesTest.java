@@ -143,7 +143,7 @@ class EventWatchesTest {
         assertThatThrownBy(() -> pastEventNames(WatchEventsRequest.newBuilder().addFilters(Label.newBuilder().setKey("colour"))))
                 .hasMessageStartingWith("INVALID_ARGUMENT: filters: \"colour\" is not a valid filter: use one of type, event,");
         assertThatThrownBy(() -> pastEventNames(WatchEventsRequest.newBuilder().setSince(at(Long.MAX_VALUE))))
-                .hasMessageStartingWith("INVALID_ARGUMENT: since: no time");
+                .hasMessageStartingWith("INVALID_ARGUMENT: since: must be a time");
         manager.state.apply(Mutation.newBuilder().setSetManagerRole(SetManagerRole.newBuilder().setNodeId("m1")
                 .setRole(ManagerRole.newBuilder().setFeatureLevel(6))).build());
         assertThatThrownBy(() -> pastEventNames(WatchEventsRequest.newBuilder()))

@@ -4,7 +4,7 @@ import dev.mure.client.transport.HttpConnection;
 import java.io.IOException;
 import java.time.Duration;
 
-/** Calls Docker's API at an engine's socket. Paths are unversioned, so the engine uses its newest API with all fields. */
+/** Calls Docker's API at an engine's socket. Paths are unversioned, so it uses its newest API with all fields. */
 public final class EngineClient {
 
     /** An engine waits up to 20 s for its swarm. */

@@ -40,7 +40,7 @@ public final class ManagerRing<M> {
         preferred = index;
     }
 
-    /** Returns the index after a failed manager. Later calls skip it too, or short deadlines would never get past it. */
+    /** Returns the index after a failed manager. Later calls skip it too, so that short deadlines get past it. */
     synchronized int skip(int failed) {
         int next = (failed + 1) % managers.size();
         if (preferred == failed) {

@@ -1,0 +1,101 @@
+package dev.mure.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.MessageLite;
+import dev.mure.v1.ListNodesRequest;
+import dev.mure.v1.ListNodesResponse;
+import dev.mure.v1.ServiceProgress;
+import java.io.IOException;
+import java.net.StandardProtocolFamily;
+import java.net.UnixDomainSocketAddress;
+import java.nio.channels.Channels;
+import java.nio.channels.ServerSocketChannel;
+import java.nio.channels.SocketChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+@Timeout(60)
+class SocketTransportTest {
+    private static final Duration TIMEOUT = Duration.ofMinutes(1);
+    private static final ListNodesResponse NODES = ListNodesResponse.newBuilder().setIndex(7).build();
+    private static final ServiceProgress PROGRESS = ServiceProgress.newBuilder().setIndex(8).build();
+
+    private Path socket;
+    private ServerSocketChannel server;
+
+    @BeforeEach
+    void listen(@TempDir Path directory) throws IOException {
+        socket = directory.resolve("s");
+        server = ServerSocketChannel.open(StandardProtocolFamily.UNIX).bind(UnixDomainSocketAddress.of(socket));
+    }
+
+    @AfterEach
+    void close() throws IOException {
+        server.close();
+    }
+
+    /** Responds to one connection and returns what the client sent on it. */
+    private Future<String> serve(String status, String contentType, String body) {
+        FutureTask<String> exchange = new FutureTask<>(() -> {
+            try (SocketChannel client = server.accept()) {
+                client.write(StandardCharsets.ISO_8859_1.encode("HTTP/1.1 " + status + "\r\nContent-Type: "
+                        + contentType + "\r\nContent-Length: " + body.length() + "\r\n\r\n" + body));
+                return new String(Channels.newInputStream(client).readAllBytes(), StandardCharsets.ISO_8859_1);
+            }
+        });
+        new Thread(exchange).start();
+        return exchange;
+    }
+
+    private static String bytes(MessageLite message) {
+        return message.toByteString().toString(StandardCharsets.ISO_8859_1);
+    }
+
+    private static String envelope(int flags, String message) {
+        return (char) flags + "\0\0\0" + (char) message.length() + message;
+    }
+
+    private MureClient client() {
+        return MureClient.local(List.of(socket)).withoutRetries();
+    }
+
+    @Test
+    void callsAUnaryMethodWithItsDeadline() throws Exception {
+        Future<String> request = serve("200 OK", "application/proto", bytes(NODES));
+
+        assertThat(client().control().listNodes(ListNodesRequest.getDefaultInstance())).isEqualTo(NODES);
+        assertThat(request.get()).startsWith("POST /mure.v1.Control/ListNodes ").contains("Connect-Timeout-Ms: ");
+    }
+
+    @Test
+    void readsAStreamUpToItsError() {
+        Future<String> unused = serve("200 OK", "application/connect+proto",
+                envelope(0, bytes(PROGRESS)) + envelope(2, "{\"error\":{\"code\":\"not_found\",\"message\":\"gone\"}}"));
+        List<ServiceProgress> received = new ArrayList<>();
+
+        assertThatThrownBy(() -> client().followService("web", TIMEOUT, progress -> !received.add(progress)))
+                .hasMessage("NOT_FOUND: gone");
+        assertThat(received).containsExactly(PROGRESS);
+    }
+
+    @Test
+    void onlyAFailureThatIsNotAManagersResponseHasACause() {
+        Future<String> unused = serve("503 X", "application/json", "{\"code\":\"unavailable\",\"message\":\"busy\"}");
+        assertThatThrownBy(client()::nodes).hasMessage("UNAVAILABLE: busy").hasNoCause();
+
+        unused = serve("503 X", "text/html", "<html>");
+        assertThatThrownBy(client()::nodes).hasCauseInstanceOf(IOException.class);
+    }
+}

@@ -120,14 +120,16 @@ public final class Scheduler implements Planner {
     }
 
     /**
-     * Returns the pending tasks among the changed tasks and of the changed services. No other task can be placed unless
-     * capacity has changed.
+     * Returns the pending tasks among the changed tasks, of the changed services, and of the services with a newly
+     * assigned task. That task may have taken over the unused data that the others were waiting for, which frees them
+     * to run elsewhere. No other task can be placed unless capacity has changed.
      */
     private static List<Task> affectedTasks(ClusterState state, Changes changed) {
         Map<String, Task> affected = new TreeMap<>();
-        Stream.concat(
-                changed.tasks().stream().map(state::task).flatMap(Optional::stream),
-                changed.services().stream().flatMap(service -> state.tasksOfService(service).stream()))
+        List<Task> tasks = changed.tasks().stream().map(state::task).flatMap(Optional::stream).toList();
+        Stream<String> services = Stream.concat(changed.services().stream(),
+                tasks.stream().filter(Scheduler::isNewlyAssigned).map(Task::getServiceId)).distinct();
+        Stream.concat(tasks.stream(), services.flatMap(service -> state.tasksOfService(service).stream()))
                 .filter(Scheduler::isPending)
                 .forEach(task -> affected.put(task.getId(), task));
         return List.copyOf(affected.values());
@@ -167,6 +169,10 @@ public final class Scheduler implements Planner {
                         .stream()
                         .anyMatch(other -> !other.getId().equals(changed.get().getId())
                                 && (TaskStates.occupiesNode(other) || isPending(other)));
+    }
+
+    private static boolean isNewlyAssigned(Task task) {
+        return task.getStatus().getState() == TaskState.TASK_STATE_ASSIGNED;
     }
 
     private static boolean isPending(Task task) {

@@ -101,4 +101,13 @@ class DataPlacementTest {
         assertThat(scenario.pendingReason("db.1")).isEqualTo("no suitable node (its volume is being removed from 1 node)");
         assertThat(scenario.volumeHolders("data", "n1:").placement("db")).isEqualTo("n1");
     }
+
+    @Test
+    void theOtherSlotsStartElsewhereOnceOneHasTakenOverTheData() {
+        PlacementScenario scenario = nodes("n1", "n2").service("db", volume("data"), cpus(3))
+                .volumeHolders("data", "n2:old.1");
+        assertThat(scenario.tasks("db", 3).placement("db")).isEqualTo("n2 n1 -");
+        assertThat(scenario.pendingReason("db.3"))
+                .isEqualTo("no suitable node (insufficient resources on 2 nodes): needs 3 CPUs");
+    }
 }

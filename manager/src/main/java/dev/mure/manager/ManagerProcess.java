@@ -47,7 +47,6 @@ import dev.mure.v1.GetStandingResponse;
 import dev.mure.v1.ManagerRole;
 import dev.mure.v1.Node;
 import java.io.IOException;
-import java.nio.channels.FileLock;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -116,8 +115,8 @@ final class ManagerProcess {
         }
         DataDirectory directory = DataDirectory.open(options.dataDir());
         NativeLibraryDirectory.configure(directory.path());
-        Optional<FileLock> lock = directory.lock("manager");
-        if (lock.isEmpty()) {
+        // Held until the process exits, because the shutdown hook still writes to the directory.
+        if (directory.lock("manager").isEmpty()) {
             throw new StartupException(
                     "another manager is running on " + directory.path() + ": stop it or use another --data-dir");
         }

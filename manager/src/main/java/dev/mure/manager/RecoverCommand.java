@@ -89,7 +89,7 @@ final class RecoverCommand implements Callable<Integer> {
         if (lock.isEmpty()) {
             throw new StartupException("a manager is running on " + directory.path() + ": stop it first");
         }
-        try {
+        try (FileLock _ = lock.get()) {
             return recover(directory, host);
         } finally {
             // Inspecting the log opens it, which also writes files.

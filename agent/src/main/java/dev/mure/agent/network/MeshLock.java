@@ -1,12 +1,10 @@
 package dev.mure.agent.network;
 
+import dev.mure.node.FileLocks;
 import java.io.IOException;
-import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
-import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -43,16 +41,7 @@ final class MeshLock implements AutoCloseable {
     /** Acquires the lock if it is free; returns true if this instance holds it. */
     synchronized boolean tryAcquire() throws IOException {
         if (lock.isEmpty()) {
-            FileChannel channel = FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
-            try {
-                lock = Optional.ofNullable(channel.tryLock());
-            } catch (OverlappingFileLockException e) {
-                lock = Optional.empty(); // Held by another agent in this JVM.
-            } finally {
-                if (lock.isEmpty()) {
-                    channel.close();
-                }
-            }
+            lock = FileLocks.tryAcquire(file);
         }
         return lock.isPresent();
     }

@@ -1,12 +1,9 @@
 package dev.mure.node;
 
 import java.io.IOException;
-import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
-import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Map;
 import java.util.Optional;
@@ -123,19 +120,22 @@ public final class DataDirectory {
     }
 
     /**
-     * Locks a component's part of the directory until the process exits or the lock is closed.
+     * Locks a component's part of the directory until the process exits or the lock is closed, even if the caller keeps
+     * no reference to the lock.
      *
      * @param component for example {@code manager}
-     * @return empty if another process holds the lock
+     * @return empty if this or another process holds the lock
      */
     public Optional<FileLock> lock(String component) throws IOException {
-        FileChannel channel =
-                FileChannel.open(path.resolve(component + ".lock"), StandardOpenOption.CREATE,
-                        StandardOpenOption.WRITE);
-        DirectoryOwner.inherit(path.resolve(component + ".lock"));
-        Optional<FileLock> lock = tryLock(channel);
-        if (lock.isEmpty()) {
-            channel.close();
+        Path file = path.resolve(component + ".lock");
+        Optional<FileLock> lock = FileLocks.tryAcquire(file);
+        if (lock.isPresent()) {
+            try {
+                DirectoryOwner.inherit(file);
+            } catch (IOException e) {
+                lock.get().channel().close();
+                throw e;
+            }
         }
         return lock;
     }
@@ -148,18 +148,7 @@ public final class DataDirectory {
      */
     static boolean isLocked(Path directory, String component, Path locks) throws IOException {
         Path file = directory.resolve(component + ".lock");
-        if (!Files.exists(file) || !Files.exists(locks)) {
-            return false;
-        }
-        String inode = ":" + Files.getAttribute(file, "unix:ino") + " ";
-        return Files.readString(locks).lines().anyMatch(lock -> lock.contains(inode));
-    }
-
-    private static Optional<FileLock> tryLock(FileChannel channel) throws IOException {
-        try {
-            return Optional.ofNullable(channel.tryLock());
-        } catch (OverlappingFileLockException e) {
-            return Optional.empty();
-        }
+        return Files.exists(file) && Files.exists(locks) && FileLocks.isListed(Files.readString(locks),
+                (long) Files.getAttribute(file, "unix:dev"), (long) Files.getAttribute(file, "unix:ino"));
     }
 }

@@ -1,15 +1,15 @@
 package dev.mure.agent.files;
 
+import dev.mure.node.CommandResult;
 import java.io.IOException;
-import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 
 /** Runs a short-lived system command. */
 final class ExternalCommand {
 
-    private static final long TIMEOUT_SECONDS = 10;
+    private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     private ExternalCommand() {}
 
@@ -17,13 +17,12 @@ final class ExternalCommand {
     static String run(String... command) throws IOException {
         ProcessBuilder builder = new ProcessBuilder(List.of(command)).redirectErrorStream(true);
         builder.environment().put("LC_ALL", "C");
-        Process process = builder.start();
-        try (InputStream output = process.getInputStream()) {
-            String message = new String(output.readAllBytes(), StandardCharsets.UTF_8).strip().replace('\n', ' ');
-            if (!process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
-                return command[0] + " timed out";
-            }
-            return process.exitValue() == 0 ? "" : message.isEmpty() ? command[0] + " failed" : message;
+        try {
+            CommandResult result = CommandResult.run(builder, TIMEOUT);
+            String message = result.output().strip().replace('\n', ' ');
+            return result.exitCode() == 0 ? "" : message.isEmpty() ? command[0] + " failed" : message;
+        } catch (TimeoutException e) {
+            return command[0] + " timed out";
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new IOException(command[0] + " was interrupted", e);

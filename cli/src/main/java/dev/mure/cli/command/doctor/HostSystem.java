@@ -1,9 +1,11 @@
 package dev.mure.cli.command.doctor;
 
 import dev.mure.docker.text.ByteSize;
+import dev.mure.node.CommandResult;
 import dev.mure.node.NodeAddress;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
@@ -11,12 +13,17 @@ import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
 import java.net.UnknownHostException;
 import java.nio.ByteBuffer;
+import java.nio.channels.ClosedChannelException;
 import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -32,6 +39,7 @@ record HostSystem(Path root) {
     private static final int NEWEST_TESTED_ENGINE = 28;
     private static final long MIN_FREE_DISK_BYTES = 2L << 30;
     private static final int CONNECT_TIMEOUT_MILLIS = 3_000;
+    private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(10);
 
     Diagnosis checkSystem() {
         String name = System.getProperty("os.name");
@@ -44,6 +52,10 @@ record HostSystem(Path root) {
 
     /** Checks the container engine by requesting its version, as any client does. */
     Diagnosis checkEngine(Path socket) {
+        return checkEngine(socket, RESPONSE_TIMEOUT);
+    }
+
+    Diagnosis checkEngine(Path socket, Duration timeout) {
         Path file = inRoot(socket);
         if (!Files.exists(file)) {
             return new Diagnosis("engine", "there is no container engine at " + socket,
@@ -51,6 +63,7 @@ record HostSystem(Path root) {
                             + "; or run plain processes: 'mure swarm init --runtime process'");
         }
         try (SocketChannel channel = SocketChannel.open(StandardProtocolFamily.UNIX)) {
+            closeAfter(timeout, channel);
             channel.connect(UnixDomainSocketAddress.of(file));
             channel.write(ByteBuffer
                     .wrap("GET /version HTTP/1.0\r\nHost: docker\r\n\r\n".getBytes(StandardCharsets.US_ASCII)));
@@ -65,12 +78,25 @@ record HostSystem(Path root) {
                     ? checkEngineVersion(version.group(1), socket)
                     : new Diagnosis("engine", "the process listening at " + socket + " is not a container engine",
                             "'systemctl status docker' shows whether the engine is running; stop the other process");
+        } catch (ClosedChannelException e) {
+            return new Diagnosis("engine", "the engine at " + socket + " does not respond", "systemctl restart docker");
         } catch (IOException e) {
             return Files.isWritable(file)
                     ? new Diagnosis("engine", "no response at " + socket, "systemctl start docker")
                     : new Diagnosis("engine", "this user has no permission to open " + socket,
                             "run this as root, as the agent does");
         }
+    }
+
+    /** Unix domain sockets have no timeouts, but closing the channel ends a blocked call. */
+    private static void closeAfter(Duration timeout, SocketChannel channel) {
+        CompletableFuture.delayedExecutor(timeout.toMillis(), TimeUnit.MILLISECONDS).execute(() -> {
+            try {
+                channel.close();
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        });
     }
 
     /** Reports an engine newer than the tested ones as a note, not as a problem, because it most likely works. */
@@ -120,15 +146,17 @@ record HostSystem(Path root) {
     /** Checks that the clock is synchronized, because certificates are valid only for a period of time. */
     Diagnosis checkClock() {
         try {
-            Process process = new ProcessBuilder("timedatectl", "show", "--property=NTPSynchronized", "--value")
-                    .redirectError(ProcessBuilder.Redirect.DISCARD)
-                    .start();
-            String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.US_ASCII).strip();
+            ProcessBuilder command = new ProcessBuilder("timedatectl", "show", "--property=NTPSynchronized", "--value")
+                    .redirectError(ProcessBuilder.Redirect.DISCARD);
+            String output = CommandResult.run(command, RESPONSE_TIMEOUT).output().strip();
             return output.equals("no")
                     ? new Diagnosis("clock", "is not synchronized", new PackageManager(root).installCommand("chrony"))
                     : Diagnosis.ok("clock",
                             output.equals("yes") ? "is synchronized with NTP" : "synchronization status unknown");
-        } catch (IOException e) {
+        } catch (IOException | TimeoutException e) {
+            return Diagnosis.ok("clock", "not known who sets it");
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
             return Diagnosis.ok("clock", "synchronization status unknown");
         }
     }

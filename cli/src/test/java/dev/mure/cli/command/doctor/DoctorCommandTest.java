@@ -14,8 +14,12 @@ import dev.mure.v1.NodeView;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.net.StandardProtocolFamily;
+import java.net.UnixDomainSocketAddress;
+import java.nio.channels.ServerSocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -113,5 +117,15 @@ class DoctorCommandTest extends TestWithManager {
         CliRun run = mure("doctor", "a b");
         assertThat(run.exitCode()).isEqualTo(ExitCode.WRONG_USAGE);
         assertThat(run.err()).startsWith("mure: invalid value \"a b\" for MANAGER: expected HOST[:PORT]");
+    }
+
+    @Test
+    void reportsAnEngineThatDoesNotRespond() throws IOException {
+        try (ServerSocketChannel hung = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
+            hung.bind(UnixDomainSocketAddress.of(directory.resolve("docker.sock")));
+
+            assertThat(new HostSystem(directory).checkEngine(Path.of("/docker.sock"), Duration.ofMillis(50)).message())
+                    .isEqualTo("the engine at /docker.sock does not respond");
+        }
     }
 }

@@ -26,6 +26,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.Semaphore;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -85,13 +86,18 @@ public final class TaskStreams implements AutoCloseable {
         boolean started = false;
         try {
             StreamHandler handler = createHandler(existing.container(), request);
-            executor.execute(() -> {
-                try {
-                    serve(request, handler);
-                } finally {
-                    permits.release();
-                }
-            });
+            try {
+                executor.execute(() -> {
+                    try (handler) {
+                        serve(request, handler);
+                    } finally {
+                        permits.release();
+                    }
+                });
+            } catch (RejectedExecutionException e) {
+                handler.close();
+                throw e;
+            }
             started = true;
         } finally {
             if (!started) {
@@ -100,8 +106,30 @@ public final class TaskStreams implements AutoCloseable {
         }
     }
 
-    /** Serves one stream while its call is open. */
-    private interface StreamHandler {
+    /**
+     * Serves one stream while its call is open.
+     *
+     * @param resource the command or connection, which must be released even if the body never runs
+     */
+    private record StreamHandler(StreamResource resource, StreamBody body) implements AutoCloseable {
+        @Override
+        public void close() {
+            try {
+                resource.release();
+            } catch (IOException e) {
+                log.debug("Cannot close the connection of a stream", e);
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+            }
+        }
+    }
+
+    private interface StreamResource {
+        /** Idempotent. */
+        void release() throws IOException, InterruptedException;
+    }
+
+    private interface StreamBody {
         void run(BlockingClientCall<AgentStreamMessage, TaskInput> call)
                 throws IOException, ContainerRuntimeException, StatusException, InterruptedException;
     }
@@ -109,7 +137,7 @@ public final class TaskStreams implements AutoCloseable {
     private StreamHandler createHandler(ContainerRef container, OpenStream request)
             throws ContainerRuntimeException, InterruptedException {
         return switch (request.getKindCase()) {
-            case LOG -> readLog(container, request.getLog());
+            case LOG -> new StreamHandler(() -> {}, readLog(container, request.getLog()));
             case COMMAND -> run(container, request.getStreamId(), request.getCommand());
             case PORT -> connect(container, request.getPort());
             case KIND_NOT_SET ->
@@ -129,7 +157,7 @@ public final class TaskStreams implements AutoCloseable {
         try {
             call.write(AgentStreamMessage.newBuilder().setStreamId(request.getStreamId()).build());
             try {
-                handler.run(call);
+                handler.body().run(call);
             } catch (ContainerRuntimeException | IOException e) {
                 sendError(call, e);
             }
@@ -145,7 +173,7 @@ public final class TaskStreams implements AutoCloseable {
         }
     }
 
-    private StreamHandler readLog(ContainerRef container, LogPart part) {
+    private StreamBody readLog(ContainerRef container, LogPart part) {
         return call -> runtime.access().readLog(container, part, lines -> {
             try {
                 send(call, TaskOutput.newBuilder().setLog(lines).build());
@@ -173,10 +201,14 @@ public final class TaskStreams implements AutoCloseable {
         CommandProcesses processes = CommandProcesses.of(scope.get().nodeId(), id);
         RunningCommand command =
                 runtime.access().exec(container, request.toBuilder().addEnv(processes.variable()).build());
-        return call -> {
+        StreamResource resource = () -> {
+            command.close();
+            processes.terminate();
+        };
+        return new StreamHandler(resource, call -> {
             Thread output =
                     Thread.ofVirtual().name("exec-output-" + id).start(() -> forwardCommandOutput(command, call));
-            try (command) {
+            try {
                 for (Optional<TaskInput> input = Optional.ofNullable(call.read()); input.isPresent(); input =
                         Optional.ofNullable(call.read())) {
                     write(command, input.get());
@@ -184,9 +216,9 @@ public final class TaskStreams implements AutoCloseable {
                 output.join();
             } finally {
                 output.interrupt();
-                processes.terminate();
+                resource.release();
             }
-        };
+        });
     }
 
     /** Connects before the manager is called, so that a refused connection is returned immediately. */
@@ -202,7 +234,7 @@ public final class TaskStreams implements AutoCloseable {
             throw new ContainerRuntimeException(ContainerRuntimeException.Kind.APPLICATION,
                     "port " + port + " of the task: " + e.getMessage(), e);
         }
-        return call -> {
+        return new StreamHandler(connection::close, call -> {
             try (connection) {
                 send(call, TaskOutput.getDefaultInstance());
                 Thread output =
@@ -210,7 +242,7 @@ public final class TaskStreams implements AutoCloseable {
                 forwardInput(connection, call);
                 output.join();
             }
-        };
+        });
     }
 
     /** Forwards input until the client half-closes or the task closes the connection. */

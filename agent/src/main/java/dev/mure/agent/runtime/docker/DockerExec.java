@@ -13,7 +13,6 @@ import dev.mure.v1.TaskOutput;
 import dev.mure.v1.TerminalSize;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.net.StandardProtocolFamily;
 import java.net.URI;
 import java.net.UnixDomainSocketAddress;
 import java.nio.ByteBuffer;
@@ -83,8 +82,8 @@ final class DockerExec implements RunningCommand {
                     exec.resize(size);
                 }
                 return exec;
-            } catch (IOException | EngineApiException | RuntimeException e) {
-                channel.close();
+            } catch (Exception e) {
+                exec.close();
                 throw e;
             }
         } catch (IOException e) {
@@ -95,9 +94,7 @@ final class DockerExec implements RunningCommand {
 
     private static SocketChannel connect(String address) throws IOException {
         if (address.startsWith("unix:")) {
-            SocketChannel channel = SocketChannel.open(StandardProtocolFamily.UNIX);
-            channel.connect(UnixDomainSocketAddress.of(URI.create(address).getPath()));
-            return channel;
+            return SocketChannel.open(UnixDomainSocketAddress.of(URI.create(address).getPath()));
         }
         URI uri = URI.create(address);
         return SocketChannel.open(new InetSocketAddress(uri.getHost(), uri.getPort()));

@@ -27,11 +27,11 @@ public final class PointInTime {
      * @throws IllegalArgumentException if the text is not a point in time
      */
     public static Instant parse(String text, Instant now, ZoneId zone) {
-        if (text.matches("[0-9]{5,}(\\.[0-9]{1,9})?")) {
-            BigDecimal nanos = new BigDecimal(text).multiply(NANOS_PER_SECOND);
-            return Instant.EPOCH.plusNanos(nanos.longValueExact());
-        }
         try {
+            if (text.matches("[0-9]{5,}(\\.[0-9]{1,9})?")) {
+                BigDecimal nanos = new BigDecimal(text).multiply(NANOS_PER_SECOND);
+                return Instant.EPOCH.plusNanos(nanos.longValueExact());
+            }
             if (text.matches("[0-9]{4}-[0-9]{2}-[0-9]{2}")) {
                 return LocalDate.parse(text).atStartOfDay(zone).toInstant();
             }
@@ -41,7 +41,7 @@ public final class PointInTime {
             if (text.matches("[0-9]{4}-.*T.*")) {
                 return LocalDateTime.parse(text).atZone(zone).toInstant();
             }
-        } catch (DateTimeException e) {
+        } catch (DateTimeException | ArithmeticException e) {
             throw new IllegalArgumentException(text, e);
         }
         return now.minus(GoDuration.parse(text));

@@ -28,7 +28,7 @@ class PointInTimeTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"", "yesterday", "2026-13-01", "2026-01-02T25:00:00Z", "5"})
+    @ValueSource(strings = {"", "yesterday", "2026-13-01", "2026-01-02T25:00:00Z", "5", "1700000000000"})
     void rejectsInvalidTimes(String text) {
         assertThatIllegalArgumentException().isThrownBy(() -> PointInTime.parse(text, NOW, ZONE));
     }

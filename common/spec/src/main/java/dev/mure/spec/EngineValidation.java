@@ -52,7 +52,8 @@ final class EngineValidation {
         checkCapabilities(container.getCapabilityAddList(), problems.field("capability_add", "cap-add"));
         checkCapabilities(container.getCapabilityDropList(), problems.field("capability_drop", "cap-drop"));
         checkUlimits(container.getUlimitsList(), problems.field("ulimits", "ulimit"));
-        problems.field("oom_score_adj", "oom-score-adj").require(Math.abs(container.getOomScoreAdj()) <= MAX_OOM_SCORE,
+        problems.field("oom_score_adj", "oom-score-adj").require(
+                container.getOomScoreAdj() >= -MAX_OOM_SCORE && container.getOomScoreAdj() <= MAX_OOM_SCORE,
                 container.getOomScoreAdj() + " is out of range: use -1000 to 1000");
         checkLog(task.getLogDriver(), parent.field("log_driver"));
     }

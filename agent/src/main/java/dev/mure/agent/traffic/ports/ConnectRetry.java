@@ -102,10 +102,15 @@ final class ConnectRetry<T> {
         var _ = loop.schedule(() -> {
             loadBalancer.stopWaiting(port);
             if (!tried.isEmpty()) { // Back off only after failed attempts, which are costly.
-                retryDelay = retryDelay.compareTo(MAX_RETRY_DELAY) < 0 ? retryDelay.multipliedBy(2) : MAX_RETRY_DELAY;
+                retryDelay = nextDelay(retryDelay);
                 tried.clear();
             }
             tryNext();
         }, retryDelay.toMillis(), TimeUnit.MILLISECONDS);
+    }
+
+    static Duration nextDelay(Duration delay) {
+        Duration doubled = delay.multipliedBy(2);
+        return doubled.compareTo(MAX_RETRY_DELAY) < 0 ? doubled : MAX_RETRY_DELAY;
     }
 }

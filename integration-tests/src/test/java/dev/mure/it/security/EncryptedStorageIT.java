@@ -123,7 +123,7 @@ class EncryptedStorageIT {
             for (CertificateRole role : List.of(CertificateRole.CERTIFICATE_ROLE_WORKER,
                     CertificateRole.CERTIFICATE_ROLE_MANAGER)) {
                 String token = cluster.reader().joinToken(role);
-                secrets.put("the secret of a join token", token.substring(token.lastIndexOf('-') + 1));
+                secrets.put("the secret of the join token for " + role, token.substring(token.lastIndexOf('-') + 1));
             }
         }
         for (ManagerNode manager : cluster.managers()) {

@@ -29,7 +29,7 @@ class EnvironmentReferenceTest {
         read.removeAll(INTERNAL_VARIABLES);
 
         assertThat(names(EnvironmentReference.VARIABLES).filter(name -> name.startsWith("MURE_")))
-                .as("Surroundings.VARIABLES").containsExactlyInAnyOrderElementsOf(read);
+                .as("EnvironmentReference.VARIABLES").containsExactlyInAnyOrderElementsOf(read);
     }
 
     @Test
@@ -55,7 +55,8 @@ class EnvironmentReferenceTest {
         Set<String> result = new TreeSet<>();
         for (Path directory : sourceDirectories(modules)) {
             try (Stream<Path> files = Files.walk(directory)) {
-                for (Path file : files.filter(Files::isRegularFile).filter(file -> !file.endsWith("Surroundings.java"))
+                for (Path file : files.filter(Files::isRegularFile)
+                        .filter(file -> !file.endsWith(EnvironmentReference.class.getSimpleName() + ".java"))
                         .toList()) {
                     pattern.matcher(Files.readString(file, StandardCharsets.ISO_8859_1)).results()
                             .map(MatchResult::group).forEach(result::add);

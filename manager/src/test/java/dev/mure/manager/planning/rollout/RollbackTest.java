@@ -124,7 +124,6 @@ class RollbackTest {
 
     @Test
     void aNewLeaderCompletesAPartlyCommittedRollback() {
-        Scenario web = withAutoRollback(3).update("crash");
         for (int planIndex = 0; planIndex < 40; planIndex++) {
             Scenario.Failover failover = new Scenario.Failover(planIndex, 1, 150);
             Scenario withFailover = Scenario.nodes(3, failover)
@@ -134,8 +133,8 @@ class RollbackTest {
                     .update("crash")
                     .settleFor(20_000);
             assertThat(withFailover.update()).as(failover.toString()).isEqualTo("rollback_completed: rollback completed");
+            assertThat(withFailover.countRunning("v1")).as(failover.toString()).isEqualTo(3);
         }
-        assertThat(web.rollout().getState()).isEqualTo(RolloutState.ROLLOUT_STATE_UPDATING);
     }
 
     // ---- manual

@@ -65,7 +65,7 @@ final class SystemHandler {
         version.addProperty("ApiVersion", commonVersion(JsonFields.string(version, "ApiVersion")));
         if (version.get("Components") instanceof JsonArray components) {
             JsonObject mure = new JsonObject();
-            mure.addProperty("Name", EngineSocket.MURE_COMPONENT);
+            mure.addProperty("Name", EngineSocket.COMPONENT_NAME);
             mure.addProperty("Version", MureVersion.CURRENT);
             components.add(mure);
         }

@@ -32,7 +32,7 @@ final class InputChains {
             Pattern.compile("ip filter INPUT|\\S+ (firewalld|mure|mure_ports) \\S+|(ip6|bridge|arp) .*");
 
     private static final String COMMENT = "comment \"names for containers, by Mure\"";
-    private static final Pattern MURE_RULE = Pattern.compile(COMMENT + " # handle (\\d+)");
+    private static final Pattern OWN_RULE = Pattern.compile(COMMENT + " # handle (\\d+)");
 
     private final CommandRunner commands;
     private final Set<String> failedChains = new HashSet<>();
@@ -65,7 +65,7 @@ final class InputChains {
 
     void removeAcceptRules() throws IOException, InterruptedException {
         for (String chain : listChains()) {
-            Matcher mureRule = MURE_RULE.matcher(listRules(chain));
+            Matcher mureRule = OWN_RULE.matcher(listRules(chain));
             while (mureRule.find()) {
                 run("delete rule " + chain + " handle " + mureRule.group(1));
             }

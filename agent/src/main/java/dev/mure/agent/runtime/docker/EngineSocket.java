@@ -13,7 +13,7 @@ public final class EngineSocket {
     /**
      * The name that a node's Docker socket reports in {@code /version}. Such a socket must not be used as the engine.
      */
-    public static final String MURE_COMPONENT = "Mure";
+    public static final String COMPONENT_NAME = "Mure";
 
     private static final Set<String> STANDARD_PATHS = Set.of("/var/run/docker.sock", "/run/docker.sock");
 
@@ -26,10 +26,10 @@ public final class EngineSocket {
 
     /** True if the version response comes from a Mure manager or agent. */
     static boolean isMure(Version version) {
-        return (version.getPlatform() != null && MURE_COMPONENT.equals(version.getPlatform().getName()))
+        return (version.getPlatform() != null && COMPONENT_NAME.equals(version.getPlatform().getName()))
                 || (version.getComponents() != null
                         && version.getComponents().stream()
-                                .anyMatch(component -> MURE_COMPONENT.equals(component.getName())));
+                                .anyMatch(component -> COMPONENT_NAME.equals(component.getName())));
     }
 
     /**

@@ -33,7 +33,7 @@ class ComposeValidationTest {
             deploy: {mode: replicated-job, replicas: 100001} | deploy.replicas: 100001 is too many
             deploy: {rollback_config: {max_failure_ratio: 2}} | deploy.rollback_config.max_failure_ratio: 2.0 cannot be
             deploy: {labels: {mure.only-at.1: lo}}         | deploy.labels.mure.only-at.1: "mure.only-at.1" is for a port
-            healthcheck: {test: [curl, x]}                 | healthcheck.test: "curl" is not a valid health check type
+            healthcheck: {test: [CMD]}                     | healthcheck.test: CMD needs
             cap_add: [net_admn]                            | cap_add: "CAP_NET_ADMN" is not a capability
             ulimits: {files: 1}                            | ulimits.files: "files" is not a limit
             dns: dns.test                                  | dns: "dns.test" is not an IP address

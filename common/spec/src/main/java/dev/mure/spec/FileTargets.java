@@ -40,24 +40,39 @@ final class FileTargets {
 
     static List<ConfigReference> completeConfigs(List<ConfigReference> configs) {
         return configs.stream()
-                .map(config -> config.toBuilder().setFile(complete(config.getFile(), config.getConfigName())).build())
+                .map(config -> config.toBuilder().setFile(complete(config.getFile(), config.getConfigName(), ROOT))
+                        .build())
                 .sorted(CONFIG_ORDER)
                 .toList();
     }
 
     private static SecretReference complete(SecretReference secret) {
         return secret.hasFile() || secret.getEnv().isEmpty()
-                ? secret.toBuilder().setFile(complete(secret.getFile(), secret.getSecretName())).build()
+                ? secret.toBuilder().setFile(complete(secret.getFile(), secret.getSecretName(), SECRETS_DIRECTORY))
+                        .build()
                 : secret;
     }
 
-    private static FileTarget complete(FileTarget file, String name) {
+    private static FileTarget complete(FileTarget file, String name, String base) {
         return file.toBuilder()
-                .setName(file.getName().isEmpty() ? name : file.getName())
+                .setName(normalize(file.getName().isEmpty() ? name : file.getName(), base))
                 .setUid(file.getUid().isEmpty() ? "0" : file.getUid())
                 .setGid(file.getGid().isEmpty() ? "0" : file.getGid())
-                .setMode(file.hasMode() ? file.getMode() : DEFAULT_MODE)
+                .setMode(file.hasMode() ? file.getMode() & MAX_MODE : DEFAULT_MODE)
                 .build();
+    }
+
+    /**
+     * Resolves {@code .}, {@code ..} and redundant slashes, as Swarm does, so that agents never see them. A relative
+     * target stays relative unless it leaves the base directory.
+     */
+    private static String normalize(String target, String base) {
+        String path = ContainerPaths.normalize(absolute(target, base));
+        return !target.startsWith("/") && path.startsWith(base + '/') ? path.substring(base.length() + 1) : path;
+    }
+
+    private static String absolute(String target, String base) {
+        return target.startsWith("/") ? target : base + '/' + target;
     }
 
     static void check(ContainerSpec container, ProblemCollector problems) {
@@ -67,14 +82,14 @@ final class FileTargets {
             String name = nameOf(secret.getSecretName(), secret.getSecretId());
             if (secrets.require(!name.isEmpty(), "a name is required")
                     && (secret.hasFile() || secret.getEnv().isEmpty())) {
-                check(complete(secret.getFile(), name), SECRETS_DIRECTORY, usedPaths, secrets);
+                check(secret.getFile(), name, SECRETS_DIRECTORY, usedPaths, secrets);
             }
         }
         ProblemCollector configs = problems.field("configs", "config");
         for (ConfigReference config : container.getConfigsList()) {
             String name = nameOf(config.getConfigName(), config.getConfigId());
             if (configs.require(!name.isEmpty(), "a name is required")) {
-                check(complete(config.getFile(), name), ROOT, usedPaths, configs);
+                check(config.getFile(), name, ROOT, usedPaths, configs);
             }
         }
         checkVariables(container, secrets);
@@ -84,12 +99,15 @@ final class FileTargets {
         return name.isEmpty() ? id : name;
     }
 
-    private static void check(FileTarget file, String base, Set<String> usedPaths, ProblemCollector parent) {
-        ProblemCollector problems = parent.entry(file.getName());
-        String path = file.getName().startsWith("/") ? file.getName() : base + '/' + file.getName();
+    private static void check(FileTarget sent, String name, String base, Set<String> usedPaths,
+            ProblemCollector parent) {
+        FileTarget file = complete(sent, name, base);
+        String target = sent.getName().isEmpty() ? name : sent.getName();
+        ProblemCollector problems = parent.entry(target);
+        String path = absolute(file.getName(), base);
+        problems.warnIf(!file.getName().equals(target), "target " + quote(target) + " means the file " + quote(path));
         if (problems.require(PATH.matcher(path).matches() && !path.equals(SECRETS_DIRECTORY),
-                "target " + quote(file.getName())
-                        + " is not the path of a file: leave out '.', '..' and '/' at its end")
+                "target " + quote(target) + " is not the path of a file: add a file name")
                 && problems.require(usedPaths.add(path),
                         "target " + quote(path) + " is given twice: use another target")) {
             usedPaths.stream().filter(other -> path.startsWith(other + '/') || other.startsWith(path + '/')).findFirst()
@@ -98,8 +116,9 @@ final class FileTargets {
         }
         problems.require(NUMBER.matcher(file.getUid()).matches(), "uid " + quote(file.getUid()) + " is not a number");
         problems.require(NUMBER.matcher(file.getGid()).matches(), "gid " + quote(file.getGid()) + " is not a number");
-        problems.require(file.getMode() >= 0 && file.getMode() <= MAX_MODE,
-                "mode 0" + Integer.toUnsignedString(file.getMode(), 8) + " is out of range: use at most 0777");
+        problems.warnIf(sent.hasMode() && sent.getMode() != file.getMode(),
+                "mode 0" + Integer.toUnsignedString(sent.getMode(), 8) + " is applied as 0"
+                        + Integer.toOctalString(file.getMode()) + ": use an octal number up to 0777");
     }
 
     private static void checkVariables(ContainerSpec container, ProblemCollector secrets) {

@@ -10,7 +10,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Validates a container's mounts, to catch the errors that an engine would report only when a task is created. */
@@ -31,10 +30,11 @@ final class MountValidation {
             if (problems.checkNoNul(List.of(mount.getSource(), target, mount.getVolumeOptions().getSubpath()))
                     && problems.require(!target.isEmpty(), "target is required, for example "
                             + problems.spelling("type=volume,source=data,target=/data", "data:/data"))) {
-                problems.require(
-                        target.startsWith("/") && !segments(target).contains("..") && !normalize(target).equals("/"),
+                String path = ContainerPaths.normalize(target);
+                problems.warnIf(segments(target).contains(".."), "the target " + quote(target) + " means " + quote(path));
+                problems.require(target.startsWith("/") && !path.equals("/"),
                         "the target " + quote(target) + " must be an absolute path in the container, and not /");
-                problems.require(targets.add(normalize(target)),
+                problems.require(targets.add(path),
                         "two mounts have the target " + quote(target) + ": leave one of them out");
                 checkType(mount, problems);
             }
@@ -121,11 +121,6 @@ final class MountValidation {
 
     private static ProblemCollector forMount(Mount mount, ProblemCollector problems) {
         return problems.withSubject("mount " + quote(mount.getTarget()));
-    }
-
-    /** Normalizes a target, ignoring redundant slashes and {@code .} segments. */
-    private static String normalize(String target) {
-        return "/" + segments(target).stream().collect(Collectors.joining("/"));
     }
 
     private static List<String> segments(String path) {

@@ -68,8 +68,9 @@ final class NetworkValidation {
         problems.require(network.getAliasesCount() == 0 || !BuiltInNetworks.contains(network.getTarget()),
                 "names are not resolved in that network: leave out the aliases");
         for (String alias : network.getAliasesList()) {
-            problems.entry(alias).require(ALIAS.matcher(alias).matches(), "alias " + quote(alias)
-                    + " is not a valid name: use letters, digits, '-' and '_', first and last a letter or digit");
+            problems.entry(alias).checkNoNul(List.of(alias));
+            problems.entry(alias).warnIf(!ALIAS.matcher(alias).matches(), "alias " + quote(alias)
+                    + " may not resolve: use letters, digits, '-' and '_', first and last a letter or digit");
             problems.entry(alias).require(!alias.toLowerCase(Locale.ROOT).startsWith(TASKS_PREFIX),
                     "alias " + quoteIfNeeded(alias)
                             + ": names that begin with " + TASKS_PREFIX + " resolve to individual tasks: use another one");

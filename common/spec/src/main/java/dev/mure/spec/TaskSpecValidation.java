@@ -19,6 +19,7 @@ import dev.mure.v1.Resources;
 import dev.mure.v1.RestartPolicy;
 import dev.mure.v1.TaskSpec;
 import java.math.BigDecimal;
+import java.nio.charset.StandardCharsets;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -70,10 +71,7 @@ final class TaskSpecValidation {
         String dir = container.getDir();
         problems.field("dir", "dir").require(dir.isEmpty() || dir.startsWith("/"),
                 quote(dir) + " must be an absolute path");
-        String hostname = container.getHostname();
-        problems.field("hostname", "hostname").require(
-                hostname.isEmpty() || (hostname.length() <= MAX_HOSTNAME && HOSTNAME.matcher(hostname).matches()),
-                quote(hostname) + " is not a valid host name of at most " + MAX_HOSTNAME + " characters");
+        checkHostname(container.getHostname(), problems.field("hostname", "hostname"));
         problems.field("labels", "container labels").checkLabels(container.getLabelsList());
         String signal = container.getStopSignal();
         problems.field("stop_signal", "stop-signal").require(signal.isEmpty() || SIGNAL.matcher(signal).matches(),
@@ -83,6 +81,16 @@ final class TaskSpecValidation {
         FileTargets.check(container, problems);
         MountValidation.check(container.getMountsList(), problems.field("mounts", "mount"));
         checkStrings(container, problems);
+    }
+
+    private static void checkHostname(String hostname, ProblemCollector problems) {
+        // The engine writes the name into /etc/hosts unescaped.
+        if (problems.require(hostname.getBytes(StandardCharsets.UTF_8).length <= MAX_HOSTNAME
+                && hostname.chars().noneMatch(c -> Character.isWhitespace(c) || Character.isISOControl(c)),
+                quote(hostname) + " is not a valid host name of at most " + MAX_HOSTNAME + " characters")) {
+            problems.warnIf(!hostname.isEmpty() && !HOSTNAME.matcher(hostname).matches(), quote(hostname)
+                    + " is set, but programs may fail to resolve it: use letters, digits and '-'");
+        }
     }
 
     /** Rejects NUL characters in all string fields of the container. */
@@ -106,9 +114,8 @@ final class TaskSpecValidation {
         checkHealthDuration(health.getStartInterval(), problems.field("start_interval", "health-start-interval"));
         problems.field("retries", "health-retries").require(health.getRetries() >= 0,
                 Integer.toUnsignedString(health.getRetries()) + " is too many");
-        String kind = health.getTestCount() == 0 ? "" : health.getTest(0);
+        String kind = health.getTestCount() == 0 ? "NONE" : health.getTest(0);
         switch (kind) {
-            case "" -> test.require(health.getTestCount() == 0, "the first word must be NONE, CMD or CMD-SHELL");
             case "NONE" -> {
                 // The other settings are ignored, for example when an override file disables a health check.
             }
@@ -120,7 +127,8 @@ final class TaskSpecValidation {
                 test.warnIf(health.getTestCount() > 2, "the shell runs only the first word after CMD-SHELL and gets"
                         + " the others as $0, $1 …, as with Docker: write the command as one string, or use CMD");
             }
-            default -> test.fail(quote(kind) + " is not a valid health check type: use NONE, CMD or CMD-SHELL");
+            default -> test.warnIf(true,
+                    quote(kind) + " is not a valid health check type, so no check runs: use NONE, CMD or CMD-SHELL");
         }
     }
 
@@ -155,6 +163,7 @@ final class TaskSpecValidation {
             ProblemCollector entry = constraints.entry(constraint);
             if (entry.checkNoNul(List.of(constraint))) {
                 Constraints.findError(constraint).ifPresent(entry::fail);
+                Constraints.findWarning(constraint).ifPresent(warning -> entry.warnIf(true, warning));
             }
         }
     }

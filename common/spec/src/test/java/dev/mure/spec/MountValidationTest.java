@@ -33,7 +33,7 @@ class MountValidationTest {
         "mounts { source: 'db' } | mount: target is required, for example type=volume,source=data,target=/data",
         "mounts { target: 'data' } | mount: the target \"data\" must be an absolute path in the container, and not /",
         "mounts { target: '//.' } | mount: the target \"//.\" must be",
-        "mounts { target: '/a/../b' } | mount: the target \"/a/../b\" must be",
+        "mounts { target: '/a/..' } | mount: the target \"/a/..\" must be",
         "mounts { target: '/a' } mounts { target: '//a/./' } | mount: two mounts have the target \"//a/./\": leave"
                 + " one of them out",
         "mounts { source: '/srv' target: '/a' } | mount: the volume name \"/srv\" is invalid: use at least two of"

@@ -1,6 +1,7 @@
 package dev.mure.spec;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.TextFormat;
 import dev.mure.spec.placement.Constraints;
@@ -30,6 +31,17 @@ class SwarmCompatibilityTest {
             task { container { stop_signal: 'sigquit' capability_add: 'net_admin' } }             |
             task { container { dns { options: 'ndots:2' } } networks { target: 'shop' } }         | "ndots:2" is ignored
             global_job {} rollback { delay { seconds: 1 } }                                       | rollback config of a job has no effect
+            task { placement { constraints: 'node.zone==a' } }                                    | unknown key, so no node matches
+            task { placement { constraints: 'node.role==leader' } }                               | unknown role, so no node matches
+            task { placement { constraints: 'node.role!=leader' } }                               | so every node matches
+            task { placement { constraints: 'node.ip!=db' } }                                     | no address, so no node matches
+            task { container { health { test: ['curl', 'x'] } } }                                 | so no check runs
+            task { container { health { test: '' } } }                                            | so no check runs
+            task { container { hostname: '_web-' } }                                              | may fail to resolve it
+            task { networks { target: 'shop' aliases: '*.shop.test' } }                           | may not resolve
+            task { container { mounts { source: 'db' target: '/a/../b' } } }                      | means "/b"
+            task { container { secrets { secret_name: 'a' file { name: './b' } } } }              | means the file "/run/secrets/b"
+            task { container { configs { config_name: 'a' file { mode: 600 } } } }                | mode 01130 is applied as 0130
             """)
     void acceptsWithTheExpectedWarning(String fields, String warning) throws Exception {
         ServiceSpec spec = spec(fields);
@@ -66,6 +78,32 @@ class SwarmCompatibilityTest {
 
         assertThat(Constraints.areMet(Placement.newBuilder().addConstraints(constraint).build(), node.build()))
                 .isEqualTo(expected);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"zone==a, false", "zone!=a, false", "node.labels.!=a, false", "node.ip!=db, false",
+        "node.role==leader, false", "node.role!=leader, true"})
+    void evaluatesUnknownKeysAndValuesLikeSwarm(String constraint, boolean met) {
+        assertThat(Constraints.findError(constraint)).isEmpty();
+        assertThat(Constraints.areMet(Placement.newBuilder().addConstraints(constraint).build(),
+                Node.getDefaultInstance())).isEqualTo(met);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"a/b, a/b", "./a//b/, a/b", "../a, /run/a", "../../../../a, /a", "/etc/./x/../a, /etc/a"})
+    void storesNormalizedFileTargets(String target, String stored) throws Exception {
+        ServiceSpec spec = spec("task { container { secrets { secret_name: 's' file { name: '" + target + "' } } } }");
+
+        assertThat(SpecDefaults.complete(spec).getTask().getContainer().getSecrets(0).getFile().getName())
+                .isEqualTo(stored);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"-2147483648", "-1001", "1001"})
+    void rejectsAnOomScoreThatTheKernelRejects(int score) throws Exception {
+        ServiceSpec spec = spec("task { container { oom_score_adj: " + score + " } }");
+
+        assertThatThrownBy(() -> SpecValidation.check(spec)).hasMessageContaining("use -1000 to 1000");
     }
 
     private static ServiceSpec spec(String fields) throws TextFormat.ParseException {

@@ -1,6 +1,7 @@
 package dev.mure.manager.planning;
 
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.spec.HealthChecks;
 import dev.mure.v1.Revision;
 import dev.mure.v1.Task;
 import dev.mure.v1.UpdateConfig;
@@ -49,7 +50,7 @@ public final class MinHealthy {
     private static boolean hasHealthCheck(ClusterState state, Task task) {
         return state.revision(task.getServiceId(), task.getRevision())
                 .map(Revision::getTask)
-                .filter(spec -> spec.getContainer().getHealth().getTestCount() > 1)
+                .filter(spec -> HealthChecks.hasCommand(spec.getContainer().getHealth()))
                 .isPresent();
     }
 }

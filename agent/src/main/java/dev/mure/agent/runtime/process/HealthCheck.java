@@ -52,7 +52,8 @@ record HealthCheck(List<String> test, long interval, long timeout, int retries, 
             throws ContainerRuntimeException {
         String kind = test.isEmpty() ? "NONE" : test.getFirst();
         List<String> arguments = test.isEmpty() ? List.of() : test.subList(1, test.size());
-        if (kind.equals("NONE")) {
+        // Like an engine, runs no check for NONE and for unknown kinds.
+        if (!kind.equals("CMD") && !kind.equals("CMD-SHELL")) {
             return List.of();
         }
         if (kind.equals("CMD") && !arguments.isEmpty()) {

@@ -324,11 +324,11 @@ class ProcessRuntimeTest extends ContainerRuntimeContract {
 
     @Test
     void anInvalidHealthCheckIsAnApplicationFailure() {
-        ContainerSpec.Builder spec = ContainerSpec.newBuilder().setHealth(HealthConfig.newBuilder().addTest("HTTP"));
+        ContainerSpec.Builder spec = ContainerSpec.newBuilder().setHealth(HealthConfig.newBuilder().addTest("CMD"));
         assertThatExceptionOfType(ContainerRuntimeException.class)
                 .isThrownBy(() -> runtime.prepare(scope, request(RUN_UNTIL_STOPPED, spec)))
                 .withMessage(
-                        "Invalid health check [HTTP] (expected: NONE, CMD and a command, or CMD-SHELL and one line)")
+                        "Invalid health check [CMD] (expected: NONE, CMD and a command, or CMD-SHELL and one line)")
                 .extracting(ContainerRuntimeException::kind)
                 .isEqualTo(ContainerRuntimeException.Kind.APPLICATION);
     }

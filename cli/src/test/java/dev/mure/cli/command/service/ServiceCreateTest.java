@@ -298,7 +298,6 @@ class ServiceCreateTest extends TestWithManager {
         "--reserve-memory 1M img|invalid value \"1M\" for --reserve-memory: expected at least 4M, or 0 for none",
         "--health-retries -1 img|invalid value \"-1\" for --health-retries: expected a whole number, 0 or more",
         "--no-healthcheck --health-interval 1s img|--no-healthcheck conflicts with --health-* options",
-        "--constraint node.zone==a img|invalid value \"node.zone==a\" for --constraint: expected KEY==VALUE or KEY!=VALUE with the key node.labels.LABEL, engine.labels.LABEL, node.id, node.hostname, node.ip, node.role, node.platform.os, node.platform.arch",
         "--constraint node.role=worker img|invalid value \"node.role=worker\" for --constraint: expected KEY==VALUE or KEY!=VALUE with the key node.labels.LABEL, engine.labels.LABEL, node.id, node.hostname, node.ip, node.role, node.platform.os, node.platform.arch",
         "--publish 8080: img|invalid value \"8080:\" for --publish: expected 8080:80, 127.0.0.1:8080:80 or target=80,published=8080 with any of mode=host, protocol=udp, only-at=ADDRESS, client-address=kept",
         "--publish 8080:80/sctp img|invalid value \"8080:80/sctp\" for --publish: expected protocol tcp or udp",

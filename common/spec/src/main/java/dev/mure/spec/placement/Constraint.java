@@ -22,7 +22,19 @@ record Constraint(Attribute attribute, boolean equal, String value) {
     /** The result of parsing a constraint. */
     sealed interface ParseResult {
 
-        record Valid(Constraint constraint) implements ParseResult {}
+        /**
+         * The string is a constraint.
+         *
+         * @param warning a one-line message if the result is the same for every node
+         */
+        record Valid(Constraint constraint, Optional<String> warning) implements ParseResult {}
+
+        /**
+         * The string is well-formed, but no node satisfies it with either operator, as in Swarm.
+         *
+         * @param warning a one-line message
+         */
+        record Unsatisfiable(String warning) implements ParseResult {}
 
         /**
          * The string is not a valid constraint.
@@ -161,14 +173,17 @@ record Constraint(Attribute attribute, boolean equal, String value) {
         }
         Optional<BuiltIn> builtIn = BuiltIn.forKey(key);
         if (builtIn.isEmpty()) {
-            return invalid(text, "has an unknown key: use " + BuiltIn.keys()
-                    + ", node.labels.LABEL or engine.labels.LABEL");
+            return new ParseResult.Unsatisfiable(describe(text, "has an unknown key, so no node matches: use "
+                    + BuiltIn.keys() + ", node.labels.LABEL or engine.labels.LABEL"));
         }
         if (builtIn.get() == BuiltIn.ROLE && !isRole(value)) {
-            return invalid(text, "has an unknown role: use manager or worker");
+            return new ParseResult.Valid(new Constraint(BuiltIn.ROLE, equal, value),
+                    Optional.of(describe(text, "has an unknown role, so " + (equal ? "no" : "every")
+                            + " node matches: use manager or worker")));
         }
         if (builtIn.get() == BuiltIn.IP && !NodeIp.isAddressOrRange(value)) {
-            return invalid(text, "has no address: write one such as 10.0.0.5, or an IPv4 range such as 10.0.0.0/24");
+            return new ParseResult.Unsatisfiable(describe(text, "has no address, so no node matches: write one such as"
+                    + " 10.0.0.5, or an IPv4 range such as 10.0.0.0/24"));
         }
         return valid(builtIn.get(), equal, value);
     }
@@ -179,7 +194,7 @@ record Constraint(Attribute attribute, boolean equal, String value) {
     }
 
     private static ParseResult valid(Attribute attribute, boolean equal, String value) {
-        return new ParseResult.Valid(new Constraint(attribute, equal, attribute.normalize(value)));
+        return new ParseResult.Valid(new Constraint(attribute, equal, attribute.normalize(value)), Optional.empty());
     }
 
     private static boolean isRole(String value) {
@@ -187,11 +202,15 @@ record Constraint(Attribute attribute, boolean equal, String value) {
     }
 
     private static ParseResult invalid(String text, String reason) {
+        return new ParseResult.Invalid(describe(text, reason));
+    }
+
+    private static String describe(String text, String reason) {
         String shown = text.codePoints()
                 .limit(MAX_SHOWN_LENGTH)
                 .map(c -> Character.isISOControl(c) ? '?' : c)
                 .collect(StringBuilder::new, StringBuilder::appendCodePoint, StringBuilder::append)
                 .toString();
-        return new ParseResult.Invalid('"' + shown + (shown.length() < text.length() ? "…" : "") + "\" " + reason);
+        return '"' + shown + (shown.length() < text.length() ? "…" : "") + "\" " + reason;
     }
 }

@@ -17,7 +17,7 @@ import java.util.Optional;
  */
 public final class Constraints {
 
-    /** Empty if any constraint cannot be parsed. */
+    /** Empty if any constraint is invalid or unsatisfiable. */
     private final Optional<List<Constraint>> parsed;
 
     private final List<String> expressions;
@@ -31,8 +31,8 @@ public final class Constraints {
         List<Constraint> parsed = new ArrayList<>(placement.getConstraintsCount());
         for (String text : placement.getConstraintsList()) {
             switch (Constraint.parse(text)) {
-                case Constraint.ParseResult.Valid(Constraint constraint) -> parsed.add(constraint);
-                case Constraint.ParseResult.Invalid _ -> {
+                case Constraint.ParseResult.Valid(Constraint constraint, _) -> parsed.add(constraint);
+                case Constraint.ParseResult.Invalid _, Constraint.ParseResult.Unsatisfiable _ -> {
                     return new Constraints(Optional.empty(), placement.getConstraintsList());
                 }
             }
@@ -59,8 +59,17 @@ public final class Constraints {
     /** Returns a one-line error that quotes the constraint; empty if the constraint is valid. */
     public static Optional<String> findError(String text) {
         return switch (Constraint.parse(text)) {
-            case Constraint.ParseResult.Valid _ -> Optional.empty();
+            case Constraint.ParseResult.Valid _, Constraint.ParseResult.Unsatisfiable _ -> Optional.empty();
             case Constraint.ParseResult.Invalid(String reason) -> Optional.of(reason);
+        };
+    }
+
+    /** Returns a one-line warning if the constraint is valid, but has the same result for every node. */
+    public static Optional<String> findWarning(String text) {
+        return switch (Constraint.parse(text)) {
+            case Constraint.ParseResult.Valid(_, Optional<String> warning) -> warning;
+            case Constraint.ParseResult.Unsatisfiable(String warning) -> Optional.of(warning);
+            case Constraint.ParseResult.Invalid _ -> Optional.empty();
         };
     }
 }

@@ -109,12 +109,7 @@ class ConstraintsTest {
         "==a | \"==a\" has no valid key: write KEY==VALUE or KEY!=VALUE, for example node.labels.zone==a",
         "node.id== | \"node.id==\" has no value: write one after the operator",
         "node.id==ä | \"node.id==ä\" has a value that can't be compared: use letters, digits, spaces and : - _ . *"
-                + " ( ) ? + [ ] \\ ^ $ | /",
-        "zone==a | \"zone==a\" has an unknown key: use node.id, node.hostname, node.ip, node.role,"
-                + " node.platform.os, node.platform.arch, node.labels.LABEL or engine.labels.LABEL",
-        "node.labels.==a | \"node.labels.==a\" has an unknown key: use node.id, node.hostname, node.ip, node.role,"
-                + " node.platform.os, node.platform.arch, node.labels.LABEL or engine.labels.LABEL",
-        "node.role==leader | \"node.role==leader\" has an unknown role: use manager or worker"})
+                + " ( ) ? + [ ] \\ ^ $ | /"})
     void reportsAnInvalidConstraintInOneLine(String line) {
         int separator = line.indexOf(" | ");
         assertThat(Constraints.findError(line.substring(0, separator))).contains(line.substring(separator + 3));

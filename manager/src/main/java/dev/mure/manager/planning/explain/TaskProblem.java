@@ -14,6 +14,7 @@ import dev.mure.manager.planning.traffic.HeldStops;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.node.template.GoDuration;
+import dev.mure.spec.HealthChecks;
 import dev.mure.spec.placement.Constraints;
 import dev.mure.spec.placement.Platforms;
 import dev.mure.v1.IngressPort;
@@ -156,7 +157,7 @@ public final class TaskProblem {
     /** True if the task's spec defines a health check, which must pass before the task counts as running. */
     boolean hasHealthCheck(Task task) {
         return state.revision(task.getServiceId(), task.getRevision())
-                .filter(revision -> revision.getTask().getContainer().getHealth().getTestCount() > 1)
+                .filter(revision -> HealthChecks.hasCommand(revision.getTask().getContainer().getHealth()))
                 .isPresent();
     }
 

@@ -127,8 +127,6 @@ class ServiceNetworksTest {
         "shop id-of-shop|network shop is given twice: give all its aliases at once",
         "shop host|network host: tasks in the host network can't join other networks: leave the others out",
         "host,www|network host: names are not resolved in that network: leave out the aliases",
-        "shop,-a|network shop: alias \"-a\" is not a valid name: use letters, digits, '-' and '_',"
-                + " first and last a letter or digit",
         "shop,tasks.a|network shop: alias tasks.a: names that begin with tasks. resolve to individual tasks: use"
                 + " another one",
         "back shop,DB|alias db would hide service db in network shop: use another name"})

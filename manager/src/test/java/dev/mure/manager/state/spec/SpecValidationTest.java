@@ -106,8 +106,6 @@ class SpecValidationTest {
                         "restart-max-delay: -1s cannot be negative"),
                 task(task -> task.getPlacementBuilder().addConstraints("node.role=worker"),
                         "constraint: \"node.role=worker\" has neither == nor !="),
-                task(task -> task.getPlacementBuilder().addConstraints("engine.os==x"),
-                        "constraint: \"engine.os==x\" has an unknown key"),
                 task(task -> task.getPlacementBuilder()
                         .addAllConstraints(Collections.nCopies(SpecLimits.CONSTRAINTS + 1, "node.role==worker")),
                         "constraint: 101 are too many: at most 100"),
@@ -145,7 +143,6 @@ class SpecValidationTest {
                 spec("networks { target: 'none' } ports { target_port: 80 mode: HOST }",
                         "network none: tasks without a network cannot be reached"),
                 spec("networks { target: 'bridge' aliases: 'db' }", "network bridge: names are not resolved in that network"),
-                spec("placement { constraints: 'node.ip==db' }", "constraint: \"node.ip==db\" has no address"),
                 spec("container { hosts: 'db' }", "host: \"db\" is not an address and a name"),
                 spec("container { dns { nameservers: 'dns.test' } }", "dns: \"dns.test\" is not an IP address"),
                 spec("container { dns { search: 'a b' } }", "dns-search: \"a b\" is not a domain"),
@@ -180,8 +177,6 @@ class SpecValidationTest {
                         "labels: \"mure.only-at.81\" is for a port that the service does not publish"
                                 + " on every node: remove the label"),
                 onlyAt("256.0.0.1"), onlyAt("1.2.3"), onlyAt("a b"), onlyAt("::g"), onlyAt("interface-of-many"),
-                health(health -> health.addTest("curl"), "health-cmd: \"curl\" is not a valid health check type"),
-                health(health -> health.addTest(""), "health-cmd: the first word must be NONE, CMD or CMD-SHELL"),
                 health(health -> health.addTest("CMD"), "health-cmd: CMD needs a command and its arguments"),
                 health(health -> health.addTest("CMD-SHELL"), "health-cmd: CMD-SHELL needs one line for the shell"),
                 health(health -> health.addTest("CMD-SHELL").addTest(" "), "CMD-SHELL needs one line"),

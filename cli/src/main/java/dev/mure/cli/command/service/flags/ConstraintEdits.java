@@ -3,7 +3,6 @@ package dev.mure.cli.command.service.flags;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.ListFlags;
 import dev.mure.cli.process.CliEnvironment;
-import dev.mure.spec.placement.LabelKey;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -61,7 +60,7 @@ final class ConstraintEdits implements ListFlags.Rule<String> {
         int operator = operatorIndex(constraint);
         String key = operator < 0 ? "" : constraint.substring(0, operator).strip();
         String value = operator < 0 ? "" : constraint.substring(operator + 2).strip();
-        if (value.isEmpty() || (LabelKey.parse(key).isEmpty() && !KEYS.contains(key))) {
+        if (key.isEmpty() || value.isEmpty()) {
             throw Flags.invalid(flag, constraint, EXPECTED);
         }
         return constraint;

@@ -68,7 +68,7 @@ class ImportPlanTest {
         fixture.service("phone", "s1").inNetworks("overlay", "voice").unreadable();
         fixture.service("portal", "s1").inNetworks("overlay", "voice");
         fixture.service("camera", "s1").inNetworks("macvlan", "lan");
-        fixture.service("odd", "s1").container("Healthcheck", "{Test: [curl]}");
+        fixture.service("odd", "s1").container("Healthcheck", "{Test: [CMD]}");
         fixture.service("plain", "s1").inNetworks("bridge", "bridge");
 
         ImportPlan plan = fixture.plan();
@@ -79,7 +79,7 @@ class ImportPlanTest {
         assertThat(plan.steps()).flatMap(ImportStep::networks).isEmpty();
         assertThat(plan.findings().notes(false)).satisfiesExactly(
                 note -> assertThat(note).contains("macvlan").endsWith("staying in the swarm: camera"),
-                note -> assertThat(note).contains("not a valid health check type").endsWith("staying in the swarm: odd"),
+                note -> assertThat(note).contains("CMD needs").endsWith("staying in the swarm: odd"),
                 note -> assertThat(note).contains("shared with phone").endsWith("staying in the swarm: portal"),
                 note -> assertThat(note).startsWith("phone: Mure cannot read its spec: "));
         assertThat(fixture.plan("db").findings().blockers(false)).isEmpty();

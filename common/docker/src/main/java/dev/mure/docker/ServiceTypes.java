@@ -116,7 +116,7 @@ final class ServiceTypes {
             pointer("GlobalJob", struct()));
 
     private static final GoType UPDATE = struct(
-            numberWithDefault("Parallelism", 1), omitEmpty("Delay", NUMBER), enumWithDefault("FailureAction", "pause"),
+            always("Parallelism", UNSIGNED), omitEmpty("Delay", NUMBER), enumWithDefault("FailureAction", "pause"),
             omitEmpty("Monitor", NUMBER),
             always("MaxFailureRatio", RATIO), enumWithDefault("Order", "stop-first"));
 

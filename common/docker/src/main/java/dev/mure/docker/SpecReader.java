@@ -71,7 +71,24 @@ public final class SpecReader {
         }
         reader.readEndpoint(spec, endpoint);
         dropUnsetVariables(spec);
+        defaultParallelism(spec);
         return new Result(spec.build(), List.copyOf(reader.unknown));
+    }
+
+    /**
+     * In Docker's API, a config without a parallelism means 0: all at once. The default of 1 applies only if the whole
+     * config is absent; the Docker CLI fills it in itself. Jobs have no rollouts.
+     */
+    private static void defaultParallelism(ServiceSpec.Builder spec) {
+        if (spec.hasReplicatedJob() || spec.hasGlobalJob()) {
+            return;
+        }
+        if (spec.hasUpdate() && !spec.getUpdate().hasParallelism()) {
+            spec.getUpdateBuilder().getParallelismBuilder().setCount(0);
+        }
+        if (spec.hasRollback() && !spec.getRollback().hasParallelism()) {
+            spec.getRollbackBuilder().getParallelismBuilder().setCount(0);
+        }
     }
 
     /**

@@ -75,7 +75,7 @@ class SpecJsonTest {
         assertThat(sent).hasToString("""
                 {"Labels":{},"TaskTemplate":{"ContainerSpec":{"Init":false,"Isolation":"default"},"ForceUpdate":0,\
                 "Runtime":"container"},"Mode":{},\
-                "UpdateConfig":{"Parallelism":1,"FailureAction":"pause","MaxFailureRatio":0,"Order":"stop-first"},\
+                "UpdateConfig":{"Parallelism":0,"FailureAction":"pause","MaxFailureRatio":0,"Order":"stop-first"},\
                 "EndpointSpec":{"Mode":"vip","Ports":[{"Protocol":"udp","TargetPort":80,"PublishMode":"ingress"}]}}""");
     }
 

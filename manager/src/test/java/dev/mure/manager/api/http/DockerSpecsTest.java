@@ -20,6 +20,7 @@ import dev.mure.v1.RolloutState;
 import dev.mure.v1.Service;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.ServiceView;
+import dev.mure.v1.Share;
 import dev.mure.v1.UpdateFileRequest;
 import dev.mure.v1.UpdateServiceRequest;
 import dev.mure.v1.UpdateServiceResponse;
@@ -96,6 +97,21 @@ class DockerSpecsTest extends HttpServerFixture {
             assertThat(view().getSpec()).isEqualTo(stored);
             assertThat(view().getRevision()).isEqualTo(1);
         }
+    }
+
+    @Test
+    void aConfigWithoutParallelismUpdatesAllTasksAtOnce() throws IOException {
+        post("/services/create", MINIMAL.replace("\"Labels\":{}", "\"UpdateConfig\":{\"Delay\":1000}"));
+
+        assertThat(view().getSpec().getUpdate().getParallelism()).isEqualTo(Share.newBuilder().setCount(0).build());
+        assertThat(view().getSpec().getRollback().getParallelism().getCount()).isEqualTo(1);
+        assertThat(inspect().getAsJsonObject("Spec").getAsJsonObject("UpdateConfig").get("Parallelism").getAsInt())
+                .isZero();
+
+        update(MINIMAL.replace("\"Labels\":{}", "\"RollbackConfig\":{}"));
+
+        assertThat(view().getSpec().getUpdate().getParallelism().getCount()).isEqualTo(1);
+        assertThat(view().getSpec().getRollback().getParallelism()).isEqualTo(Share.newBuilder().setCount(0).build());
     }
 
     @Test

@@ -227,6 +227,13 @@ public final class SpecJson {
         return JsonValues.toMap(json);
     }
 
+    /** Returns the task template as the spec of a task, in which Swarm omits the runtime. */
+    public Map<String, @Nullable Object> toTaskTree() {
+        JsonObject task = json.getAsJsonObject(TASK).deepCopy();
+        task.remove("Runtime");
+        return JsonValues.toMap(task);
+    }
+
     private static @Nullable JsonElement valueAt(JsonObject root, List<String> path) {
         JsonElement value = root;
         for (String key : path) {

@@ -1,8 +1,8 @@
 package dev.mure.manager.api.docker;
 
 import dev.mure.docker.DockerText;
-import dev.mure.docker.RoundTrip;
 import dev.mure.docker.SpecDocument;
+import dev.mure.docker.SpecJson;
 import dev.mure.node.RandomId;
 import dev.mure.node.template.TemplateObject;
 import dev.mure.v1.Consistency;
@@ -21,12 +21,14 @@ import dev.mure.v1.TaskState;
 import dev.mure.v1.TaskStatus;
 import dev.mure.v1.TaskView;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The task endpoints, used by {@code docker service ps}, {@code docker node ps} and clients that wait for a service.
@@ -66,7 +68,8 @@ final class TaskEndpoints {
                 .addAllIds(filters.of("id"))
                 .addAllNames(filters.of("name"))
                 .addAllNodes(filters.of("node"))
-                .setWithSpec(true);
+                .setWithSpec(true)
+                .setForDocker(true);
         filters.of("desired-state").forEach(state -> requested.addAllDesiredStates(parseStates(state)));
         List<TaskView> tasks = tasks(request, requested, filters.of("service"));
         TaskServices services = TaskServices.of(request, tasks, consistency);
@@ -113,7 +116,8 @@ final class TaskEndpoints {
 
     static TaskView find(DockerRequest request) throws DockerApiException {
         List<TaskView> found = request.call(ControlGrpc.getListTasksMethod(),
-                ListTasksRequest.newBuilder().addIds(request.id()).setWithSpec(true).build()).getTasksList();
+                ListTasksRequest.newBuilder().addIds(request.id()).setWithSpec(true).setForDocker(true).build())
+                .getTasksList();
         if (found.size() != 1) {
             throw found.isEmpty()
                     ? new DockerApiException(404, "task " + request.id() + " not found")
@@ -139,12 +143,24 @@ final class TaskEndpoints {
         IngressAddresses ingress =
                 IngressAddresses.of(request, tasks.stream().flatMap(task -> services.find(task).stream()).toList());
         List<Object> documents = new ArrayList<>();
+        // Thousands of tasks may share a revision.
+        Map<RevisionId, Map<String, @Nullable Object>> specs = new HashMap<>();
         for (TaskView task : tasks) {
-            TemplateObject document = document(task, services.isJob(task), networks);
+            Map<String, @Nullable Object> spec = specs.computeIfAbsent(
+                    new RevisionId(task.getTask().getServiceId(), task.getTask().getRevision()), _ -> sentSpec(task));
+            TemplateObject document = document(task, spec, services.isJob(task), networks);
             documents.add(services.find(task).map(service -> ingress.addTo(document, task.getTask(), service))
                     .orElse(document));
         }
         return documents;
+    }
+
+    private record RevisionId(String serviceId, long number) {}
+
+    private static Map<String, @Nullable Object> sentSpec(TaskView task) {
+        return SpecJson.of(ServiceSpec.newBuilder().setTask(task.getSpec()).build(), 0)
+                .withSentFields(task.getSentFieldsList(), task.getImageDigest())
+                .toTaskTree();
     }
 
     /** The services of a set of tasks, by id. Removed services are absent. */
@@ -185,16 +201,16 @@ final class TaskEndpoints {
         }
     }
 
-    private static TemplateObject document(TaskView view, boolean job, List<NetworkView> networks) {
+    private static TemplateObject document(TaskView view, Map<String, @Nullable Object> spec, boolean job,
+            List<NetworkView> networks) {
         Task task = view.getTask();
-        ServiceSpec shown = RoundTrip.toDocker(ServiceSpec.newBuilder().setTask(view.getSpec()).build(), 0);
         TemplateObject document = new TemplateObject()
                 .put("ID", task.getId())
                 .put("Version", new TemplateObject().put("Index", task.getMeta().getVersion()))
                 .put("CreatedAt", DockerText.of(task.getMeta().getCreatedAt()))
                 .put("UpdatedAt", DockerText.of(task.getMeta().getUpdatedAt()))
                 .put("Labels", Map.of())
-                .put("Spec", SpecDocument.of(shown.getTask()))
+                .put("Spec", spec)
                 .put("ServiceID", task.getServiceId());
         // Clients number a job's slots from 0, and name the tasks of global services by node.
         int slot = job ? task.getSlot() - 1 : task.getSlot();

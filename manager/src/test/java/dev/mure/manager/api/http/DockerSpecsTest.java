@@ -21,6 +21,7 @@ import dev.mure.v1.Service;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.ServiceView;
 import dev.mure.v1.Share;
+import dev.mure.v1.Task;
 import dev.mure.v1.UpdateFileRequest;
 import dev.mure.v1.UpdateServiceRequest;
 import dev.mure.v1.UpdateServiceResponse;
@@ -112,6 +113,22 @@ class DockerSpecsTest extends HttpServerFixture {
 
         assertThat(view().getSpec().getUpdate().getParallelism().getCount()).isEqualTo(1);
         assertThat(view().getSpec().getRollback().getParallelism()).isEqualTo(Share.newBuilder().setCount(0).build());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {MINIMAL, FULL})
+    void returnsTheTemplateAsItWasSentAsTheSpecOfATask(String spec) throws IOException {
+        post("/services/create", spec);
+        manager.state.apply(Mutation.newBuilder()
+                .setCreateTask(Task.newBuilder().setId("t1").setServiceId(view().getId()).setSlot(1).setRevision(1))
+                .build());
+        JsonObject template = json(spec).getAsJsonObject("TaskTemplate");
+        template.remove("Runtime");
+
+        JsonObject task = get("/tasks").getAsJsonArray().get(0).getAsJsonObject();
+
+        assertThat(task.get("Spec")).isEqualTo(template);
+        assertThat(get("/tasks/" + task.get("ID").getAsString()).getAsJsonObject().get("Spec")).isEqualTo(template);
     }
 
     @Test

@@ -10,6 +10,7 @@ import dev.mure.manager.state.spec.TaskName;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.ListTasksRequest;
 import dev.mure.v1.Node;
+import dev.mure.v1.Revision;
 import dev.mure.v1.Service;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskView;
@@ -37,9 +38,17 @@ record TaskQuery(ListTasksRequest request) {
         Task task = view.getTask();
         return request.getWithSpec()
                 ? state.revision(task.getServiceId(), task.getRevision())
-                        .map(revision -> view.toBuilder().setSpec(revision.getTask()).build())
+                        .map(revision -> withSpec(view, revision))
                         .orElse(view)
                 : view;
+    }
+
+    private TaskView withSpec(TaskView view, Revision revision) {
+        TaskView.Builder builder = view.toBuilder().setSpec(revision.getTask());
+        if (request.getForDocker()) {
+            builder.addAllSentFields(revision.getSentFieldsList()).setImageDigest(revision.getImageDigest());
+        }
+        return builder.build();
     }
 
     /**

@@ -61,6 +61,7 @@ final class ImportRun {
         List<List<ServiceMove>> moves = steps.stream().map(ImportStep::moves).toList();
         reportPlan(moves, plan.findings());
         if (!planOnly) {
+            executor.target().adoptSwarmId(executor.source().id());
             plan.labelUpdates().forEach(executor.target()::labelNode);
             executeSteps(moves, stepIndex -> moveToMure(steps.get(stepIndex), logins));
         }

@@ -88,6 +88,11 @@ final class SourceSwarm {
         }
     }
 
+    /** Returns the swarm's id; empty if the engine does not report it. */
+    String id() {
+        return getObject("/info", info -> info.object("Swarm").object("Cluster").string("ID"));
+    }
+
     private void requireManager() {
         if (getObject("/version", SourceSwarm::isMure)) {
             throw failure("is Mure itself: specify the socket of Docker's engine, usually unix:///var/run/docker.sock");

@@ -43,8 +43,11 @@ import dev.mure.v1.RemoveNetworkResponse;
 import dev.mure.v1.RemoveServiceRequest;
 import dev.mure.v1.RemoveServiceResponse;
 import dev.mure.v1.RequestId;
+import dev.mure.v1.SwarmUpdate;
 import dev.mure.v1.UpdateNodeRequest;
 import dev.mure.v1.UpdateNodeResponse;
+import dev.mure.v1.UpdateSwarmRequest;
+import dev.mure.v1.UpdateSwarmResponse;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -117,6 +120,20 @@ final class TargetCluster {
                     client.call(step.dryRunRequest(plan.labelUpdates()), PlanImportResponse.getDefaultInstance());
             response.getRefusalsList().forEach(plan.findings()::addError);
             response.getWarningsList().forEach(plan.findings()::addNote);
+        }
+    }
+
+    /** Offers the swarm's id to the cluster, to be shown in Docker's API. Best effort: services run without it. */
+    void adoptSwarmId(String id) {
+        if (id.isEmpty()) {
+            return;
+        }
+        try {
+            client.call(UpdateSwarmRequest.newBuilder().setRequest(newRequestId())
+                    .setSwarmUpdate(SwarmUpdate.newBuilder().setImportedSwarmId(id)).build(),
+                    UpdateSwarmResponse.getDefaultInstance());
+        } catch (ControlApiException e) {
+            invocation.warn(List.of("cannot keep the swarm's id, which Portainer needs: " + e.getMessage()));
         }
     }
 

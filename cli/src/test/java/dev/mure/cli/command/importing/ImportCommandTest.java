@@ -14,6 +14,7 @@ import dev.mure.v1.Node;
 import dev.mure.v1.NodeDescription;
 import dev.mure.v1.NodeState;
 import dev.mure.v1.NodeView;
+import dev.mure.v1.UpdateSwarmRequest;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -86,7 +87,8 @@ class ImportCommandTest extends TestWithManager {
     /** Stubs the responses up to the point where Mure has prepared the service. */
     private void stubUntilPrepared() {
         stubEngine("version", "{}");
-        stubEngine("info", "{\"Swarm\": {\"LocalNodeState\": \"active\", \"ControlAvailable\": true}}");
+        stubEngine("info", "{\"Swarm\": {\"LocalNodeState\": \"active\", \"ControlAvailable\": true,"
+                + " \"Cluster\": {\"ID\": \"old-swarm\"}}}");
         stubEngine("nodes", "[{\"ID\": \"s1\", \"Status\": {\"State\": \"ready\"}}]");
         stubEngine("services", "[" + DB + "]");
         stubEngine("db", DB);
@@ -94,7 +96,7 @@ class ImportCommandTest extends TestWithManager {
         stubEngine("configs", "[]");
         stubEngine("secrets", "[]");
         Stream.of("ListNetworks", "ListFiles", "PlanImport", "GetSwarmStatus", "CreateService", "RemoveService",
-                "AdvanceImport")
+                "AdvanceImport", "UpdateSwarm")
                 .forEach(method -> manager.respond(method, Empty.getDefaultInstance()));
         manager.respond("ListNodes",
                 ListNodesResponse.newBuilder().addNodes(NodeView.newBuilder().setNode(Node.newBuilder()
@@ -145,5 +147,20 @@ class ImportCommandTest extends TestWithManager {
         assertThat(runImport().err()).contains("db: has changed in the swarm since it was planned");
         assertThat(engine.bodies(UPDATE)).isEmpty();
         assertThat(manager.bodies("RemoveService")).hasSize(1);
+    }
+
+    @Test
+    void sendsTheIdOfTheSwarmUnlessItOnlyPlans() {
+        stubUntilPrepared();
+        stubEngine(UPDATE, "{}");
+        Stream.of(RUNNING, RUNNING, "[]").forEach(tasks -> stubEngine(TASKS, tasks));
+
+        assertThat(mure("import", "--from", engine.address(), "--plan").exitCode()).isEqualTo(ExitCode.OK);
+        assertThat(manager.bodies("UpdateSwarm")).isEmpty();
+
+        assertThat(runImport().exitCode()).isEqualTo(ExitCode.OK);
+        assertThat(manager.bodies("UpdateSwarm")).singleElement()
+                .satisfies(body -> assertThat(UpdateSwarmRequest.parseFrom(body).getSwarmUpdate().getImportedSwarmId())
+                        .isEqualTo("old-swarm"));
     }
 }

@@ -85,7 +85,7 @@ final class SwarmEndpoints {
                         GetSwarmStatusRequest.newBuilder().setOwnView(true).build()).getCertificateLifetime();
         RootView root = root(request);
         return new TemplateObject()
-                .put("ID", cluster.getId())
+                .put("ID", cluster.getImportedSwarmId().isEmpty() ? cluster.getId() : cluster.getImportedSwarmId())
                 .put("Version", new TemplateObject().put("Index", cluster.getMeta().getVersion()))
                 .put("CreatedAt", DockerText.of(cluster.getMeta().getCreatedAt()))
                 .put("UpdatedAt", DockerText.of(cluster.getMeta().getUpdatedAt()))

@@ -21,10 +21,12 @@ import dev.mure.v1.Service;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.ServiceView;
 import dev.mure.v1.Share;
+import dev.mure.v1.SwarmUpdate;
 import dev.mure.v1.Task;
 import dev.mure.v1.UpdateFileRequest;
 import dev.mure.v1.UpdateServiceRequest;
 import dev.mure.v1.UpdateServiceResponse;
+import dev.mure.v1.UpdateSwarmRequest;
 import io.grpc.ManagedChannel;
 import java.io.IOException;
 import java.time.Duration;
@@ -129,6 +131,27 @@ class DockerSpecsTest extends HttpServerFixture {
 
         assertThat(task.get("Spec")).isEqualTo(template);
         assertThat(get("/tasks/" + task.get("ID").getAsString()).getAsJsonObject().get("Spec")).isEqualTo(template);
+    }
+
+    @Test
+    void showsTheIdOfTheFirstImportedSwarm() throws IOException {
+        assertThat(importSwarmId("a".repeat(25))).isEqualTo("a".repeat(25));
+        assertThat(importSwarmId("b".repeat(25))).isEqualTo("a".repeat(25));
+    }
+
+    @Test
+    void keepsItsOwnSwarmIdOnceAStackExists() throws IOException {
+        String own = get("/swarm").getAsJsonObject().get("ID").getAsString();
+        post("/services/create",
+                MINIMAL.replace("\"Labels\":{}", "\"Labels\":{\"com.docker.stack.namespace\":\"shop\"}"));
+
+        assertThat(importSwarmId("a".repeat(25))).isEqualTo(own);
+    }
+
+    private String importSwarmId(String id) throws IOException {
+        control.updateSwarm(UpdateSwarmRequest.newBuilder()
+                .setSwarmUpdate(SwarmUpdate.newBuilder().setImportedSwarmId(id)).build());
+        return get("/swarm").getAsJsonObject().get("ID").getAsString();
     }
 
     @Test

@@ -54,6 +54,6 @@ public final class SwarmCalls implements ControlMethods.MethodGroup {
 
     private static Cluster.Builder redact(Cluster cluster, boolean forDocker) {
         Cluster.Builder redacted = cluster.toBuilder().clearTrust().clearEncryption();
-        return forDocker ? redacted : redacted.clearSentSettings();
+        return forDocker ? redacted : redacted.clearSentSettings().clearImportedSwarmId();
     }
 }

@@ -1,5 +1,6 @@
 package dev.mure.manager.api.control.trust;
 
+import dev.mure.docker.StackLabel;
 import dev.mure.manager.api.control.swarm.SetTaskHistoryLimit;
 import dev.mure.manager.operations.NextState;
 import dev.mure.manager.operations.RequestChecks;
@@ -7,6 +8,7 @@ import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.node.RandomId;
 import dev.mure.v1.CertificateRole;
 import dev.mure.v1.Cluster;
 import dev.mure.v1.Mutation;
@@ -47,6 +49,9 @@ record UpdateSwarm(SwarmUpdate update, JoinTokens tokens, EncryptionKeys keys)
         if (update.hasSentSettings()) {
             steps.add((Decision<Boolean>) (state, _) -> storeSentSettings(state));
         }
+        if (!update.getImportedSwarmId().isEmpty()) {
+            steps.add((Decision<Boolean>) (state, _) -> adoptSwarmId(state));
+        }
         if (update.hasTaskHistoryLimit()) {
             steps.add(new SetTaskHistoryLimit(update.getTaskHistoryLimit()));
         }
@@ -79,6 +84,19 @@ record UpdateSwarm(SwarmUpdate update, JoinTokens tokens, EncryptionKeys keys)
         Cluster.Builder cluster =
                 EncryptionKeys.requireCluster(state).toBuilder().setSentSettings(update.getSentSettings());
         return new DecisionResult<>(List.of(Mutation.newBuilder().setPutCluster(cluster).build()), Optional.empty(),
+                true);
+    }
+
+    /** Keeps the current id once tools may have stored stacks under it. */
+    private DecisionResult<Boolean> adoptSwarmId(ClusterState state) throws RejectedException {
+        RequestChecks.require(RandomId.isId(update.getImportedSwarmId()), "imported_swarm_id is not the id of a swarm");
+        Cluster cluster = EncryptionKeys.requireCluster(state);
+        if (!cluster.getImportedSwarmId().isEmpty() || state.services().stream()
+                .anyMatch(service -> StackLabel.stackOf(service.getLabelsList()).isPresent())) {
+            return new DecisionResult<>(List.of(), Optional.empty(), false);
+        }
+        Cluster.Builder changed = cluster.toBuilder().setImportedSwarmId(update.getImportedSwarmId());
+        return new DecisionResult<>(List.of(Mutation.newBuilder().setPutCluster(changed).build()), Optional.empty(),
                 true);
     }
 }

@@ -45,7 +45,7 @@ class MureTest extends TestWithManager {
 
         assertThat(help.exitCode()).isEqualTo(ExitCode.OK);
         assertThat(help.out()).startsWith("Usage: mure [--host ADDRESS | --context NAME] COMMAND\n")
-                .contains("\n  service     Create", "\n  rollout     Look", "\n  node        ",
+                .contains("\n  service     Manage services", "\n  rollout     Manage rolling", "\n  node        ",
                         "\n  manager     Run a manager",
                         "\n  agent       Run an agent",
                         "\n  demo        ");

@@ -13,6 +13,7 @@ import dev.mure.v1.RequestId;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** Proxies Control API calls to any manager that responds. Only the body of a request is forwarded. */
@@ -56,9 +57,9 @@ final class ControlProxy {
      * cluster.
      */
     void warmUp() {
-        try (MessageStream<ByteString> stream = client.streams().proxy("WatchCluster", UiJson.of(_ -> {}), false)) {
+        try (MessageStream<ByteString> stream = client.streams().proxy("WatchCluster", UiExchange.json(Map.of()), false)) {
             byte[] _ = next(stream);
-        } catch (IOException | CommandException e) {
+        } catch (CommandException e) {
             // The page reports the error if it persists.
         }
     }

@@ -65,13 +65,12 @@ final class ExecSessions {
     private static byte @Nullable [] next(DuplexStream<TaskOutput> stream) {
         try {
             TaskOutput output = stream.next();
-            return output == null ? null : UiJson.of(json -> {
-                if (output.hasExitCode()) {
-                    json.name("exitCode").value(output.getExitCode());
-                } else {
-                    json.name("data").value(Base64.getEncoder().encodeToString(output.getData().toByteArray()));
-                }
-            });
+            if (output == null) {
+                return null;
+            }
+            return UiExchange.json(output.hasExitCode()
+                    ? Map.of("exitCode", output.getExitCode())
+                    : Map.of("data", Base64.getEncoder().encodeToString(output.getData().toByteArray())));
         } catch (IOException e) {
             throw new ControlApiException(Code.UNAVAILABLE,
                     "the connection to the command was lost, which terminated it: " + e.getMessage());
@@ -84,7 +83,7 @@ final class ExecSessions {
             throw new ControlApiException(Code.NOT_FOUND, "the shell has exited");
         }
         stream.send(ExecRequest.newBuilder().setInput(input).build());
-        exchange.respond(UiJson.of(_ -> {}));
+        exchange.respond(UiExchange.json(Map.of()));
     }
 
     private static TerminalSize size(UiExchange exchange) {

@@ -1,12 +1,12 @@
 package dev.mure.cli.command.ui;
 
-import com.google.gson.stream.JsonWriter;
 import com.sun.net.httpserver.Headers;
 import com.sun.net.httpserver.HttpExchange;
 import dev.mure.cli.connect.ControlApiException;
 import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.client.transport.Code;
+import dev.mure.node.template.JsonTreeWriter;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -15,7 +15,9 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -96,7 +98,7 @@ final class UiExchange {
             for (byte[] message = source.next(); message != null; message = source.next()) {
                 send(FLAG_MESSAGE, message);
             }
-            send(FLAG_END_STREAM, UiJson.of(_ -> {}));
+            send(FLAG_END_STREAM, json(Map.of()));
         } finally {
             // Do not interrupt the pinger during a write, which would close the connection.
             synchronized (this) {
@@ -131,9 +133,10 @@ final class UiExchange {
         Code code = failure instanceof ControlApiException rejection
                 ? rejection.code()
                 : failure.exitCode() == ExitCode.OUTCOME_UNKNOWN ? Code.UNKNOWN : Code.UNAVAILABLE;
+        Map<String, String> error = new TreeMap<>(Map.of("code", code.text(), "message", String.valueOf(failure.getMessage())));
         if (streaming) {
             send(FLAG_END_STREAM,
-                    UiJson.of(json -> writeError(json.name("error").beginObject(), code, failure).endObject()));
+                    json(Map.of("error", error)));
             return;
         }
         respond(switch (code) {
@@ -143,11 +146,11 @@ final class UiExchange {
             case UNAVAILABLE -> 503;
             case UNKNOWN, INTERNAL -> 500;
             default -> 400;
-        }, "application/json", UiJson.of(json -> writeError(json, code, failure)));
+        }, "application/json", json(error));
     }
 
-    private static JsonWriter writeError(JsonWriter json, Code code, CommandException failure) throws IOException {
-        return json.name("code").value(code.text()).name("message").value(failure.getMessage());
+    static byte[] json(Map<String, ?> object) {
+        return JsonTreeWriter.compact(new TreeMap<>(object)).getBytes(StandardCharsets.UTF_8);
     }
 
     private void sendHeaders(int status, String type, int length) throws IOException {

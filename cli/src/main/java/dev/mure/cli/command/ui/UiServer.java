@@ -130,13 +130,7 @@ final class UiServer implements AutoCloseable {
                     "the access key is missing or wrong: open the address that 'mure ui' printed");
         }
         if (isSessionRequest) {
-            exchange.respond(UiJson.of(json -> {
-                json.name("key").value(key).name("context").value(context).name("flags").beginArray();
-                for (String flag : managerFlags) {
-                    json.value(flag);
-                }
-                json.endArray();
-            }));
+            exchange.respond(UiExchange.json(Map.of("key", key, "context", context, "flags", managerFlags)));
         } else if (path.startsWith(ExecSessions.PATH)) {
             execSessions.serve(exchange);
         } else {

@@ -94,8 +94,7 @@ class UiServerTest extends TestWithManager {
     @Test
     void oneTimeAddressIsValidOnlyOnce() throws IOException {
         String oneTimeHeaders = headersFor(server.oneTimeAddress());
-        assertThat(exchange("POST /session", oneTimeHeaders, "")).endsWith("{\"key\":\"" + server.address().replaceAll(".*=", "")
-                + "\",\"context\":\"shop\",\"flags\":[\"--context\",\"shop\"]}");
+        assertThat(exchange("POST /session", oneTimeHeaders, "")).endsWith("{\"context\":\"shop\",\"flags\":[\"--context\",\"shop\"],\"key\":\"" + server.address().replaceAll(".*=", "") + "\"}");
         assertThat(exchange("POST /session", oneTimeHeaders, "")).startsWith("HTTP/1.1 401");
         assertThat(exchange("POST /session", headersWithKey, "")).startsWith("HTTP/1.1 200");
     }

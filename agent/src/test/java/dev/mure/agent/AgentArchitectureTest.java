@@ -2,14 +2,10 @@ package dev.mure.agent;
 
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
-import static org.assertj.core.api.Assertions.assertThat;
 
-import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
-import java.util.Map;
-import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 /** Checks the dependencies between the agent's packages. */
@@ -66,14 +62,5 @@ class AgentArchitectureTest {
         slices().matching("dev.mure.agent.(*)..").should().beFreeOfCycles().check(CLASSES);
         slices().matching("dev.mure.agent.traffic.(**)").should().beFreeOfCycles().check(CLASSES);
         slices().matching("dev.mure.agent.runtime.docker.(**)").should().beFreeOfCycles().check(CLASSES);
-    }
-
-    /** Larger packages are hard to navigate. */
-    @Test
-    void packagesStaySmall() {
-        Map<String, Long> files = CLASSES.stream()
-                .filter(type -> type.isTopLevelClass() && !type.getSimpleName().equals("package-info"))
-                .collect(Collectors.groupingBy(JavaClass::getPackageName, Collectors.counting()));
-        assertThat(files).allSatisfy((name, count) -> assertThat(count).as(name).isLessThanOrEqualTo(30));
     }
 }

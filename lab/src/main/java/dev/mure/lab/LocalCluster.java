@@ -166,15 +166,15 @@ public final class LocalCluster implements AutoCloseable {
 
     /** @deprecated Use {@link Lab#start(int, int)}, or the internal {@link ClusterHarness#start}. */
     @Deprecated
-    public static LocalCluster start(ClusterShape shape, AgentRuntime runtime, Network network, Distribution
-            distribution) {
+    public static LocalCluster start(ClusterShape shape, AgentRuntime runtime, Network network,
+            Distribution distribution) {
         return new LocalCluster(ClusterHarness.start(shape, runtime, network, distribution));
     }
 
     /** @deprecated Use {@link Lab#start(int, int)}, or the internal {@link ClusterHarness#start}. */
     @Deprecated
-    public static LocalCluster start(ClusterShape shape, AgentRuntime runtime, Network network, Distribution
-            distribution, ClusterFolder directory) {
+    public static LocalCluster start(ClusterShape shape, AgentRuntime runtime, Network network,
+            Distribution distribution, ClusterFolder directory) {
         return new LocalCluster(ClusterHarness.start(shape, runtime, network, distribution, directory));
     }
 

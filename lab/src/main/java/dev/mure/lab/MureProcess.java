@@ -173,8 +173,8 @@ public final class MureProcess {
 
     /** @deprecated Internal; see {@link #on(Network.Host, String, List, Path, TestDirectory)}. */
     @Deprecated
-    public static MureProcess on(Network.Host host, String name, List<String> arguments, Path hosts, TestFolder
-            directory) {
+    public static MureProcess on(Network.Host host, String name, List<String> arguments, Path hosts,
+            TestFolder directory) {
         return on(host, name, arguments, hosts, new TestDirectory(directory.path()));
     }
 }

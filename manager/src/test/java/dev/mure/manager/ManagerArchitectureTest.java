@@ -14,8 +14,6 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import dev.mure.docker.StackLabel;
 import java.util.List;
-import java.util.Map;
-import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 /** Enforces the dependency rules that docs/developers/architecture.md defines for the manager's packages. */
@@ -24,7 +22,6 @@ class ManagerArchitectureTest {
     private static final String ROOT = "dev.mure.manager";
     /** Each layer may depend only on the layers before it. */
     private static final List<String> LAYERS = List.of("state", "planning", "replication", "operations", "api", "lifecycle");
-    private static final int MAX_CLASSES_PER_PACKAGE = 30;
 
     private static final JavaClasses MANAGER =
             new ClassFileImporter().withImportOption(new ImportOption.DoNotIncludeTests()).importPackages(ROOT);
@@ -44,15 +41,6 @@ class ManagerArchitectureTest {
     @Test
     void packagesFormNoCycles() {
         slices().matching(ROOT + ".(**)").should().beFreeOfCycles().check(MANAGER);
-    }
-
-    /** Larger packages are hard to navigate. */
-    @Test
-    void packagesStaySmall() {
-        Map<String, Long> classCounts = MANAGER.stream()
-                .filter(type -> type.isTopLevelClass() && !type.getSimpleName().equals("package-info"))
-                .collect(Collectors.groupingBy(JavaClass::getPackageName, Collectors.counting()));
-        assertThat(classCounts).allSatisfy((name, count) -> assertThat(count).as(name).isLessThanOrEqualTo(MAX_CLASSES_PER_PACKAGE));
     }
 
     @Test

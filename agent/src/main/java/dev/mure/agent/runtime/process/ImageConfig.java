@@ -20,12 +20,12 @@ import org.jspecify.annotations.Nullable;
  * The content of an image directory's `image.json`: the fields of an OCI image config and Docker's `Healthcheck`, at
  * the top level or under `config`.
  *
- * @param folder the absolute path of the image's directory
+ * @param directory the absolute path of the image's directory
  * @param env `KEY=value` entries
  * @param workingDir relative to the image's directory unless absolute; empty for that directory itself
  * @param stopSignal empty for SIGTERM
  */
-record ImageConfig(Path folder, List<String> entrypoint, List<String> cmd, List<String> env, String workingDir,
+record ImageConfig(Path directory, List<String> entrypoint, List<String> cmd, List<String> env, String workingDir,
         String stopSignal, Healthcheck healthcheck) {
 
     private static final String FILE = "image.json";

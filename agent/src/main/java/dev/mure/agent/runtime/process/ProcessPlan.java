@@ -224,7 +224,7 @@ record ProcessPlan(String clusterId, String nodeId, String taskId, String servic
 
     private static String directory(ContainerSpec spec, ImageConfig image) {
         String configured = spec.getDir().isEmpty() ? image.workingDir() : spec.getDir();
-        return image.folder().resolve(configured).normalize().toString();
+        return image.directory().resolve(configured).normalize().toString();
     }
 
     private static String stopSignal(ContainerSpec spec, ImageConfig image) throws ContainerRuntimeException {

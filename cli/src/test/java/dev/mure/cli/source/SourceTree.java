@@ -1,0 +1,196 @@
+package dev.mure.cli.source;
+
+import static java.util.stream.Collectors.counting;
+import static java.util.stream.Collectors.groupingBy;
+
+import java.io.IOException;
+import java.nio.file.FileVisitResult;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.SimpleFileVisitor;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.regex.MatchResult;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/** Reads the Java code, the web UI and the schema of all modules, and finds violations of the rules that they share. */
+final class SourceTree {
+
+    static final int MAX_FILES_PER_PACKAGE = 30;
+
+    /** Paraphrases for which the field has a standard term. */
+    private static final Pattern RETIRED_WORD = Pattern.compile("(door|patience|mend|mended|deed|duty|duties|anew"
+            + "|folder|hindrance|obstacle|trouble|spoilt|signpost|lookout|agenda|belonging|setback|steering)s?");
+
+    private static final Pattern SOURCE_FILE = Pattern.compile("(.*/)?src/.*\\.(java|proto|js|mjs|css|html)");
+    private static final Pattern RELEASED_FILE = Pattern.compile("(client|lab|testkit)/src/main/.*");
+    private static final Pattern WORD = Pattern.compile("[A-Z]+(?![a-z])|[A-Z]?[a-z]+");
+    private static final Pattern NAME = Pattern.compile("\\w+");
+    private static final Pattern GENERATED_ACCESSOR =
+            Pattern.compile("(?:get|set|has|clear|addAll|add)(\\w+?)(?:List|Count|Builder|Bytes)?");
+
+    /** Imports and case labels repeat a name that is checked at its declaration, unless it is generated. */
+    private static final String REFERENCE = "import [^;]*+;|case [A-Z_]++\\b";
+    private static final String COMMENT = "//[^\\n]*+|/\\*.*?\\*/";
+    private static final String LITERAL = "\"\"\"(?:[^\\\\\"]++|\\\\.|\"(?!\"\"))*+\"\"\""
+            + "|\"(?:[^\\\\\"]++|\\\\.)*+\"|'(?:[^\\\\']|\\\\.)++'";
+    private static final String USES_DEPRECATED = "@SuppressWarnings(\"deprecation\")";
+    private static final Pattern TOKEN = Pattern.compile(
+            String.join("|", REFERENCE, COMMENT, LITERAL, Pattern.quote(USES_DEPRECATED), "@\\w++|[;{}]|(\\w++)"),
+            Pattern.DOTALL);
+
+    /**
+     * A source file.
+     *
+     * @param names the names in the file, except for those in deprecated released declarations
+     * @param deprecated true if the file's top-level class is such a declaration
+     */
+    private record Source(String path, Set<String> names, boolean deprecated) {
+
+        String directory() {
+            return path.substring(0, path.lastIndexOf('/'));
+        }
+
+        String fileName() {
+            return path.substring(path.lastIndexOf('/') + 1);
+        }
+
+        boolean isClass() {
+            return path.endsWith(".java") && !fileName().equals("package-info.java");
+        }
+    }
+
+    private final List<Source> sources = new ArrayList<>();
+    private final Set<String> schemaNames = new HashSet<>();
+    private final Set<String> problemCodes = new HashSet<>();
+
+    private SourceTree() {}
+
+    static SourceTree read(Path directory) throws IOException {
+        Path root = directory.toRealPath();
+        SourceTree tree = new SourceTree();
+        Files.walkFileTree(root, new SimpleFileVisitor<>() {
+            @Override
+            public FileVisitResult preVisitDirectory(Path path, BasicFileAttributes attributes) {
+                return root.relativize(path).toString().matches("(.*/)?(target|node_modules|\\.[^/]*)")
+                        ? FileVisitResult.SKIP_SUBTREE
+                        : FileVisitResult.CONTINUE;
+            }
+
+            @Override
+            public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) throws IOException {
+                String path = root.relativize(file).toString();
+                if (SOURCE_FILE.matcher(path).matches()) {
+                    tree.add(path, Files.readString(file));
+                }
+                return FileVisitResult.CONTINUE;
+            }
+        });
+        tree.sources.sort(Comparator.comparing(Source::path));
+        return tree;
+    }
+
+    private void add(String path, String text) {
+        if (path.endsWith(".proto")) {
+            parse(path, text).names().forEach(name -> schemaNames.add(normalize(name)));
+        } else if (path.endsWith(".java")) {
+            Source source = parse(path, text);
+            sources.add(source);
+            if (source.fileName().equals("ProblemKind.java")) {
+                source.names().stream().filter(name -> name.matches("[A-Z_]+")).forEach(problemCodes::add);
+            }
+        } else {
+            // The web UI's templates mix code and text, so all of it is checked.
+            sources.add(new Source(path, Set.copyOf(matches(NAME, text).toList()), false));
+        }
+    }
+
+    /**
+     * Skips the deprecated declarations of released modules, and the declarations that deliberately use them. The
+     * compiler rejects any other use.
+     */
+    private static Source parse(String path, String text) {
+        boolean released = RELEASED_FILE.matcher(path).matches();
+        Set<String> names = new HashSet<>();
+        boolean deprecated = false;
+        int depth = 0;
+        int skippedDepth = -1;
+        for (Matcher tokens = TOKEN.matcher(text); tokens.find();) {
+            String token = tokens.group();
+            if (token.equals("{")) {
+                depth++;
+            } else if (token.equals("}") || token.equals(";")) {
+                depth -= token.equals("}") ? 1 : 0;
+                skippedDepth = depth == skippedDepth ? -1 : skippedDepth;
+            } else if (skippedDepth < 0) {
+                if (released && token.equals("@Deprecated")) {
+                    deprecated |= depth == 0;
+                    skippedDepth = depth;
+                } else if (token.equals(USES_DEPRECATED)) {
+                    skippedDepth = depth;
+                } else if (tokens.group(1) != null) {
+                    names.add(token);
+                }
+            }
+        }
+        return new Source(path, names, deprecated);
+    }
+
+    List<String> paths() {
+        return sources.stream().map(Source::path).toList();
+    }
+
+    /** Returns the paths of each group of top-level classes that share a name. */
+    List<List<String>> duplicateClasses() {
+        return sources.stream().filter(source -> source.isClass() && !source.deprecated())
+                .collect(groupingBy(Source::fileName)).values().stream().filter(group -> group.size() > 1)
+                .map(group -> group.stream().map(Source::path).toList()).toList();
+    }
+
+    List<String> oversizedPackages() {
+        return sources.stream().filter(Source::isClass).collect(groupingBy(Source::directory, counting())).entrySet()
+                .stream().filter(entry -> entry.getValue() > MAX_FILES_PER_PACKAGE)
+                .map(entry -> entry.getKey() + ": " + entry.getValue() + " files").toList();
+    }
+
+    /** Returns each identifier, file name and directory name that contains a retired word, as {@code PATH: NAME}. */
+    List<String> retiredNames() {
+        Map<String, Boolean> cache = new HashMap<>();
+        return sources.stream().flatMap(source -> Stream
+                .concat(matches(NAME, source.deprecated() ? source.directory() : source.path()),
+                        source.names().stream())
+                .filter(name -> cache.computeIfAbsent(name, SourceTree::containsRetiredWord))
+                .filter(name -> !problemCodes.contains(name) && !isFromSchema(name, source))
+                .distinct().sorted().map(name -> source.path() + ": " + name)).toList();
+    }
+
+    private static boolean containsRetiredWord(String name) {
+        return matches(WORD, name).anyMatch(word -> RETIRED_WORD.matcher(normalize(word)).matches());
+    }
+
+    /** Java code reaches a schema field through generated accessors, the web UI through its JSON name. */
+    private boolean isFromSchema(String name, Source source) {
+        if (!source.isClass()) {
+            return schemaNames.contains(normalize(name));
+        }
+        Matcher accessor = GENERATED_ACCESSOR.matcher(name);
+        return accessor.matches() && schemaNames.contains(normalize(accessor.group(1)));
+    }
+
+    private static String normalize(String name) {
+        return name.replace("_", "").toLowerCase(Locale.ROOT);
+    }
+
+    private static Stream<String> matches(Pattern pattern, String text) {
+        return pattern.matcher(text).results().map(MatchResult::group);
+    }
+}

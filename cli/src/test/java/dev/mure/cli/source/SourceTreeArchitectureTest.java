@@ -1,0 +1,116 @@
+package dev.mure.cli.source;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Checks the naming and size rules that apply to the main and test code of all modules. */
+class SourceTreeArchitectureTest {
+
+    private static SourceTree repository;
+
+    @TempDir
+    Path root;
+
+    @BeforeAll
+    static void readRepository() throws IOException {
+        repository = SourceTree.read(Path.of(".."));
+    }
+
+    @Test
+    void readsMainCodeTestsAndTheWebUiOfAllModules() {
+        assertThat(repository.paths()).anyMatch(path -> path.startsWith("common/spec/src/main/java/"))
+                .anyMatch(path -> path.startsWith("integration-tests/src/test/java/"))
+                .anyMatch(path -> path.endsWith(".js"));
+    }
+
+    @Test
+    void classNamesAreUnique() {
+        assertThat(repository.duplicateClasses()).isEmpty();
+    }
+
+    /** Larger packages are hard to navigate. */
+    @Test
+    void packagesStaySmall() {
+        assertThat(repository.oversizedPackages()).isEmpty();
+    }
+
+    @Test
+    void namesContainNoRetiredWords() {
+        assertThat(repository.retiredNames()).isEmpty();
+    }
+
+    @Test
+    void detectsADuplicateClassInAnotherModule() throws IOException {
+        write("a/src/main/java/a/Json.java", "class Json {}");
+        write("a/src/main/java/a/package-info.java", "package a;");
+        write("a/target/src/main/java/a/Json.java", "class Json {}");
+        write("b/src/test/java/b/package-info.java", "package b;");
+        assertThat(SourceTree.read(root).duplicateClasses()).isEmpty();
+
+        write("b/src/test/java/b/Json.java", "class Json {}");
+        assertThat(SourceTree.read(root).duplicateClasses())
+                .containsExactly(List.of("a/src/main/java/a/Json.java", "b/src/test/java/b/Json.java"));
+    }
+
+    @Test
+    void detectsAnOversizedPackage() throws IOException {
+        write("a/src/test/java/a/package-info.java", "package a;");
+        for (int i = 0; i < SourceTree.MAX_FILES_PER_PACKAGE; i++) {
+            write("a/src/test/java/a/C" + i + ".java", "");
+        }
+        assertThat(SourceTree.read(root).oversizedPackages()).isEmpty();
+
+        write("a/src/test/java/a/OneMore.java", "");
+        assertThat(SourceTree.read(root).oversizedPackages()).containsExactly("a/src/test/java/a: 31 files");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '~', textBlock = """
+            a/src/main/java/A.java         | int openDoors;                                     | openDoors
+            a/src/test/java/A.java         | int MAX_PATIENCE;                                  | MAX_PATIENCE
+            a/src/main/java/A.java         | char c = '"'; HTTPDoor2 d; String s = "";          | HTTPDoor2
+            a/src/main/java/mends/A.java   | class A {}                                         | mends
+            a/src/main/java/StackDuty.java | ~~                                                 | StackDuty
+            a/src/main/resources/deeds/a.js| ~~                                                 | deeds
+            a/src/main/resources/a.js      | html`<a onClick=${startAnew}>`                     | startAnew
+            a/src/main/resources/a.css     | .folder-icon {}                                    | folder
+            a/src/main/java/A.java         | int outdoors, amend, indeed, aNewTask;             |
+            a/src/main/java/A.java         | /* door */ String s = "a \\" door"; // door        |
+            a/src/main/java/A.java         | query.getPatience(); query.clearPatience();        |
+            a/src/main/java/A.java         | int patience = query.getPatience();                | patience
+            a/src/main/java/A.java         | switch (query.getKindCase()) { case PATIENCE -> {} } |
+            a/src/main/resources/a.js      | query.patience                                     |
+            a/src/main/java/A.java         | var kind = ProblemKind.ENGINE_TROUBLE;             |
+            a/src/main/java/A.java         | int DISK_TROUBLE;                                  | DISK_TROUBLE
+            lab/src/main/java/A.java       | @Deprecated int door() { if (a) { b(); } door(); } |
+            lab/src/main/java/A.java       | @Deprecated int DOOR = 1; int duty;                | duty
+            lab/src/main/java/A.java       | @Deprecated int door() {} int duty() {}            | duty
+            lab/src/main/java/Folder.java  | @Deprecated class Folder { int door; }             |
+            lab/src/main/java/Folder.java  | class Other { @Deprecated int door; }              | Folder
+            a/src/main/java/A.java         | @Deprecated int door;                              | door
+            a/src/test/java/A.java         | @SuppressWarnings("deprecation") void a() { door(); } |
+            """)
+    void detectsRetiredWordsExceptInReleasedAndGeneratedNames(String path, String text, String name)
+            throws IOException {
+        write("proto/src/main/protobuf/a.proto", "message Query { int32 patience = 1; }");
+        write("manager/src/main/java/ProblemKind.java", "enum ProblemKind { ENGINE_TROUBLE }");
+        write(path, text);
+
+        assertThat(SourceTree.read(root).retiredNames())
+                .isEqualTo(name == null ? List.of() : List.of(path + ": " + name));
+    }
+
+    private void write(String path, String text) throws IOException {
+        Files.createDirectories(root.resolve(path).getParent());
+        Files.writeString(root.resolve(path), text);
+    }
+}

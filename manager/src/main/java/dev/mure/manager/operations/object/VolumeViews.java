@@ -1,12 +1,9 @@
 package dev.mure.manager.operations.object;
 
-import dev.mure.manager.api.common.PageCursor;
-import dev.mure.manager.api.common.ResultPage;
 import dev.mure.manager.operations.ObjectLookup;
 import dev.mure.manager.planning.storage.VolumeRecords;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
-import dev.mure.v1.ListVolumesRequest;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.Node;
 import dev.mure.v1.NodeState;
@@ -37,17 +34,7 @@ public final class VolumeViews {
         return found.get();
     }
 
-    public ResultPage<VolumeView> list(ListVolumesRequest request) throws RejectedException {
-        return ResultPage.of(
-                state.objects(NamedObject.KindCase.VOLUME)
-                        .stream()
-                        .filter(volume -> request.getNamesCount() == 0
-                                || request.getNamesList().contains(volume.getName())),
-                volume -> PageCursor.of(volume.getName(), volume.getId()), this::view,
-                new ResultPage.PageRequest(request.getPageSize(), request.getPageToken()));
-    }
-
-    private VolumeView view(NamedObject volume) {
+    public VolumeView view(NamedObject volume) {
         VolumeView.Builder view = VolumeView.newBuilder().setVolume(volume);
         volume.getVolume().getHoldersList().forEach(holder -> view.addNodes(nodeView(holder)));
         return view.build();

@@ -3,9 +3,9 @@ package dev.mure.manager.api.control;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
+import dev.mure.manager.api.control.object.VolumeCalls;
 import dev.mure.manager.operations.object.ReleaseVolume;
 import dev.mure.manager.operations.object.RemoveVolume;
-import dev.mure.manager.operations.object.VolumeViews;
 import dev.mure.manager.planning.Scenario;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.RejectedException;
@@ -49,7 +49,7 @@ class VolumeWritesTest {
 
     private VolumeNode onlyVolumeNode() throws RejectedException {
         VolumeView view =
-                new VolumeViews(web.state()).list(ListVolumesRequest.getDefaultInstance()).elements().getFirst();
+                VolumeCalls.list(ListVolumesRequest.getDefaultInstance(), web.state()).elements().getFirst();
         assertThat(view.getNodesCount()).isEqualTo(1);
         return view.getNodes(0);
     }

@@ -261,8 +261,9 @@ final class Agent {
         String clusterId = joinResult.credentials().identity().clusterId();
         ClusterRecord stored = cluster.record();
         if (!stored.clusterId().isEmpty() && !stored.clusterId().equals(clusterId)) {
-            throw new WrongClusterException("the certificate in " + enrolment.directory().path() + " belongs to cluster "
-                    + clusterId + ", but this node's containers belong to cluster " + stored.clusterId());
+            throw new WrongClusterException(
+                    "the certificate in " + enrolment.directory().path() + " belongs to cluster "
+                            + clusterId + ", but this node's containers belong to cluster " + stored.clusterId());
         }
         if (stored.clusterId().isEmpty()) {
             cluster.update(record -> record.withClusterId(clusterId).withManagers(joinAddresses).withAppliedIndex(

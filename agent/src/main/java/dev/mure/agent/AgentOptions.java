@@ -64,13 +64,13 @@ final class AgentOptions {
 
     @Option(names = "--data-dir", paramLabel = "DIR",
             description = "Directory for the node's state. A manager and an agent with the same directory are one"
-                + " node. Default: $MURE_DATA_DIR, else /var/lib/mure for root, else ~/.local/share/mure")
+                    + " node. Default: $MURE_DATA_DIR, else /var/lib/mure for root, else ~/.local/share/mure")
     private @Nullable Path dataDir;
 
     @Option(names = "--state-dir", paramLabel = "DIR",
             description = "Directory for the agent's own state, if the data directory belongs to another user."
-                + " Existing agent state in the data directory is migrated. Default: agent in the data"
-                + " directory")
+                    + " Existing agent state in the data directory is migrated. Default: agent in the data"
+                    + " directory")
     private @Nullable Path stateDir;
 
     @Option(names = "--name", paramLabel = "NAME", description = "Name of the node. Default: the host name.")
@@ -83,17 +83,17 @@ final class AgentOptions {
 
     @Option(names = "--advertise", paramLabel = "HOST[:PORT]",
             description = "Address that other agents use to forward connections for published ports to this node."
-                + " Default: the local address of its connection to a manager")
+                    + " Default: the local address of its connection to a manager")
     private @Nullable String advertise;
 
     @Option(names = "--listen", paramLabel = "HOST:PORT",
             description = "Listen address for connections from other agents. Default: port 7373, on loopback if"
-                + " --advertise is a loopback address, else on all addresses")
+                    + " --advertise is a loopback address, else on all addresses")
     private @Nullable String listen;
 
     @Option(names = "--token", paramLabel = "TOKEN",
             description = "Join token, needed once. Other users of the machine can see the command line, so prefer"
-                + " --token-file or the variable. Default: $MURE_JOIN_TOKEN")
+                    + " --token-file or the variable. Default: $MURE_JOIN_TOKEN")
     private @Nullable String token;
 
     @Option(names = "--token-file", paramLabel = "FILE", description = "File that holds the join token.")
@@ -115,25 +115,25 @@ final class AgentOptions {
 
     @Option(names = "--bare-engine",
             description = "docker: Tasks that mount /var/run/docker.sock get the engine's own socket. By default"
-                + " they get the node's socket, which also serves the swarm API.")
+                    + " they get the node's socket, which also serves the swarm API.")
     private boolean bareEngine;
 
     @Option(names = "--image-cleanup", paramLabel = "PERCENT|off", defaultValue = "80",
             description = "docker: usage of the engine's data disk above which images that Mure pulled and no"
-                + " revision needs are removed, oldest first. Default: ${DEFAULT-VALUE}")
+                    + " revision needs are removed, oldest first. Default: ${DEFAULT-VALUE}")
     private String imageCleanup =
             "";
 
     @Option(names = "--generic-resource", paramLabel = "KIND=COUNT",
             description = "Countable resource of this node, such as gpu=2, for 'mure service create"
-                + " --generic-resource'; or KIND=NAME for each named resource. May be repeated. An"
-                + " engine's own node-generic-resources count as well.")
+                    + " --generic-resource'; or KIND=NAME for each named resource. May be repeated. An"
+                    + " engine's own node-generic-resources count as well.")
     private List<String> genericResources =
             List.of();
 
     @Option(names = "--keep-connections", paramLabel = "DURATION",
             description = "How long open connections to published ports may continue after this agent is stopped."
-                + " Default: $MURE_KEEP_CONNECTIONS, else 3s")
+                    + " Default: $MURE_KEEP_CONNECTIONS, else 3s")
     private @Nullable String keepConnections;
 
     private final Map<String, String> environment;
@@ -158,7 +158,8 @@ final class AgentOptions {
         }
         if (tunnelOptions().advertisedHost().filter(WILDCARD_ADDRESSES::contains).isPresent()) {
             throw usageError(
-                    "--advertise " + advertise + " is a wildcard address: specify the address at which the other machines reach this one");
+                    "--advertise " + advertise
+                            + " is a wildcard address: specify the address at which the other machines reach this one");
         }
         if (listen != null && NodeAddress.parse(listen).isEmpty()) {
             throw usageError("Invalid value for option '--listen': '" + listen + "' (expected: HOST:PORT)");
@@ -333,7 +334,8 @@ final class AgentOptions {
             String ip = address.resolve().getFirst().getAddress().getHostAddress();
             return engine.replace(address.toString(), new NodeAddress(ip, address.port()).toString());
         } catch (UnknownHostException e) {
-            throw new IOException("the container engine " + engine + " was not found: its host name can't be resolved", e);
+            throw new IOException("the container engine " + engine + " was not found: its host name can't be resolved",
+                    e);
         }
     }
 

@@ -122,7 +122,8 @@ final class SwarmLeaver implements LeaveHandler {
         try {
             LeaveClusterResponse _ = managers.leave(true);
         } catch (IOException e) {
-            log.warn("Cannot report shutdown; the managers will mark this node down after a timeout: {}", e.getMessage());
+            log.warn("Cannot report shutdown; the managers will mark this node down after a timeout: {}",
+                    e.getMessage());
         }
         tasks.removeAll();
         Deadline deadline = Deadline.after(CONTAINER_REMOVAL_TIMEOUT);

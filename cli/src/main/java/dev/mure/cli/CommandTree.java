@@ -71,13 +71,13 @@ final class CommandTree {
                 .paramLabel("ADDRESS")
                 .description(
                         "Manager to connect to: unix://PATH or tcp://HOST:PORT. Multiple addresses, repeated or"
-                + " comma-separated, are tried in order. Default: $MURE_HOST, else the current context,"
-                + " else the socket in the data directory.")
+                                + " comma-separated, are tried in order. Default: $MURE_HOST, else the current context,"
+                                + " else the socket in the data directory.")
                 .build());
         spec.addOption(OptionSpec.builder("-c", "--context").type(String.class).arity("1").paramLabel("NAME")
                 .description(
                         "Context to use ('mure context ls'). Default: $MURE_CONTEXT, else the one set by 'mure"
-                + " context use'.")
+                                + " context use'.")
                 .build());
         spec.addOption(OptionSpec.builder("-h", "--help").type(boolean.class).arity("0").description("Print this help.")
                 .build());
@@ -88,7 +88,7 @@ final class CommandTree {
         usage.customSynopsis("[--host ADDRESS | --context NAME] COMMAND");
         usage.footer("",
                 "See 'mure COMMAND --help' for more on a command. If something is not running, 'mure explain' shows"
-                + " why.",
+                        + " why.",
                 "See 'mure help topics' for the manual, and 'mure help on-call' in an emergency.");
         root = CommandLineSettings.apply(new CommandLine(spec));
     }

@@ -76,10 +76,12 @@ class CommandLineFuzzTest {
         int runsPerCommand = Math.max(1, Fuzz.runs() / COMMANDS.size());
         for (String command : COMMANDS) {
             List<String> tokens = List.of(command.split(" "));
-            List<String> values = tokens.stream().filter(token -> token.startsWith("~")).map(token -> token.substring(1))
-                    .toList();
+            List<String> values =
+                    tokens.stream().filter(token -> token.startsWith("~")).map(token -> token.substring(1))
+                            .toList();
             int[] run = {0};
-            Fuzz.allowing().fuzzStrings(values, runsPerCommand, value -> assertHandled(withFuzzedValue(tokens, value, run[0]++)));
+            Fuzz.allowing().fuzzStrings(values, runsPerCommand,
+                    value -> assertHandled(withFuzzedValue(tokens, value, run[0]++)));
         }
         manager.close();
     }

@@ -131,7 +131,7 @@ class MureTest extends TestWithManager {
     void generatesFishCompletionAndAManPage() {
         assertThat(mure("completion", "fish").out()).contains(
                 "complete -c mure -n '__fish_seen_subcommand_from service; and __fish_seen_subcommand_from create'"
-                + " -l name -r -d 'Name of the service; generated if omitted.'\n");
+                        + " -l name -r -d 'Name of the service; generated if omitted.'\n");
         assertThat(mure("completion", "man").out()).startsWith(".TH MURE 1 ")
                 .contains(".SS mure service rollback ", "\\fB\\-\\-update\\-parallelism\\fR")
                 .doesNotContainPattern("(?m)^\\.[a-z]");

@@ -65,7 +65,8 @@ record Failover(ManagerPool managers, Duration timeout, boolean retryEnabled) {
         Retries<ManagerTransport> retries = managers.newRetries(timeout);
         R response = run(retries, retryEnabled && !(managerLocal && write), deadline,
                 write ? OUTCOME_UNKNOWN : NO_MANAGER,
-                (manager, attemptDeadline, isRetry) -> manager.call(method, isRetry ? retried : first, attemptDeadline));
+                (manager, attemptDeadline, isRetry) -> manager.call(method, isRetry ? retried : first,
+                        attemptDeadline));
         retries.onSuccess();
         return response;
     }

@@ -118,7 +118,8 @@ final class FailoverChannel extends Channel {
         private void deliver(R response) {
             try {
                 if (!demand.tryAcquire(deadline.timeRemaining(TimeUnit.NANOSECONDS), TimeUnit.NANOSECONDS)) {
-                    throw Status.DEADLINE_EXCEEDED.withDescription("timed out waiting for the caller to read").asRuntimeException();
+                    throw Status.DEADLINE_EXCEEDED.withDescription("timed out waiting for the caller to read")
+                            .asRuntimeException();
                 }
             } catch (InterruptedException e) {
                 throw Failures.interrupted();

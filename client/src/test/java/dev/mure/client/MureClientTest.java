@@ -100,7 +100,8 @@ class MureClientTest {
         MureClient client = client(new ScriptedTransport("m1")).withTimeout(Duration.ofMillis(50));
 
         assertThatThrownBy(client::services).hasMessage("UNAVAILABLE: no manager is available (m1: dead)");
-        assertThatThrownBy(() -> client.create(WEB)).hasMessageStartingWith("UNKNOWN: the change may or may not have been made");
+        assertThatThrownBy(() -> client.create(WEB))
+                .hasMessageStartingWith("UNKNOWN: the change may or may not have been made");
     }
 
     @Test
@@ -204,7 +205,8 @@ class MureClientTest {
     void doesNotResumeABackupAtAnotherManager() {
         BackUpClusterResponse part = BackUpClusterResponse.getDefaultInstance();
         Iterator<BackUpClusterResponse> parts =
-                client(new ScriptedTransport("m1"), new ScriptedTransport("m2", part), new ScriptedTransport("m3", part))
+                client(new ScriptedTransport("m1"), new ScriptedTransport("m2", part),
+                        new ScriptedTransport("m3", part))
                         .control().backUpCluster(BackUpClusterRequest.getDefaultInstance());
 
         assertThat(parts.next()).isEqualTo(part);
@@ -231,6 +233,7 @@ class MureClientTest {
                 .hasMessageContaining("expected a certificate, the cluster's root and a private key");
         String block = "-----BEGIN %1$s-----\nAAAA\n-----END %1$s-----\n";
         Files.writeString(file, block.formatted("CERTIFICATE").repeat(2) + block.formatted("PRIVATE KEY"));
-        assertThatThrownBy(() -> MureClient.connect(file, List.of("localhost"))).hasMessageContaining("key is malformed");
+        assertThatThrownBy(() -> MureClient.connect(file, List.of("localhost")))
+                .hasMessageContaining("key is malformed");
     }
 }

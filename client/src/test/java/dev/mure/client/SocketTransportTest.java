@@ -82,7 +82,8 @@ class SocketTransportTest {
     @Test
     void readsAStreamUpToItsError() {
         Future<String> unused = serve("200 OK", "application/connect+proto",
-                envelope(0, bytes(PROGRESS)) + envelope(2, "{\"error\":{\"code\":\"not_found\",\"message\":\"gone\"}}"));
+                envelope(0, bytes(PROGRESS))
+                        + envelope(2, "{\"error\":{\"code\":\"not_found\",\"message\":\"gone\"}}"));
         List<ServiceProgress> received = new ArrayList<>();
 
         assertThatThrownBy(() -> client().followService("web", TIMEOUT, progress -> !received.add(progress)))

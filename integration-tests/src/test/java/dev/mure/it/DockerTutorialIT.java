@@ -68,8 +68,9 @@ class DockerTutorialIT {
         await("the engine's containers match the cluster state").atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
                 .pollInterval(Duration.ofMillis(100)).untilAsserted(() -> {
                     List<Task> tasks = SHARED.get().control().tasks().stream().map(TaskView::getTask).toList();
-                    assertThat(runningContainers()).extracting(EngineContainer::taskId).containsExactlyInAnyOrderElementsOf(
-                            tasks.stream().filter(ObservedService::isRunning).map(Task::getId).toList());
+                    assertThat(runningContainers()).extracting(EngineContainer::taskId)
+                            .containsExactlyInAnyOrderElementsOf(
+                                    tasks.stream().filter(ObservedService::isRunning).map(Task::getId).toList());
                     assertThat(tasks).extracting(Task::getId)
                             .containsAll(containers().stream().map(EngineContainer::taskId).toList());
                 });

@@ -67,8 +67,10 @@ class EventsIT {
 
         for (ManagerNode manager : cluster.managers()) {
             eventsCommand[4] = "1h";
-            String[] historyCommand = Stream.concat(Stream.of(eventsCommand), Stream.of("--until", "0s")).toArray(String[]::new);
-            assertThat(mure.with("MURE_HOST", "unix://" + manager.dataDir().resolve("mure.sock")).run(historyCommand).succeeded())
+            String[] historyCommand =
+                    Stream.concat(Stream.of(eventsCommand), Stream.of("--until", "0s")).toArray(String[]::new);
+            assertThat(mure.with("MURE_HOST", "unix://" + manager.dataDir().resolve("mure.sock")).run(historyCommand)
+                    .succeeded())
                     .as("events on %s", manager.name()).isEqualTo(streamed.out());
         }
     }

@@ -54,8 +54,9 @@ class GettingStartedIT {
     @CsvSource({"'', 10.77.0.1:7370", "--advertise mure_manager, mure_manager:7370"})
     void hostsJoinWithThePrintedCommandsAndRestartWithoutFlags(String flags, String address) {
         start("first", "manager --init --election-timeout 1000 " + flags);
-        await("join instructions").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).untilAsserted(() -> assertThat(processes.getFirst()
-                .log()).contains("swarm join-token worker' here").doesNotContain("MURETKN"));
+        await("join instructions").atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
+                .untilAsserted(() -> assertThat(processes.getFirst()
+                        .log()).contains("swarm join-token worker' here").doesNotContain("MURETKN"));
 
         start("second", joinCommand("manager") + " --election-timeout 1000");
         awaitNodes("first Leader", "second Reachable");

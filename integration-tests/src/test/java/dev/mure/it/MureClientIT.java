@@ -72,12 +72,14 @@ class MureClientIT {
             List<Event> events = new ArrayList<>(stream.next().getEventsList());
 
             RolloutEnd outcome =
-                    mure.awaitRollout(mure.updateImage(transport, "redis:3.0.7"), TIMEOUT, _ -> leader.process().kill());
+                    mure.awaitRollout(mure.updateImage(transport, "redis:3.0.7"), TIMEOUT,
+                            _ -> leader.process().kill());
             mure.remove(transport);
 
             assertThat(outcome).hasToString("update completed").matches(RolloutEnd::completed);
             assertThatThrownBy(() -> mure.service(transport)).hasMessageStartingWith("NOT_FOUND: service " + transport);
-            assertThatThrownBy(() -> mure.followService(transport, TIMEOUT, _ -> true)).hasMessageStartingWith("NOT_FOUND");
+            assertThatThrownBy(() -> mure.followService(transport, TIMEOUT, _ -> true))
+                    .hasMessageStartingWith("NOT_FOUND");
             while (events.stream().noneMatch(event -> event.getAction().equals("remove"))) {
                 events.addAll(stream.next().getEventsList());
             }

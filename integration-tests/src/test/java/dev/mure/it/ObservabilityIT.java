@@ -36,27 +36,28 @@ class ObservabilityIT {
     void metricsOfAllManagersAreConsistent() {
         ClusterHarness cluster = SHARED.get();
         ManagerNode leader = cluster.awaitLeader();
-        await("one manager is the leader and the others are up to date").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).untilAsserted(() -> {
-            ScrapedMetrics leaderMetrics = ScrapedMetrics.of(leader);
-            double sessions = 0;
-            for (ManagerNode manager : cluster.managers()) {
-                ScrapedMetrics metrics = ScrapedMetrics.of(manager);
-                assertThat(metrics.value(LEADER)).isEqualTo(manager.equals(leader) ? 1 : 0);
-                assertThat(metrics.value(FOLLOWER)).isEqualTo(manager.equals(leader) ? 0 : 1);
-                assertThat(metrics.value("mure_ready")).isEqualTo(1);
-                assertThat(metrics.value("mure_raft_term")).isEqualTo(leaderMetrics.value("mure_raft_term"));
-                assertThat(metrics.value("mure_raft_voters")).isEqualTo(3);
-                assertThat(metrics.value("mure_raft_apply_lag_entries")).isZero();
-                assertThat(metrics.value("mure_raft_log_sync_seconds_count")).isPositive();
-                assertThat(metrics.value("mure_nodes{state=\"ready\"}")).isEqualTo(cluster.agents().size());
-                sessions += metrics.value("mure_agent_sessions");
-            }
-            assertThat(leaderMetrics.value("mure_raft_voters_answering")).isEqualTo(3);
-            assertThat(leaderMetrics.values().entrySet())
-                    .filteredOn(value -> value.getKey().startsWith("mure_raft_follower_lag_entries{"))
-                    .hasSize(2).allMatch(lag -> lag.getValue() == 0);
-            assertThat(sessions).isEqualTo(cluster.agents().size());
-        });
+        await("one manager is the leader and the others are up to date").atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
+                .untilAsserted(() -> {
+                    ScrapedMetrics leaderMetrics = ScrapedMetrics.of(leader);
+                    double sessions = 0;
+                    for (ManagerNode manager : cluster.managers()) {
+                        ScrapedMetrics metrics = ScrapedMetrics.of(manager);
+                        assertThat(metrics.value(LEADER)).isEqualTo(manager.equals(leader) ? 1 : 0);
+                        assertThat(metrics.value(FOLLOWER)).isEqualTo(manager.equals(leader) ? 0 : 1);
+                        assertThat(metrics.value("mure_ready")).isEqualTo(1);
+                        assertThat(metrics.value("mure_raft_term")).isEqualTo(leaderMetrics.value("mure_raft_term"));
+                        assertThat(metrics.value("mure_raft_voters")).isEqualTo(3);
+                        assertThat(metrics.value("mure_raft_apply_lag_entries")).isZero();
+                        assertThat(metrics.value("mure_raft_log_sync_seconds_count")).isPositive();
+                        assertThat(metrics.value("mure_nodes{state=\"ready\"}")).isEqualTo(cluster.agents().size());
+                        sessions += metrics.value("mure_agent_sessions");
+                    }
+                    assertThat(leaderMetrics.value("mure_raft_voters_answering")).isEqualTo(3);
+                    assertThat(leaderMetrics.values().entrySet())
+                            .filteredOn(value -> value.getKey().startsWith("mure_raft_follower_lag_entries{"))
+                            .hasSize(2).allMatch(lag -> lag.getValue() == 0);
+                    assertThat(sessions).isEqualTo(cluster.agents().size());
+                });
     }
 
     @Test

@@ -68,7 +68,8 @@ public record ObservedService(ClusterHarness cluster, String name) {
 
     /** Waits until a task matches the condition, and returns the first match. */
     public Task awaitTask(String description, Predicate<Task> condition) {
-        return await(description).atMost(ClusterHarness.CONVERGENCE_TIMEOUT).pollDelay(Duration.ZERO).pollInterval(POLL_INTERVAL)
+        return await(description).atMost(ClusterHarness.CONVERGENCE_TIMEOUT).pollDelay(Duration.ZERO)
+                .pollInterval(POLL_INTERVAL)
                 .until(() -> tasks().stream().filter(condition).findFirst(), java.util.Optional::isPresent)
                 .orElseThrow();
     }
@@ -116,13 +117,15 @@ public record ObservedService(ClusterHarness cluster, String name) {
             assertThat(slot.getFirst().getStatus().getState()).as("state of the old task of slot %s", old.getSlot())
                     .isEqualTo(TaskState.TASK_STATE_SHUTDOWN);
             assertThat(slot.getLast().getRevision()).isEqualTo(newRevision);
-            assertThat(isRunning(slot.getLast())).as("new task of slot %s runs: %s", old.getSlot(), slot.getLast()).isTrue();
+            assertThat(isRunning(slot.getLast())).as("new task of slot %s runs: %s", old.getSlot(), slot.getLast())
+                    .isTrue();
         }
     }
 
     /** Waits until the host runs exactly the tasks that are running according to the state. */
     public static void assertProcessesMatchState(ClusterHarness cluster) {
-        await("the host's processes match the cluster state").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).pollDelay(Duration.ZERO)
+        await("the host's processes match the cluster state").atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
+                .pollDelay(Duration.ZERO)
                 .pollInterval(POLL_INTERVAL).untilAsserted(() -> {
                     List<String> running = cluster.control().tasks().stream().map(TaskView::getTask)
                             .filter(ObservedService::isRunning).map(Task::getId).toList();

@@ -32,7 +32,8 @@ public final class SharedCluster
             TestExecutionExceptionHandler {
 
     /** The shape of pooled clusters; one node is both a manager and an agent. */
-    private static final ClusterShape POOLED_SHAPE = new ClusterShape(3, 2, true).withElectionTimeout(Lab.ELECTION_TIMEOUT);
+    private static final ClusterShape POOLED_SHAPE =
+            new ClusterShape(3, 2, true).withElectionTimeout(Lab.ELECTION_TIMEOUT);
 
     private final ClusterShape shape;
     private final Supplier<AgentRuntime> runtime;

@@ -248,7 +248,8 @@ public final class ClusterHarness implements AutoCloseable {
     public void cut(Collection<String> sideA, Collection<String> sideB) {
         Stream.concat(sideA.stream(), sideB.stream()).forEach(this::requireNode);
         if (!Collections.disjoint(sideA, sideB)) {
-            throw new IllegalArgumentException("no node can be on both sides of a partition: " + sideA + " from " + sideB);
+            throw new IllegalArgumentException(
+                    "no node can be on both sides of a partition: " + sideA + " from " + sideB);
         }
         sideA.forEach(node -> sideB.forEach(other -> network.separate(node, other)));
     }
@@ -470,7 +471,8 @@ public final class ClusterHarness implements AutoCloseable {
     public void reset() {
         restore();
         control().services().forEach(service -> control().remove(service.getId()));
-        Polling.until("the tasks to exit", CONVERGENCE_TIMEOUT, () -> reader().tasks().isEmpty() && taskProcesses().isEmpty());
+        Polling.until("the tasks to exit", CONVERGENCE_TIMEOUT,
+                () -> reader().tasks().isEmpty() && taskProcesses().isEmpty());
         taskControl.reset();
     }
 

@@ -84,8 +84,9 @@ class RelayNetworkTest {
     /** Connects to m1 as the given node would, using that node's hosts file. */
     private Socket connectFrom(String node) throws IOException {
         String name = network.host("m1").address();
-        String line = Files.readAllLines(directory.resolve(node)).stream().filter(entry -> entry.endsWith(name)).findFirst()
-                .orElseThrow();
+        String line =
+                Files.readAllLines(directory.resolve(node)).stream().filter(entry -> entry.endsWith(name)).findFirst()
+                        .orElseThrow();
         Socket socket = new Socket(line.split(" ")[0], m1.getLocalPort());
         socket.setSoTimeout(TIMEOUT_MILLIS);
         return socket;

@@ -29,10 +29,10 @@ import picocli.CommandLine.Option;
         description = "Runs a manager, which replicates the cluster's state with the other managers.", footer = {
             "",
             "The data directory stores this manager's identity and the addresses it last used, so a plain 'mure"
-                + " manager' restarts it. If the directory already belongs to a cluster, --init and --join"
-                + " are ignored.",
+                    + " manager' restarts it. If the directory already belongs to a cluster, --init and --join"
+                    + " are ignored.",
             "Joining requires a token: get one on a manager with 'mure swarm join-token manager'. Nodes communicate"
-                + " over TLS 1.3, with certificates from the cluster's own CA."})
+                    + " over TLS 1.3, with certificates from the cluster's own CA."})
 final class ManagerCommand implements Callable<Integer> {
 
     static final int DEFAULT_GRPC_PORT = 7370;
@@ -49,13 +49,13 @@ final class ManagerCommand implements Callable<Integer> {
 
     @Option(names = "--advertise", paramLabel = "HOST",
             description = "Host name or address at which the other managers and the agents reach this one (default:"
-                + " the machine's only address, or the address it uses to reach the managers that it"
-                + " joins).")
+                    + " the machine's only address, or the address it uses to reach the managers that it"
+                    + " joins).")
     private Optional<String> advertise = Optional.empty();
 
     @Option(names = "--listen", paramLabel = "HOST",
             description = "Address to listen on (default: loopback if --advertise is a loopback address, else all"
-                + " addresses).")
+                    + " addresses).")
     private Optional<String> listen = Optional.empty();
 
     @Option(names = "--grpc-port", paramLabel = "PORT",
@@ -68,18 +68,18 @@ final class ManagerCommand implements Callable<Integer> {
 
     @Option(names = "--http-port", paramLabel = "PORT",
             description = "HTTPS port for the CLI and API clients on other machines; they need a client certificate"
-                + " ('mure swarm client-certificate'). Without it, HTTP is served only on the Unix socket.")
+                    + " ('mure swarm client-certificate'). Without it, HTTP is served only on the Unix socket.")
     private Optional<Integer> httpPort =
             Optional.empty();
 
     @Option(names = "--certificate-name", paramLabel = "HOST",
             description = "Additional name or address for this manager's certificate, for clients that verify it,"
-                + " such as Docker's. --advertise and the host name are always included. Can be repeated.")
+                    + " such as Docker's. --advertise and the host name are always included. Can be repeated.")
     private List<String> certificateNames = List.of();
 
     @Option(names = "--socket", paramLabel = "PATH",
             description = "Path of the Unix socket (default: mure.sock in the data directory, which only its owner"
-                + " can access).")
+                    + " can access).")
     private Optional<Path> socket = Optional.empty();
 
     @Option(names = "--socket-group", paramLabel = "GROUP",
@@ -96,12 +96,12 @@ final class ManagerCommand implements Callable<Integer> {
 
     @Option(names = "--standby",
             description = "On a worker's data directory: waits until the node is promoted ('mure node promote'),"
-                + " then joins.")
+                    + " then joins.")
     private boolean standby;
 
     @Option(names = "--token", paramLabel = "TOKEN",
             description = "Join token for managers, needed once (default: $MURE_JOIN_TOKEN). Other users of the"
-                + " machine can see the command line, so prefer --token-file or the variable.")
+                    + " machine can see the command line, so prefer --token-file or the variable.")
     private Optional<String> token = Optional.empty();
 
     @Option(names = "--token-file", paramLabel = "FILE", description = "File that holds the join token.")
@@ -115,18 +115,18 @@ final class ManagerCommand implements Callable<Integer> {
 
     @Option(names = "--unlock-key-file", paramLabel = "FILE",
             description = "File that holds the unlock key (default: $MURE_UNLOCK_KEY; without either, waits for"
-                + " 'mure swarm unlock'). Don't store it on the disk that the lock protects.")
+                    + " 'mure swarm unlock'). Don't store it on the disk that the lock protects.")
     private Optional<Path> unlockKeyFile =
             Optional.empty();
 
     @Option(names = "--election-timeout", paramLabel = "MILLIS", defaultValue = "150",
             description = "A manager starts an election after one to two times this long without a heartbeat from"
-                + " the leader (default: ${DEFAULT-VALUE}).")
+                    + " the leader (default: ${DEFAULT-VALUE}).")
     private int electionTimeoutMillis;
 
     @Option(names = "--snapshot-entries", paramLabel = "COUNT", defaultValue = "10000",
             description = "Number of log entries between snapshots; half as many are retained for managers that"
-                + " need to catch up (default: ${DEFAULT-VALUE}).")
+                    + " need to catch up (default: ${DEFAULT-VALUE}).")
     private int snapshotEntries;
 
     @Override

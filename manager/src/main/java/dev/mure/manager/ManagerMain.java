@@ -86,7 +86,8 @@ public final class ManagerMain {
             case StartupException start -> printError(Statuses.message(start), start.exitCode());
             case RaftStartException start -> printError(Statuses.message(start), start.exitCode());
             case AccessDeniedException denied ->
-                    printError("no access to " + denied.getFile() + ": run as the owner of the data directory, or choose another with --data-dir", 1);
+                    printError("no access to " + denied.getFile()
+                            + ": run as the owner of the data directory, or choose another with --data-dir", 1);
             case FileSystemException file when file.getReason() == null ->
                     printError(file.getFile() + ": " + file.getClass().getSimpleName(), 1);
             case IOException unreadable -> printError(Statuses.message(unreadable), 1);

@@ -469,7 +469,7 @@ final class ManagerProcess {
         } catch (IOException e) {
             log.error(
                     "This node left the swarm, but {} still lists it as a member: empty it before the next start"
-                + " ({})",
+                            + " ({})",
                     directory.path(), e.toString());
         }
         halt(0);
@@ -501,7 +501,8 @@ final class ManagerProcess {
         try {
             DataDirectory.open(options.dataDir()).restoreOwnership();
         } catch (IOException e) {
-            log.warn("Failed to restore ownership; some files in {} now belong to root: {}", options.dataDir(), e.toString());
+            log.warn("Failed to restore ownership; some files in {} now belong to root: {}", options.dataDir(),
+                    e.toString());
         }
         Runtime.getRuntime().halt(code);
     }

@@ -43,8 +43,8 @@ import picocli.CommandLine.Option;
             "For a cluster that has permanently lost more than half of its managers. Stop the manager first."},
         footer = {"",
             "Run this on every remaining manager, and choose the one with the highest term, then the highest index:"
-                + " changes that it lacks are lost. Services, tasks and agents are kept. The other"
-                + " managers must not be started again with their old directories."})
+                    + " changes that it lacks are lost. Services, tasks and agents are kept. The other"
+                    + " managers must not be started again with their old directories."})
 final class RecoverCommand implements Callable<Integer> {
 
     private final PrintStream out;
@@ -55,7 +55,7 @@ final class RecoverCommand implements Callable<Integer> {
 
     @Option(names = "--advertise", paramLabel = "HOST",
             description = "With --force-new-cluster: new address at which other nodes reach the manager (default:"
-                + " unchanged).")
+                    + " unchanged).")
     private Optional<String> advertise = Optional.empty();
 
     @Option(names = "--raft-port", paramLabel = "PORT",

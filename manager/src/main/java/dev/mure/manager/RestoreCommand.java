@@ -39,9 +39,9 @@ import picocli.CommandLine.Parameters;
             "For a cluster that has permanently lost all of its managers."},
         footer = {"",
             "The cluster keeps its id, its certificate authority, its join tokens, services and tasks. Start the"
-                + " manager with the same --data-dir, then join others. Agents reconnect automatically if"
-                + " it has the address of a former manager; otherwise restart them with --join HOST:PORT."
-                + " The former managers must not be started again with their old directories."})
+                    + " manager with the same --data-dir, then join others. Agents reconnect automatically if"
+                    + " it has the address of a former manager; otherwise restart them with --join HOST:PORT."
+                    + " The former managers must not be started again with their old directories."})
 final class RestoreCommand implements Callable<Integer> {
 
     private static final String DEFAULT_WAIT_SECONDS = "300";
@@ -59,7 +59,7 @@ final class RestoreCommand implements Callable<Integer> {
 
     @Option(names = "--data-dir", paramLabel = "DIR",
             description = "Data directory of the manager; must be empty or not exist yet (default: as for 'mure"
-                + " manager').")
+                    + " manager').")
     private Optional<Path> dataDir = Optional.empty();
 
     @Option(names = "--advertise", paramLabel = "HOST",
@@ -78,7 +78,7 @@ final class RestoreCommand implements Callable<Integer> {
 
     @Option(names = "--wait-for-agents", paramLabel = "SECONDS", defaultValue = DEFAULT_WAIT_SECONDS,
             description = "Time that agents have to reconnect after the manager's first start, before their tasks"
-                + " are rescheduled (default: ${DEFAULT-VALUE}).")
+                    + " are rescheduled (default: ${DEFAULT-VALUE}).")
     private int waitSeconds;
 
     RestoreCommand(PrintStream out, PassphrasePrompt prompt, InstantSource clock) {

@@ -81,7 +81,8 @@ class ExpiredManagerCertificatesTest {
                 ManagerEnrolment.Enrolled bootstrapped =
                         new NewCluster(directory, name, false, random).bootstrap(clusterId, nodeId, Instant.now());
                 instance = launch(bootstrapped.credentials(), bootstrapped.keys(),
-                        (peers, _) -> RaftBootstrap.initialise(settings(), peers, bootstrapped.keys(), clusterId, nodeId));
+                        (peers, _) -> RaftBootstrap.initialise(settings(), peers, bootstrapped.keys(), clusterId,
+                                nodeId));
             } else {
                 Credentials credentials = new JoinRequest(directory, nodeId, name, Optional.of(NodeRole.MANAGER),
                         token(), List.of(members.getFirst().options.grpcAddress())).join(TIMEOUT).credentials();
@@ -107,7 +108,8 @@ class ExpiredManagerCertificatesTest {
             KnownPeers knownPeers = new KnownPeers();
             RaftMember raft =
                     starter.start(
-                            new PeerTls(tls.keyManager(), tls.trustManager(Set.of(NodeRole.MANAGER), knownPeers::isManager),
+                            new PeerTls(tls.keyManager(),
+                                    tls.trustManager(Set.of(NodeRole.MANAGER), knownPeers::isManager),
                                     knownPeers::isRemoved),
                             channels);
             knownPeers.follow(raft.feed());
@@ -199,8 +201,9 @@ class ExpiredManagerCertificatesTest {
             Member _ = new Member(name);
         }
         await("all nodes have reported the root of their certificates").atMost(TIMEOUT)
-                .until(() -> members.stream().allMatch(member -> member.instance.raft().feed().current().nodes().stream()
-                        .filter(node -> !node.getEnrolment().getRootDigest().isEmpty()).count() == 3));
+                .until(() -> members.stream()
+                        .allMatch(member -> member.instance.raft().feed().current().nodes().stream()
+                                .filter(node -> !node.getEnrolment().getRootDigest().isEmpty()).count() == 3));
         stop();
         Instant longAgo = Instant.now().minus(CertificateAuthority.NODE_LIFETIME).minusSeconds(10);
         for (Member member : members) {
@@ -210,7 +213,8 @@ class ExpiredManagerCertificatesTest {
             member.restart();
         }
         await("new certificates").atMost(TIMEOUT).until(
-                () -> members.stream().allMatch(member -> member.instance.tls().credentials().isValidAt(Instant.now())));
+                () -> members.stream()
+                        .allMatch(member -> member.instance.tls().credentials().isValidAt(Instant.now())));
         assertThat(members).allSatisfy(
                 member -> assertThat(new CredentialFile(member.directory).read())
                         .contains(member.instance.tls().credentials()));

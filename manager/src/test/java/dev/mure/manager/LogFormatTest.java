@@ -36,7 +36,8 @@ class LogFormatTest {
         PatternLayoutEncoder encoder = encoder();
         assertThat(formatLine(encoder)).matches("\\S+ INFO  m1 term=7 LeaderTerms - Opened leader term 7\\R");
         mdc.put("request", "4711");
-        assertThat(formatLine(encoder)).matches("\\S+ INFO  m1 term=7 request=4711 LeaderTerms - Opened leader term 7\\R");
+        assertThat(formatLine(encoder))
+                .matches("\\S+ INFO  m1 term=7 request=4711 LeaderTerms - Opened leader term 7\\R");
         RaftTermConverter.setTermSupplier(() -> 8);
         assertThat(formatLine(encoder)).contains(" m1 term=8 ");
     }

@@ -21,7 +21,8 @@ class ManagerArchitectureTest {
 
     private static final String ROOT = "dev.mure.manager";
     /** Each layer may depend only on the layers before it. */
-    private static final List<String> LAYERS = List.of("state", "planning", "replication", "operations", "api", "lifecycle");
+    private static final List<String> LAYERS =
+            List.of("state", "planning", "replication", "operations", "api", "lifecycle");
 
     private static final JavaClasses MANAGER =
             new ClassFileImporter().withImportOption(new ImportOption.DoNotIncludeTests()).importPackages(ROOT);
@@ -29,8 +30,9 @@ class ManagerArchitectureTest {
     @Test
     void layersDependOnlyOnLowerLayers() {
         for (int i = 0; i < LAYERS.size() - 1; i++) {
-            String[] higherLayers = LAYERS.subList(i + 1, LAYERS.size()).stream().map(ManagerArchitectureTest::packagePattern)
-                    .toArray(String[]::new);
+            String[] higherLayers =
+                    LAYERS.subList(i + 1, LAYERS.size()).stream().map(ManagerArchitectureTest::packagePattern)
+                            .toArray(String[]::new);
             noClasses().that().resideInAPackage(packagePattern(LAYERS.get(i))).should()
                     .dependOnClassesThat(resideInAnyPackage(higherLayers).or(resideInAnyPackage(ROOT))).check(MANAGER);
         }
@@ -45,21 +47,28 @@ class ManagerArchitectureTest {
 
     @Test
     void storeDependsOnNoOtherManagerPackage() {
-        classes().that().resideInAPackage(packagePattern("state.store")).should().onlyDependOnClassesThat(resideInAnyPackage(
-                packagePattern("state.store"), "dev.mure.v1..", "dev.mure.features", "com.google.protobuf..", "org.pcollections..",
-                "java.lang..", "java.util..", "org.jspecify.annotations..")).check(MANAGER);
+        classes().that().resideInAPackage(packagePattern("state.store")).should()
+                .onlyDependOnClassesThat(resideInAnyPackage(
+                        packagePattern("state.store"), "dev.mure.v1..", "dev.mure.features", "com.google.protobuf..",
+                        "org.pcollections..",
+                        "java.lang..", "java.util..", "org.jspecify.annotations.."))
+                .check(MANAGER);
     }
 
     @Test
     void decisionLogicIsPure() {
         classes().that().resideInAnyPackage(packagePattern("state.spec"), packagePattern("planning")).should()
-                .onlyDependOnClassesThat(resideInAnyPackage(packagePattern("state"), packagePattern("planning"), "dev.mure.v1..",
+                .onlyDependOnClassesThat(resideInAnyPackage(packagePattern("state"), packagePattern("planning"),
+                        "dev.mure.v1..",
                         "dev.mure.features", "dev.mure.node", "dev.mure.node.registry", "dev.mure.node.template",
                         "dev.mure.spec..",
                         "com.google.protobuf..", "java.lang..", "java.math..", "java.util..", "java.time..",
                         "org.jspecify.annotations..").or(equivalentTo(StackLabel.class)))
                 .check(MANAGER);
-        noClasses().that().resideInAnyPackage(packagePattern("state.store"), packagePattern("state.spec"), packagePattern("planning")).should()
+        noClasses().that()
+                .resideInAnyPackage(packagePattern("state.store"), packagePattern("state.spec"),
+                        packagePattern("planning"))
+                .should()
                 .callMethod(System.class, "currentTimeMillis").orShould()
                 .callMethod(System.class, "nanoTime").orShould()
                 .dependOnClassesThat().haveFullyQualifiedName("java.time.Clock").orShould()
@@ -85,7 +94,8 @@ class ManagerArchitectureTest {
                 .dependOnClassesThat().resideInAPackage("org.eclipse.jetty..").check(MANAGER);
         noClasses().that().resideOutsideOfPackage(packagePattern("api.metrics")).should()
                 .dependOnClassesThat().resideInAPackage("io.prometheus..").check(MANAGER);
-        noClasses().that().resideInAnyPackage(packagePattern("replication.leader"), packagePattern("replication.raft")).should()
+        noClasses().that().resideInAnyPackage(packagePattern("replication.leader"), packagePattern("replication.raft"))
+                .should()
                 .dependOnClassesThat().resideInAPackage("io.grpc..").check(MANAGER);
     }
 

@@ -39,7 +39,8 @@ class ManagerMainTest {
             --join ::1:7370                  | 125 | --join ::1:7370 is not HOST:PORT
             --name m1                        | 1   | belongs to no cluster yet
             """)
-    void invalidArgumentsPrintOneLineAndCreateNothing(String arguments, int exitCode, String message) throws IOException {
+    void invalidArgumentsPrintOneLineAndCreateNothing(String arguments, int exitCode, String message)
+            throws IOException {
         assertRejected(arguments, exitCode, message);
     }
 
@@ -56,7 +57,8 @@ class ManagerMainTest {
         Path directory = Files.createDirectory(dir.resolve("damaged"));
         Files.writeString(directory.resolve("raft-identity"), "nonsense");
 
-        assertThat(runAndCaptureError(List.of("--data-dir", directory.toString()), 1)).contains("raft-identity is damaged");
+        assertThat(runAndCaptureError(List.of("--data-dir", directory.toString()), 1))
+                .contains("raft-identity is damaged");
     }
 
     @Test

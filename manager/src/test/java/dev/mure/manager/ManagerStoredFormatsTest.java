@@ -105,7 +105,8 @@ class ManagerStoredFormatsTest {
                 .returns("10.90.0.0/18", Network::getSubnet)
                 .returns(true, Network::getInternal);
         Service service =
-                saved.services().stream().filter(candidate -> candidate.getName().equals("db")).findFirst().orElseThrow();
+                saved.services().stream().filter(candidate -> candidate.getName().equals("db")).findFirst()
+                        .orElseThrow();
         assertThat(saved.revisionsOf(service.getId())).hasSize(2)
                 .allSatisfy(revision -> assertThat(FileReference.firstMissing(saved, revision.getTask())).isEmpty());
         assertThat(saved.records().toList()).allSatisfy(

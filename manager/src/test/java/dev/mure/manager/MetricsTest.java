@@ -188,7 +188,8 @@ class MetricsTest {
     }
 
     private static double value(String series) throws IOException {
-        Matcher matcher = Pattern.compile("^" + Pattern.quote(series) + " (\\S+)$", Pattern.MULTILINE).matcher(scrape());
+        Matcher matcher =
+                Pattern.compile("^" + Pattern.quote(series) + " (\\S+)$", Pattern.MULTILINE).matcher(scrape());
         assertThat(matcher.find()).as(series).isTrue();
         return Double.parseDouble(matcher.group(1));
     }

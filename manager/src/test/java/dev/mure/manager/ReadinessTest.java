@@ -24,7 +24,7 @@ class ReadinessTest {
         assertThat(new Readiness(false, true, QUORUM_LOST, NOON, 0).notReadyReason()).isEqualTo(QUORUM_LOST);
         assertThat(new Readiness(false, true, Optional.empty(), NOON, 0).notReadyReason().orElseThrow())
                 .isEqualTo("no leader has been known since 2026-11-25T12:00:00Z, though enough managers respond;"
-                + " can they reach each other's Raft ports?");
+                        + " can they reach each other's Raft ports?");
         assertThat(new Readiness(false, false, Optional.empty(), Optional.empty(), 0).notReadyReason())
                 .contains("this manager is waiting to be admitted by the leader");
         assertThat(new Readiness(false, true, Optional.empty(), Optional.empty(), 1_204).notReadyReason())
@@ -34,6 +34,7 @@ class ReadinessTest {
     /** Stopping is the manager's final state, so other reasons no longer matter. */
     @Test
     void stoppingTakesPrecedenceOverOtherReasons() {
-        assertThat(new Readiness(true, false, QUORUM_LOST, NOON, 5_000).notReadyReason()).contains("this manager is stopping");
+        assertThat(new Readiness(true, false, QUORUM_LOST, NOON, 5_000).notReadyReason())
+                .contains("this manager is stopping");
     }
 }

@@ -49,7 +49,8 @@ final class RunningManager {
         String clusterId = RandomId.next(random);
         ManagerEnrolment.Enrolled bootstrapped =
                 new NewCluster(directory, "m1", false, random).bootstrap(clusterId, nodeId, Instant.now());
-        return start(directory, new NodeTls(bootstrapped.credentials()), bootstrapped.keys(), clusterId, nodeId, random);
+        return start(directory, new NodeTls(bootstrapped.credentials()), bootstrapped.keys(), clusterId, nodeId,
+                random);
     }
 
     static RunningManager start(DataDirectory directory, NodeTls tls, DataKeys keys, String clusterId, String nodeId,

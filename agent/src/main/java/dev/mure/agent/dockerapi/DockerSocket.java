@@ -96,7 +96,7 @@ public final class DockerSocket {
                 hasHolder = true;
             } catch (IOException e) {
                 log.warn("Cannot start the holder process for {}; containers lose the socket when this agent exits:"
-                + " {}", path,
+                        + " {}", path,
                         e.getMessage());
             }
         }

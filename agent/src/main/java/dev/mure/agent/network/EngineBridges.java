@@ -134,7 +134,8 @@ final class EngineBridges {
     private boolean tryRemove(NetworkInfo network) throws InterruptedException {
         try {
             engine.remove(network);
-            log.info("Recreating network {}: with its current options, the engine blocks traffic from other nodes", network.name());
+            log.info("Recreating network {}: with its current options, the engine blocks traffic from other nodes",
+                    network.name());
             return true;
         } catch (ContainerRuntimeException e) {
             log.debug("Cannot recreate network {} yet", network.name(), e);

@@ -59,7 +59,8 @@ final class ManagerStream implements AutoCloseable {
         try {
             while (endCause.get() == null && !call.map(ClientCallStreamObserver::isReady).orElse(false)) {
                 if (remainingNanos <= 0) {
-                    throw new SessionEndedException("the manager accepted no messages for " + timeout.toMillis() + " ms");
+                    throw new SessionEndedException(
+                            "the manager accepted no messages for " + timeout.toMillis() + " ms");
                 }
                 remainingNanos = ready.awaitNanos(remainingNanos);
             }

@@ -345,7 +345,7 @@ public final class SessionClient {
                 if (!description.get().equals(sentDescription) || (!tasks.isAdopted() && nodeProblem.get().isEmpty())) {
                     throw new SessionEndedException(
                             "the container engine or the node's address has changed: starting a new session to"
-                + " report it");
+                                    + " report it");
                 }
                 if (outbox.unacknowledgedFor().compareTo(settings.ackTimeout()) > 0) {
                     throw new SessionEndedException(

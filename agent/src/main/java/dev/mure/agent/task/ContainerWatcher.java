@@ -118,7 +118,8 @@ final class ContainerWatcher implements AutoCloseable {
         long since = exitedAtNanos.orElse(now);
         exitedAtNanos = OptionalLong.of(since);
         return now - since > settings.exitConfirmationTimeout().toNanos()
-                ? Optional.of(new ContainerState.Lost("its container exited while the container engine was unresponsive"))
+                ? Optional
+                        .of(new ContainerState.Lost("its container exited while the container engine was unresponsive"))
                 : Optional.empty();
     }
 

@@ -206,6 +206,7 @@ class NetworkHandlerTest {
         JsonObject container = new JsonObject();
         container.add("HostConfig", JsonParser.parseString(hostConfig));
         ContainerHandler.replaceSocketMounts(container, () -> Path.of("/own"));
-        assertThat(container.get("HostConfig")).isEqualTo(JsonParser.parseString(expected == null ? hostConfig : expected));
+        assertThat(container.get("HostConfig"))
+                .isEqualTo(JsonParser.parseString(expected == null ? hostConfig : expected));
     }
 }

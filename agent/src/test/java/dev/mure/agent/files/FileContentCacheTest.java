@@ -70,7 +70,8 @@ class FileContentCacheTest {
         assertThat(file.path()).contains("/run/secrets/key");
         assertThat(file).hasToString("secret db");
         container.addConfigsBuilder().setConfigId("b").setConfigName("site");
-        assertThatThrownBy(() -> cache.filesFor(assignment(container), "web.1.t1")).hasMessage("config site was removed");
+        assertThatThrownBy(() -> cache.filesFor(assignment(container), "web.1.t1"))
+                .hasMessage("config site was removed");
     }
 
     @Test
@@ -92,6 +93,6 @@ class FileContentCacheTest {
         assertThatThrownBy(() -> cache.filesFor(assignment(container), "web.1.t1"))
                 .hasMessage(
                         "config site is a template that can't be rendered: its service has no secret with the"
-                + " target key");
+                                + " target key");
     }
 }

@@ -58,11 +58,13 @@ class DataPathTest {
     @Test
     void routesDoNotDependOnTheNodeCount() {
         Mesh smallMesh = mesh(2, network(SHOP, "10.64.0.0/18"));
-        assertThat(dataPath(1, smallMesh).routes()).map(route -> route.destination() + " " + route.device() + " " + route.source())
+        assertThat(dataPath(1, smallMesh).routes())
+                .map(route -> route.destination() + " " + route.device() + " " + route.source())
                 .containsExactly(
                         "10.127.240.0/20 mure-wg 10.127.240.1", "10.64.0.0/19 mure-wg 10.127.240.1",
                         "10.64.32.0/19 mure-wg 10.127.240.1");
-        assertThat(dataPath(1, mesh(100, network(SHOP, "10.64.0.0/18"))).routes()).isEqualTo(dataPath(1, smallMesh).routes());
+        assertThat(dataPath(1, mesh(100, network(SHOP, "10.64.0.0/18"))).routes())
+                .isEqualTo(dataPath(1, smallMesh).routes());
     }
 
     @Test
@@ -105,10 +107,11 @@ class DataPathTest {
                        | 10.64.0.200            | true  |
             """)
     void aVirtualIpForwardsToTasksInItsNetwork(String virtualIp, String tasks, boolean tasksExpected, String verdict) {
-        Route route = route(SHOP, virtualIp == null ? "" : virtualIp, tasks == null ? new String[0] : tasks.split(",", -1))
-                .toBuilder()
-                .setTasksExpected(tasksExpected)
-                .build();
+        Route route =
+                route(SHOP, virtualIp == null ? "" : virtualIp, tasks == null ? new String[0] : tasks.split(",", -1))
+                        .toBuilder()
+                        .setTasksExpected(tasksExpected)
+                        .build();
         String rules = dataPath(1, mesh(1, network(SHOP, "10.64.0.0/18")), route).firewall();
         if (verdict == null) {
             assertThat(rules).doesNotContain("to_", "flush").contains("map services { type ipv4_addr : verdict; }");

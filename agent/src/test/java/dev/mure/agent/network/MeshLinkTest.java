@@ -36,7 +36,8 @@ class MeshLinkTest {
         Files.writeString(wg, "#!/bin/sh\ncat \"$3\" >" + received + "\n");
         Files.setPosixFilePermissions(wg, PosixFilePermissions.fromString("rwx------"));
         ProcessBuilder shell = new ProcessBuilder("sh", "-c", MeshLink.SYNC_SCRIPT, "mure-test");
-        shell.environment().merge("PATH", directory.toString(), (inheritedPath, stubDirectory) -> stubDirectory + ":" + inheritedPath);
+        shell.environment().merge("PATH", directory.toString(),
+                (inheritedPath, stubDirectory) -> stubDirectory + ":" + inheritedPath);
         Process process = shell.start();
         try (OutputStream stdin = process.getOutputStream()) {
             stdin.write(config.getBytes(StandardCharsets.UTF_8));

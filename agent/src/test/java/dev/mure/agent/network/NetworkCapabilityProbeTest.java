@@ -28,7 +28,8 @@ class NetworkCapabilityProbeTest {
             000001ffffffffff | ip nft wg              | dev/net/tun                   | the kernel has no WireGuard: install the package wireguard-go
             000001ffffffffff | ip nft wg wireguard-go | nothing                       | the kernel has no WireGuard, and without /dev/net/tun wireguard-go can't take its place
             """)
-    void reportsTheMissingPrerequisite(String capabilities, String programs, String file, String expectedProblem) throws Exception {
+    void reportsTheMissingPrerequisite(String capabilities, String programs, String file, String expectedProblem)
+            throws Exception {
         write("proc/self/status", "Name:\tjava\nCapEff:\t" + capabilities + "\n");
         write("proc/sys/kernel/osrelease", "6.1\n");
         write(file, "kernel/drivers/net/wireguard/wireguard.ko.xz: \n");

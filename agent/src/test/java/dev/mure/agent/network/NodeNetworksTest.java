@@ -179,14 +179,16 @@ class NodeNetworksTest {
         assertThat(lan.host(2).request("both2", SHOP1)).contains("shop1 " + BOTH2_SHOP);
         assertThat(lan.host(2).request("both2", BACK3)).contains("back3 " + BOTH2_BACK);
         apply(webRoute(SHOP2));
-        assertThat(lan.host(2).request("both2", WEB)).as("via a virtual IP to a local task").contains("shop2 " + BOTH2_SHOP);
+        assertThat(lan.host(2).request("both2", WEB)).as("via a virtual IP to a local task")
+                .contains("shop2 " + BOTH2_SHOP);
         assertThat(lan.host(1).request("shop1", BOTH2_SHOP)).contains("both2 " + SHOP1);
         assertThat(lan.host(3).request("back3", BOTH2_BACK)).contains("both2 " + BACK3);
     }
 
     @Test
     void aVirtualIpBalancesRoundRobin() throws Exception {
-        assertThat(List.of(lan.host(2).request("shop2", WEB).orElseThrow(), lan.host(2).request("shop2", WEB).orElseThrow()))
+        assertThat(List.of(lan.host(2).request("shop2", WEB).orElseThrow(),
+                lan.host(2).request("shop2", WEB).orElseThrow()))
                 .as("from a task, including hairpin connections")
                 .containsExactlyInAnyOrder("shop1 " + SHOP2, "shop2 10.64.1.1");
         assertThat(List.of(lan.host(3).request(WEB).orElseThrow(), lan.host(3).request(WEB).orElseThrow()))
@@ -247,7 +249,8 @@ class NodeNetworksTest {
         assertThat(lan.host(1).request("mine", lan.host(3).address(), 53)).isPresent();
         assertThat(lan.host(1).request("mine", lan.host(2).address(), 53)).as("a user's own rule").isEmpty();
         assertThat(lan.host(1).request("shop1", lan.host(2).address(), 53)).as("a user's own rule").isEmpty();
-        assertThat(lan.requestFromOutside(lan.host(1).address(), 8081)).as("a port published by the engine").isPresent();
+        assertThat(lan.requestFromOutside(lan.host(1).address(), 8081)).as("a port published by the engine")
+                .isPresent();
         assertThat(lan.requestFromOutside(lan.host(1).address(), 8082)).as("a port that a user has blocked").isEmpty();
     }
 
@@ -422,7 +425,8 @@ class NodeNetworksTest {
         for (int i = 0; i < 2; i++) {
             host.restartNetworks();
             assertThat(host.request("shop1", SHOP2)).as("while the agent is down").isPresent();
-            assertThat(host.request("attached1", "192.0.2.1", 53)).as("name resolution while the agent is down").get().asString()
+            assertThat(host.request("attached1", "192.0.2.1", 53)).as("name resolution while the agent is down").get()
+                    .asString()
                     .doesNotStartWith(host.name());
             apply(host, new NetworkTable(mesh, List.of(webRoute(SHOP1, SHOP2))));
             apply(host, new NetworkTable(mesh, List.of(webRoute(SHOP1, SHOP2))));

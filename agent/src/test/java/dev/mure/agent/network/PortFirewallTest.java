@@ -88,7 +88,8 @@ class PortFirewallTest {
 
     @Test
     void aPortThatKeepsTheClientAddressForwardsOnlyToLocalTasks() throws InterruptedException {
-        assertThat(of(true, KEEPS_CLIENT_ADDRESS, "node1").forwards()).isEqualTo(Map.of(TCP, forward(80, true, "172.17.0.2")));
+        assertThat(of(true, KEEPS_CLIENT_ADDRESS, "node1").forwards())
+                .isEqualTo(Map.of(TCP, forward(80, true, "172.17.0.2")));
         assertThat(of(true, KEEPS_CLIENT_ADDRESS, "node2").forwards()).isEmpty();
         assertThat(of(true, KEEPS_CLIENT_ADDRESS, "node2").returnPath()).isTrue();
     }

@@ -38,7 +38,8 @@ final class TestHost {
             + " dd if=/dev/zero of=$1/large bs=" + LARGE_FILE_SIZE + " count=1 2> /dev/null;"
             + " exec busybox httpd -f -p $2 -h $1";
     /** Script of an HTTP client. Uses `nc` because BusyBox's `wget` needs libraries that the containers lack. */
-    private static final String CLIENT_SCRIPT = "printf 'GET /cgi-bin/who HTTP/1.0\\r\\n\\r\\n' | busybox nc -w 2 $0 $1";
+    private static final String CLIENT_SCRIPT =
+            "printf 'GET /cgi-bin/who HTTP/1.0\\r\\n\\r\\n' | busybox nc -w 2 $0 $1";
     private static final Pattern RESPONSE = Pattern.compile("(?m)^(\\S+) \\[?(?:::ffff:)?([0-9.]+)]?$");
 
     private final String namespace;
@@ -145,7 +146,8 @@ final class TestHost {
         createContainer(List.of("create"), name, network, address);
     }
 
-    private void createContainer(List<String> subcommand, String name, String network, String address, String... options)
+    private void createContainer(List<String> subcommand, String name, String network, String address,
+            String... options)
             throws IOException, InterruptedException {
         List<String> command = new ArrayList<>(subcommand);
         command.addAll(List.of("--name", name, "--network", network));
@@ -178,7 +180,8 @@ final class TestHost {
     /** Downloads the large file from a server into a container, and returns the number of bytes received. */
     int download(String container, String address) throws IOException, InterruptedException {
         return Integer.parseInt(docker("exec", container, "sh", "-c",
-                "printf 'GET /large HTTP/1.0\\r\\n\\r\\n' | nc " + address + " 80 | tail -c " + LARGE_FILE_SIZE + " | wc -c")
+                "printf 'GET /large HTTP/1.0\\r\\n\\r\\n' | nc " + address + " 80 | tail -c " + LARGE_FILE_SIZE
+                        + " | wc -c")
                 .strip());
     }
 

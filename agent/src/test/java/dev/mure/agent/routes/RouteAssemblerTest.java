@@ -23,7 +23,8 @@ class RouteAssemblerTest {
 
     @Test
     void appliesIncrementalChanges() {
-        assertThat(applyAndGetPorts(Routes.newBuilder().setComplete(true).addChanged(route("a", 80)))).containsExactly(80);
+        assertThat(applyAndGetPorts(Routes.newBuilder().setComplete(true).addChanged(route("a", 80))))
+                .containsExactly(80);
         assertThat(applyAndGetPorts(Routes.newBuilder().addChanged(route("b", 81)))).containsExactlyInAnyOrder(80, 81);
         assertThat(applyAndGetPorts(Routes.newBuilder().addChanged(route("a", 82)))).containsExactlyInAnyOrder(81, 82);
         assertThat(applyAndGetPorts(Routes.newBuilder().addRemovedServiceIds("b"))).containsExactly(82);
@@ -48,8 +49,10 @@ class RouteAssemblerTest {
     /** Otherwise services would briefly disappear at the start of each session. */
     @Test
     void publishesACompleteListOnlyAfterItsLastPart() {
-        assertThat(applyAndGetPorts(Routes.newBuilder().setComplete(true).addChanged(route("a", 80)))).containsExactly(80);
-        assertThat(assembler.accept(Routes.newBuilder().setComplete(true).setMore(true).addChanged(route("b", 81)).build()))
+        assertThat(applyAndGetPorts(Routes.newBuilder().setComplete(true).addChanged(route("a", 80))))
+                .containsExactly(80);
+        assertThat(assembler
+                .accept(Routes.newBuilder().setComplete(true).setMore(true).addChanged(route("b", 81)).build()))
                 .isEmpty();
         assertThat(applyAndGetPorts(Routes.newBuilder().addChanged(route("c", 82)))).containsExactlyInAnyOrder(81, 82);
     }

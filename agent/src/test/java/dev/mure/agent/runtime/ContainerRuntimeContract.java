@@ -357,7 +357,8 @@ public abstract class ContainerRuntimeContract extends RuntimeTestBase {
 
     @Test
     void theSpecCanDisableTheImageHealthCheck() throws Exception {
-        ContainerRef container = startWithImageHealthCheck(RUN_UNTIL_STOPPED, HealthConfig.newBuilder().addTest("NONE"));
+        ContainerRef container =
+                startWithImageHealthCheck(RUN_UNTIL_STOPPED, HealthConfig.newBuilder().addTest("NONE"));
         assertThat(healthOf(container)).isEqualTo(new ContainerHealth.None());
     }
 
@@ -409,7 +410,8 @@ public abstract class ContainerRuntimeContract extends RuntimeTestBase {
 
     @Test
     void waitingForHealthCanBeInterrupted() throws Exception {
-        ContainerRef container = startWithHealthCheck("exit 0", RUN_UNTIL_STOPPED, check -> check.setInterval(seconds(60)));
+        ContainerRef container =
+                startWithHealthCheck("exit 0", RUN_UNTIL_STOPPED, check -> check.setInterval(seconds(60)));
         try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
             var thread = new java.util.concurrent.CompletableFuture<Thread>();
             Future<Boolean> interrupted = threads.submit(() -> {
@@ -472,7 +474,8 @@ public abstract class ContainerRuntimeContract extends RuntimeTestBase {
         return runtime.find(scope, container.taskId()).orElseThrow().health();
     }
 
-    private ContainerHealth awaitHealthMatching(ContainerRef container, Predicate<ContainerHealth> condition) throws Exception {
+    private ContainerHealth awaitHealthMatching(ContainerRef container, Predicate<ContainerHealth> condition)
+            throws Exception {
         ContainerHealth health = healthOf(container);
         while (!condition.test(health)) {
             health = runtime.awaitHealth(container, health).orElseThrow();

@@ -217,7 +217,8 @@ public final class FakeRuntime implements ContainerRuntime {
         interceptCall("prepare " + request.taskId());
         synchronized (this) {
             requests.add(request);
-            return snapshot(request.taskId(), containers.computeIfAbsent(request.taskId(), _ -> new FakeContainer(scope)));
+            return snapshot(request.taskId(),
+                    containers.computeIfAbsent(request.taskId(), _ -> new FakeContainer(scope)));
         }
     }
 

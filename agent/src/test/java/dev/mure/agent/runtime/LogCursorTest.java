@@ -73,7 +73,8 @@ class LogCursorTest {
 
     @Test
     void reassemblesInterleavedChunksOfBothStreams() {
-        assertThat(texts(readAll(chunks("1 a/\n2!x\n1 b/\n3!y/\n1 c\n3!z\n4 end/\n")))).containsExactly("x", "abc", "yz",
+        assertThat(texts(readAll(chunks("1 a/\n2!x\n1 b/\n3!y/\n1 c\n3!z\n4 end/\n")))).containsExactly("x", "abc",
+                "yz",
                 "end");
     }
 

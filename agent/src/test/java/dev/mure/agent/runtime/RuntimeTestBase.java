@@ -59,7 +59,8 @@ public abstract class RuntimeTestBase {
 
     protected ContainerRequest request(ContainerSpec spec) {
         taskCount++;
-        return new ContainerRequest("task" + taskCount + "x" + UUID.randomUUID().toString().replace("-", ""), "service-1",
+        return new ContainerRequest("task" + taskCount + "x" + UUID.randomUUID().toString().replace("-", ""),
+                "service-1",
                 "web", 1, taskCount, TaskSpec.newBuilder().setContainer(spec).build(), Optional.empty());
     }
 

@@ -71,7 +71,8 @@ public abstract class TaskAccessContract extends RuntimeTestBase {
         ContainerRef removed = runToCompletion("exit 0");
         runtime.remove(removed);
 
-        assertThat(runtime.sampleUsage(List.of(prepare("exit 0").container(), runToCompletion("exit 0"), removed), TIMEOUT))
+        assertThat(runtime.sampleUsage(List.of(prepare("exit 0").container(), runToCompletion("exit 0"), removed),
+                TIMEOUT))
                 .isEqualTo(new UsageSample(Map.of(), ""));
     }
 

@@ -231,7 +231,8 @@ public final class FakeManager implements AutoCloseable {
     private static final class Enrolment extends EnrolmentGrpc.EnrolmentImplBase {
 
         @Override
-        public void issueCertificate(IssueCertificateRequest request, StreamObserver<IssueCertificateResponse> responseObserver) {
+        public void issueCertificate(IssueCertificateRequest request,
+                StreamObserver<IssueCertificateResponse> responseObserver) {
             responseObserver.onError(Status.INVALID_ARGUMENT.withDescription("a valid join token is necessary")
                     .asRuntimeException());
         }

@@ -131,7 +131,8 @@ class SessionClientTest {
     @Test
     void acknowledgesRoutesOnceNoConnectionUsesOlderOnes() throws Exception {
         CompletableFuture<Void> inFlightDone = new CompletableFuture<>();
-        routeListener = routeTable -> routeTable.removedNodes().contains("gone") ? CompletableFuture.allOf() : inFlightDone;
+        routeListener =
+                routeTable -> routeTable.removedNodes().contains("gone") ? CompletableFuture.allOf() : inFlightDone;
         startAgent(addressOne);
         FakeSession session = manager.awaitSession();
         session.sendRoutes(Routes.newBuilder().setIndex(1).setMore(true).build());
@@ -276,7 +277,8 @@ class SessionClientTest {
 
     @Test
     void reconnectsWhenAnAcknowledgementTimesOut() throws Exception {
-        startAgent(new SessionSettings(Duration.ofMillis(1), Duration.ofMillis(10), LONG, LONG, LONG, Duration.ofMillis(50),
+        startAgent(new SessionSettings(Duration.ofMillis(1), Duration.ofMillis(10), LONG, LONG, LONG,
+                Duration.ofMillis(50),
                 Duration.ZERO), addressOne);
         FakeSession first = manager.awaitSession();
         outbox().report("a", status(TaskState.TASK_STATE_RUNNING), ReportPriority.IMMEDIATE);
@@ -376,7 +378,8 @@ class SessionClientTest {
         return startAgent(settings, FakeManager::dial, join);
     }
 
-    private TestAgent startAgent(SessionSettings settings, java.util.function.Function<String, io.grpc.ManagedChannel> dialer,
+    private TestAgent startAgent(SessionSettings settings,
+            java.util.function.Function<String, io.grpc.ManagedChannel> dialer,
             String... join) throws Exception {
         TestAgent agent = new TestAgent(settings, dialer, join);
         agents.add(agent);

@@ -38,7 +38,8 @@ class UsageCollectorTest {
         busyFor(sampleDuration);
         return new UsageSample(containers.stream()
                 .filter(container -> error.isEmpty() || container.equals(A))
-                .collect(Collectors.toMap(container -> container, _ -> new Reading(1_000, cpuTime, now.plus(engineClockOffset)))),
+                .collect(Collectors.toMap(container -> container,
+                        _ -> new Reading(1_000, cpuTime, now.plus(engineClockOffset)))),
                 error);
     }
 
@@ -65,7 +66,8 @@ class UsageCollectorTest {
         busyFor(Duration.ofSeconds(10));
         now = now.plusSeconds(40);
 
-        assertThat(collector.measure(TIMEOUT).getTasksList()).extracting(TaskMeasure::getTaskId, TaskMeasure::getNanoCpus)
+        assertThat(collector.measure(TIMEOUT).getTasksList())
+                .extracting(TaskMeasure::getTaskId, TaskMeasure::getNanoCpus)
                 .containsExactly(tuple("a", 100_000_000L), tuple("b", 500_000_000L));
         assertThat(samples).containsExactly(List.of(A, B), List.of(B));
     }
@@ -81,7 +83,8 @@ class UsageCollectorTest {
 
     @ParameterizedTest
     @CsvSource({"121, 0", "10, -3600", "10, 3600"})
-    void discardsASampleThatIsStaleOrPrecedesAClockChange(long idleSeconds, long clockOffsetSeconds) throws InterruptedException {
+    void discardsASampleThatIsStaleOrPrecedesAClockChange(long idleSeconds, long clockOffsetSeconds)
+            throws InterruptedException {
         collector.measure(TIMEOUT);
         now = now.plusSeconds(idleSeconds);
         engineClockOffset = Duration.ofSeconds(clockOffsetSeconds);
@@ -101,7 +104,8 @@ class UsageCollectorTest {
     @Test
     void aSlowEngineIsMeasuredByTheSecondQuery() throws InterruptedException {
         sampleDuration = Duration.ofMillis(2_600);
-        assertThat(collector.measure(TIMEOUT).getTrouble()).isEqualTo("there was no time for a second sample: try again");
+        assertThat(collector.measure(TIMEOUT).getTrouble())
+                .isEqualTo("there was no time for a second sample: try again");
         busyFor(Duration.ofSeconds(5));
 
         assertThat(collector.measure(TIMEOUT).getTasks(0).getNanoCpus()).isEqualTo(500_000_000);

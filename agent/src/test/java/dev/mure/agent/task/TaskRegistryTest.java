@@ -272,7 +272,8 @@ class TaskRegistryTest extends SupervisionTestBase {
         run("a");
         runtime.terminate("a", new ContainerState.Exited(255, ""));
         awaitState("a", TaskState.TASK_STATE_FAILED);
-        assertThat(lastStatus("a").getError()).startsWith("task: non-zero exit (255): exec format error: the node is linux/");
+        assertThat(lastStatus("a").getError())
+                .startsWith("task: non-zero exit (255): exec format error: the node is linux/");
     }
 
     @Test

@@ -124,7 +124,8 @@ class TaskStateMachineTest {
             NEW,        NEW,       running,    true,       -,                 WAIT
             NEW,        NEW,       exit 3,     true,       -,                 WAIT
             """)
-    void followsTheTransitionTable(String desired, String observed, String container, boolean mayStart, String report, Action action) {
+    void followsTheTransitionTable(String desired, String observed, String container, boolean mayStart, String report,
+            Action action) {
         TaskAction next = TaskStateMachine.next(
                 new TaskSnapshot(state(desired), state(observed), container(container), container.equals("never ran"),
                         health(container), mayStart,
@@ -193,27 +194,37 @@ class TaskStateMachineTest {
             String description = snapshot + " -> " + next;
             boolean stops = TaskStateOrder.requiresStop(snapshot.desired());
             boolean unhealthy = snapshot.health() instanceof ContainerHealth.Unhealthy;
-            assertThat(next.action() == STOP && !stops && !unhealthy && !snapshot.isTerminal()).as(description).isFalse();
-            assertThat(next.action() == STOP && !stops && snapshot.observed() == TaskState.TASK_STATE_ORPHANED).as(description)
+            assertThat(next.action() == STOP && !stops && !unhealthy && !snapshot.isTerminal()).as(description)
                     .isFalse();
-            assertThat(next.action() == REMOVE && snapshot.desired() != TaskState.TASK_STATE_REMOVE).as(description).isFalse();
-            assertThat(next.action() == START && (stops || snapshot.isTerminal() || !snapshot.mayStart())).as(description).isFalse();
-            assertThat(next.action() == START && !(snapshot.container() instanceof ContainerState.Created)).as(description)
+            assertThat(next.action() == STOP && !stops && snapshot.observed() == TaskState.TASK_STATE_ORPHANED)
+                    .as(description)
+                    .isFalse();
+            assertThat(next.action() == REMOVE && snapshot.desired() != TaskState.TASK_STATE_REMOVE).as(description)
+                    .isFalse();
+            assertThat(next.action() == START && (stops || snapshot.isTerminal() || !snapshot.mayStart()))
+                    .as(description).isFalse();
+            assertThat(next.action() == START && !(snapshot.container() instanceof ContainerState.Created))
+                    .as(description)
                     .isFalse();
             assertThat(next.action() == PREPARE && (stops || snapshot.isTerminal())).as(description).isFalse();
-            assertThat(next.action() == STOP && !(snapshot.container() instanceof ContainerState.Running)).as(description)
+            assertThat(next.action() == STOP && !(snapshot.container() instanceof ContainerState.Running))
+                    .as(description)
                     .isFalse();
-            assertThat(next.action() != WAIT && snapshot.desired() == TaskState.TASK_STATE_NEW).as(description).isFalse();
-            assertThat(next.action() == LOOK && !(snapshot.container() instanceof ContainerState.Unknown)).as(description)
+            assertThat(next.action() != WAIT && snapshot.desired() == TaskState.TASK_STATE_NEW).as(description)
+                    .isFalse();
+            assertThat(next.action() == LOOK && !(snapshot.container() instanceof ContainerState.Unknown))
+                    .as(description)
                     .isFalse();
             // States only move forward, and a terminal state is reported only once.
             next.report().ifPresent(
-                    report -> assertThat(TaskStateOrder.isBefore(snapshot.observed(), report.state())).as(description).isTrue());
+                    report -> assertThat(TaskStateOrder.isBefore(snapshot.observed(), report.state())).as(description)
+                            .isTrue());
             next.report().ifPresent(_ -> assertThat(snapshot.isTerminal()).as(description).isFalse());
             // After a report, evaluating again produces no further report.
             next.report().ifPresent(report -> assertThat(TaskStateMachine
                     .next(new TaskSnapshot(snapshot.desired(), report.state(),
-                            snapshot.container(), snapshot.neverRan(), snapshot.health(), snapshot.mayStart(), snapshot.failure()))
+                            snapshot.container(), snapshot.neverRan(), snapshot.health(), snapshot.mayStart(),
+                            snapshot.failure()))
                     .report())
                     .as(description)
                     .isEmpty());

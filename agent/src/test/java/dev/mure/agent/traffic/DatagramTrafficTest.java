@@ -177,7 +177,9 @@ class DatagramTrafficTest {
             publish(route(port, node.addTask("ends", exiting.address())));
             UdpTestClient client = newClient();
             assertThat(client.request("hello", TIMEOUT_MILLIS)).contains("ends: hello");
-            local.applyRoute(route(port, node.addTask("ends", exiting.address()), remote.addTask("b", server("b").address()))).join();
+            local.applyRoute(
+                    route(port, node.addTask("ends", exiting.address()), remote.addTask("b", server("b").address())))
+                    .join();
             assertThat(client.request("hello", TIMEOUT_MILLIS)).contains("ends: hello");
             exiting.close();
             await().atMost(TestNodes.TIMEOUT).until(() -> client.request("hello", SHORT_TIMEOUT_MILLIS),

@@ -109,7 +109,8 @@ class IngressProxyTest {
             assertThat(request(connect(port), "hello " + i)).matches("[abc]: hello " + i);
         }
         // The connection that probed whether the port is open also took part in the round robin.
-        assertThat(List.of(a.requestCount(), b.requestCount(), c.requestCount())).allSatisfy(received -> assertThat(received).isBetween(8, 12));
+        assertThat(List.of(a.requestCount(), b.requestCount(), c.requestCount()))
+                .allSatisfy(received -> assertThat(received).isBetween(8, 12));
     }
 
     /** Sends 100 MB in both directions concurrently, and checks that the data arrives complete and in order. */
@@ -242,7 +243,8 @@ class IngressProxyTest {
             deadAddress = new InetSocketAddress(InetAddress.getLoopbackAddress(), socket.getLocalPort());
         }
         TestServer server = server("b");
-        local.publish(route(port, local.addTask("a", deadAddress), remote.addTask("b", server.address()), remote.addTask("c", deadAddress),
+        local.publish(route(port, local.addTask("a", deadAddress), remote.addTask("b", server.address()),
+                remote.addTask("c", deadAddress),
                 remote.target("unknown")));
         for (int i = 0; i < 20; i++) {
             assertThat(request(connect(port), "hello")).isEqualTo("b: hello");
@@ -267,7 +269,8 @@ class IngressProxyTest {
         Route.Builder route = route(port, local.addTask("a", server("a").address())).addPorts(other);
         try (ServerSocket _ = new ServerSocket(port.getPublishedPort(), 1, InetAddress.getLoopbackAddress())) {
             local.applyRoute(route).join();
-            await().atMost(TIMEOUT).ignoreExceptions().until(() -> request(connect(other), "hello"), "a: hello"::equals);
+            await().atMost(TIMEOUT).ignoreExceptions().until(() -> request(connect(other), "hello"),
+                    "a: hello"::equals);
             await().atMost(TIMEOUT).untilAsserted(() -> assertThat(local.proxy.closedPorts()).singleElement()
                     .satisfies(closed -> {
                         assertThat(closed.getNumber()).isEqualTo(port.getPublishedPort());
@@ -298,7 +301,8 @@ class IngressProxyTest {
     @Test
     void aPortThatKeepsTheClientAddressUsesOnlyLocalTasks() throws Exception {
         port = port.toBuilder().setClientAddressKept(true).build();
-        local.publish(route(port, remote.addTask("a", server("a").address()), local.addTask("b", server("b").address())));
+        local.publish(
+                route(port, remote.addTask("a", server("a").address()), local.addTask("b", server("b").address())));
         for (int i = 0; i < 4; i++) {
             assertThat(request(connect(port), "hello")).isEqualTo("b: hello");
         }
@@ -420,7 +424,8 @@ class IngressProxyTest {
             }
             assertThatExceptionOfType(SocketException.class).isThrownBy(() -> request(connect(published), "hello"));
             idle.removeLast().close();
-            await().atMost(TIMEOUT).ignoreExceptions().until(() -> request(connect(published), "hello"), "hello"::equals);
+            await().atMost(TIMEOUT).ignoreExceptions().until(() -> request(connect(published), "hello"),
+                    "hello"::equals);
             for (Socket socket : idle) {
                 socket.close();
             }

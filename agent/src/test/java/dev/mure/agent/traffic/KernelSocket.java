@@ -25,7 +25,8 @@ record KernelSocket(int localPort, int remotePort, Optional<Integer> secondsToKe
             for (String line : Files.readAllLines(Path.of(table))) {
                 String[] fields = line.strip().split("\\s+", -1);
                 if (fields[3].equals(ESTABLISHED)) {
-                    sockets.add(new KernelSocket(parsePort(fields[1]), parsePort(fields[2]), parseKeepAlive(fields[5])));
+                    sockets.add(
+                            new KernelSocket(parsePort(fields[1]), parsePort(fields[2]), parseKeepAlive(fields[5])));
                 }
             }
         }

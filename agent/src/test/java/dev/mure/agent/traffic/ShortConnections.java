@@ -68,8 +68,9 @@ final class ShortConnections {
             int client = FIRST_CLIENT_PORT;
             for (IngressPort published : List.of(port, port.toBuilder().setClientAddressKept(true).build())) {
                 for (TestNode node : published.getClientAddressKept() ? List.of(local) : List.of(local, remote)) {
-                    local.publish(route(published, node.addTask("a", (InetSocketAddress) server.getLocalSocketAddress()))
-                            .setTasksExpected(true)); // Connecting may be slow on a busy host.
+                    local.publish(
+                            route(published, node.addTask("a", (InetSocketAddress) server.getLocalSocketAddress()))
+                                    .setTasksExpected(true)); // Connecting may be slow on a busy host.
                     int served = 0;
                     for (int i = 0; i < CONNECTIONS_PER_PATH; i++) {
                         served += isServed(published, client++) ? 1 : 0;

@@ -27,7 +27,8 @@ final class UdpTestClient implements AutoCloseable {
     }
 
     Optional<String> receive(int timeoutMillis) throws IOException {
-        DatagramPacket response = new DatagramPacket(new byte[UdpTestServer.MAX_DATAGRAM_SIZE], UdpTestServer.MAX_DATAGRAM_SIZE);
+        DatagramPacket response =
+                new DatagramPacket(new byte[UdpTestServer.MAX_DATAGRAM_SIZE], UdpTestServer.MAX_DATAGRAM_SIZE);
         socket.setSoTimeout(timeoutMillis);
         try {
             socket.receive(response);

@@ -29,7 +29,8 @@ public final class StaleReads {
         if (!invocation.flags().isSet("--stale")) {
             return;
         }
-        invocation.err().append("mure: stale: local state of this manager, at index ").append(Long.toUnsignedString(index));
+        invocation.err().append("mure: stale: local state of this manager, at index ")
+                .append(Long.toUnsignedString(index));
         if (staleness.hasNoLeaderSince()) {
             String ago = HumanDuration.ago(
                     DockerText.since(staleness.getNoLeaderSince(), invocation.environment().time().now()));

@@ -37,7 +37,8 @@ public final class ControlStreams {
      */
     public <R extends Message> MessageStream<R> open(Message request, R prototype, Retries<Endpoint> retries)
             throws IOException {
-        return MessageStream.of(start(MethodRules.methodOf(request), ConnectCall.PROTO, request.toByteString(), retries),
+        return MessageStream.of(
+                start(MethodRules.methodOf(request), ConnectCall.PROTO, request.toByteString(), retries),
                 prototype);
     }
 

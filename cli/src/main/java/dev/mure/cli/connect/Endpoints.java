@@ -63,7 +63,8 @@ public final class Endpoints {
         }
         if (endpoints.isEmpty()) {
             // An explicit data directory selects that node only, with no fallback to the system service.
-            Path service = environment.variable("MURE_DATA_DIR") == null ? SERVICE_DIRECTORY : dataDirectory(environment);
+            Path service =
+                    environment.variable("MURE_DATA_DIR") == null ? SERVICE_DIRECTORY : dataDirectory(environment);
             endpoints.add(new Endpoint.UnixSocket(localSocket(dataDirectory(environment), service)));
         }
         return endpoints;

@@ -48,7 +48,8 @@ final class TlsChannel implements ByteChannel {
     @Override
     public int read(ByteBuffer destination) throws IOException {
         try {
-            int count = in.read(destination.array(), destination.arrayOffset() + destination.position(), destination.remaining());
+            int count = in.read(destination.array(), destination.arrayOffset() + destination.position(),
+                    destination.remaining());
             if (count > 0) {
                 destination.position(destination.position() + count);
             }

@@ -8,13 +8,13 @@ public final class ExitCode {
             "Success. For 'service rollback' and 'rollout watch', this includes a requested rollback.");
     public static final ExitCode FAILURE = new ExitCode(1,
             "The request was rejected or failed: no such object, a name conflict, an invalid value, an update"
-                + " superseded by another, or a plan with blockers. Standard error has the reason.");
+                    + " superseded by another, or a plan with blockers. Standard error has the reason.");
     public static final ExitCode UNREACHABLE = new ExitCode(3,
             "No manager is reachable, or there is no leader. Nothing was changed.");
     public static final ExitCode OUTCOME_UNKNOWN = new ExitCode(4,
             "The outcome is unknown. Either the response was lost, so the change may or may not have been applied,"
-                + " or the operation continues but could not be followed to its end: the connection was"
-                + " lost or the output pipe was closed.");
+                    + " or the operation continues but could not be followed to its end: the connection was"
+                    + " lost or the output pipe was closed.");
     public static final ExitCode PAUSED = new ExitCode(10,
             "The rollout is paused: after failures, at a stage, or on request.");
     public static final ExitCode ROLLED_BACK = new ExitCode(11,
@@ -23,8 +23,8 @@ public final class ExitCode {
             "A rollback stopped partway: the service is running tasks of both revisions.");
     public static final ExitCode TIMED_OUT = new ExitCode(13,
             "The progress deadline passed, and the rollout is paused. For 'service create' and 'scale': no further"
-                + " task started within that time, or the missing tasks will not be restarted. For a drain"
-                + " with --wait: no task left the node within that time.");
+                    + " task started within that time, or the missing tasks will not be restarted. For a drain"
+                    + " with --wait: no task left the node within that time.");
     public static final ExitCode BUG = new ExitCode(70, "An internal error: a bug in Mure.");
     public static final ExitCode WRONG_USAGE = new ExitCode(125,
             "Usage error: an unknown command or flag, or a malformed value. Nothing was sent.");

@@ -304,7 +304,8 @@ public final class Convergence {
 
     /** Returns a hint with the commands that resume or abort a paused rollout. */
     public static String resumeHint(String service) {
-        return "continue with 'mure rollout resume " + service + "', roll back with 'mure rollout abort " + service + "'";
+        return "continue with 'mure rollout resume " + service + "', roll back with 'mure rollout abort " + service
+                + "'";
     }
 
     private static boolean isInProgress(RolloutState state) {

@@ -189,7 +189,8 @@ class ControlClientTest {
 
     @Test
     void reportsAnUnknownOutcomeWhenContactIsLostAfterAWrite() throws IOException {
-        StubHttpManager manager = unix("mure.sock").respond("RemoveService", RemoveServiceResponse.getDefaultInstance());
+        StubHttpManager manager =
+                unix("mure.sock").respond("RemoveService", RemoveServiceResponse.getDefaultInstance());
         ControlClient client = client(manager.address());
         client.call(RemoveServiceRequest.getDefaultInstance(), RemoveServiceResponse.getDefaultInstance());
         manager.close();
@@ -313,9 +314,11 @@ class ControlClientTest {
                 .reject("WatchService", 404, "not_found", "gone too");
 
         assertThatExceptionOfType(IOException.class).isThrownBy(() -> readOneMessage(manager));
-        assertThatExceptionOfType(ControlApiException.class).isThrownBy(() -> readOneMessage(manager)).withMessage("gone");
+        assertThatExceptionOfType(ControlApiException.class).isThrownBy(() -> readOneMessage(manager))
+                .withMessage("gone");
         assertThatExceptionOfType(IOException.class).isThrownBy(() -> readOneMessage(manager));
-        assertThatExceptionOfType(ControlApiException.class).isThrownBy(() -> readOneMessage(manager)).withMessage("gone too");
+        assertThatExceptionOfType(ControlApiException.class).isThrownBy(() -> readOneMessage(manager))
+                .withMessage("gone too");
     }
 
     @Test
@@ -357,7 +360,8 @@ class ControlClientTest {
         StubHttpManager electing =
                 tcp().reject("ListServices", 503, "unavailable", "no leader").respond("ListServices", LISTED);
 
-        assertThat(client(partitioned.address(), electing.address()).call(LIST, ListServicesResponse.getDefaultInstance()))
+        assertThat(
+                client(partitioned.address(), electing.address()).call(LIST, ListServicesResponse.getDefaultInstance()))
                 .isEqualTo(LISTED);
     }
 }

@@ -29,7 +29,9 @@ class DocsTest {
     private static final List<String> FOREIGN_FLAGS = List.of("--plugin");
 
     static List<Path> pages() {
-        return Stream.concat(Stream.of(README, README.resolveSibling("CONTRIBUTING.md"), README.resolveSibling("SECURITY.md")), markdownFilesIn(DOCS).stream()).toList();
+        return Stream.concat(
+                Stream.of(README, README.resolveSibling("CONTRIBUTING.md"), README.resolveSibling("SECURITY.md")),
+                markdownFilesIn(DOCS).stream()).toList();
     }
 
     static List<Path> handwrittenPages() {

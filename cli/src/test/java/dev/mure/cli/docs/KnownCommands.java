@@ -61,7 +61,8 @@ final class KnownCommands {
     /** Returns the first problem with the arguments that follow {@code mure}, if any. */
     Optional<String> validate(List<String> arguments) {
         String command = ROOT;
-        for (Iterator<String> remaining = arguments.stream().flatMap(KnownCommands::splitShortFlags).iterator(); remaining.hasNext();) {
+        for (Iterator<String> remaining =
+                arguments.stream().flatMap(KnownCommands::splitShortFlags).iterator(); remaining.hasNext();) {
             String argument = remaining.next();
             if (argument.matches("--?[a-zA-Z][\\w-]*(=.*)?") && !argument.equals("--help")) {
                 Boolean takesValue = flags(command).getOrDefault(name(argument), flags(ROOT).get(name(argument)));

@@ -153,7 +153,8 @@ class ConvergenceTest {
     void omitsSlotsBeingRemoved() {
         TaskView removed = SampleViews.task("d", 4, 1, TASK_STATE_REMOVE, TASK_STATE_RUNNING, 9, "");
         convergence.observe(
-                progress(1, SampleViews.running(1, 1), SampleViews.running(2, 1), removed, SampleViews.running(5, 1)), 0);
+                progress(1, SampleViews.running(1, 1), SampleViews.running(2, 1), removed, SampleViews.running(5, 1)),
+                0);
 
         assertThat(snapshot(convergence, 0).overall()).isEqualTo("overall progress: 3 out of 3 tasks");
         assertThat(snapshot(convergence, 0).slots()).extracting(SlotLine::id).containsExactly("1/3", "2/3", "3/3");

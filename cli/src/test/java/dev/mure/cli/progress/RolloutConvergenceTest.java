@@ -26,7 +26,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Tests when a command that follows a rollout exits, and the progress shown until then. */
 class RolloutConvergenceTest {
     private static final long SECOND = 1_000_000_000L;
-    private static final String RESUME_HINT = "continue with 'mure rollout resume web', roll back with 'mure rollout abort web'";
+    private static final String RESUME_HINT =
+            "continue with 'mure rollout resume web', roll back with 'mure rollout abort web'";
 
     private final Convergence convergence = new Convergence("redis", new ConvergenceGoal.Updated(0));
 
@@ -64,7 +65,8 @@ class RolloutConvergenceTest {
                 progress(2, SampleViews.rollout(RolloutState.ROLLOUT_STATE_COMPLETED, "update completed"), tasks),
                 61 * SECOND);
         assertThat(convergence.evaluate(61 * SECOND)).isEqualTo(new ConvergenceResult.Done());
-        assertThat(snapshot(convergence, 61 * SECOND).verification()).isEqualTo(new ProgressSnapshot.Converged("redis", ""));
+        assertThat(snapshot(convergence, 61 * SECOND).verification())
+                .isEqualTo(new ProgressSnapshot.Converged("redis", ""));
     }
 
     @Test
@@ -104,7 +106,8 @@ class RolloutConvergenceTest {
         convergence.observe(blocked.build(), 0);
 
         assertThat(snapshot(convergence, 2 * SECOND - 1).waitingFor()).isEmpty();
-        assertThat(snapshot(convergence, 2 * SECOND).waitingFor()).containsExactly("a b", "c", "d", "e", "f", "and 2 more");
+        assertThat(snapshot(convergence, 2 * SECOND).waitingFor()).containsExactly("a b", "c", "d", "e", "f",
+                "and 2 more");
         assertThat(snapshot(convergence, 10 * SECOND).remaining()).contains(Duration.ofSeconds(20));
         assertThat(snapshot(convergence, 40 * SECOND).remaining()).contains(Duration.ofSeconds(1));
 
@@ -125,7 +128,8 @@ class RolloutConvergenceTest {
                 .addWaitingFor("delay: 9s left until the next slot");
         convergence.observe(progress.build(), SECOND);
 
-        assertThat(snapshot(convergence, 2 * SECOND).waitingFor()).containsExactly("delay: 8s left until the next slot");
+        assertThat(snapshot(convergence, 2 * SECOND).waitingFor())
+                .containsExactly("delay: 8s left until the next slot");
         assertThat(snapshot(convergence, 4 * SECOND).waitingFor()).containsExactly("redis.2 is starting on h1",
                 "delay: 6s left until the next slot");
     }
@@ -160,8 +164,9 @@ class RolloutConvergenceTest {
 
     @Test
     void reportsWhyAnUpdateIsPaused() {
-        convergence.observe(progress(2, SampleViews.rollout(RolloutState.ROLLOUT_STATE_PAUSED, "update paused due to x"),
-                SampleViews.running(1, 1)), 0);
+        convergence
+                .observe(progress(2, SampleViews.rollout(RolloutState.ROLLOUT_STATE_PAUSED, "update paused due to x"),
+                        SampleViews.running(1, 1)), 0);
 
         assertThat(convergence.evaluate(0)).isEqualTo(
                 new ConvergenceResult.Stopped(ExitCode.PAUSED, "service update paused: update paused due to x",
@@ -196,7 +201,8 @@ class RolloutConvergenceTest {
                 paused(RolloutState.valueOf("ROLLOUT_STATE_" + state), PauseCause.valueOf("PAUSE_CAUSE_" + cause));
 
         assertThat(evaluate(new ConvergenceGoal.Updated(2), 2, rollout))
-                .isEqualTo(new ConvergenceResult.Stopped(exitCode, message, expectHint ? List.of(RESUME_HINT) : List.of()));
+                .isEqualTo(new ConvergenceResult.Stopped(exitCode, message,
+                        expectHint ? List.of(RESUME_HINT) : List.of()));
     }
 
     @Test
@@ -205,20 +211,23 @@ class RolloutConvergenceTest {
                 .setFailure(RolloutFailure.newBuilder().setSlot(1).setError("x"));
 
         assertThat(evaluate(new ConvergenceGoal.Updated(2), 2, rollout))
-                .isEqualTo(new ConvergenceResult.Stopped(ExitCode.PAUSED, "service update paused: why", List.of(RESUME_HINT)));
+                .isEqualTo(new ConvergenceResult.Stopped(ExitCode.PAUSED, "service update paused: why",
+                        List.of(RESUME_HINT)));
     }
 
     @Test
     void resultOfACompletedRollbackDependsOnTheGoal() {
-        Rollout.Builder rollback = SampleViews.rollout(RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED, "rollback completed")
-                .toBuilder().setFromRevision(2);
+        Rollout.Builder rollback =
+                SampleViews.rollout(RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED, "rollback completed")
+                        .toBuilder().setFromRevision(2);
         ConvergenceResult rolledBack =
                 new ConvergenceResult.Stopped(ExitCode.ROLLED_BACK, "service rolled back: rollback completed",
                         List.of());
 
         assertThat(evaluate(new ConvergenceGoal.RolledBack(1), 1, rollback)).isEqualTo(new ConvergenceResult.Done());
         assertThat(evaluate(new ConvergenceGoal.Updated(2), 1, rollback)).isEqualTo(rolledBack);
-        assertThat(evaluate(new ConvergenceGoal.RolloutFinished(), 1, rollback)).isEqualTo(new ConvergenceResult.Done());
+        assertThat(evaluate(new ConvergenceGoal.RolloutFinished(), 1, rollback))
+                .isEqualTo(new ConvergenceResult.Done());
         assertThat(evaluate(new ConvergenceGoal.RolloutFinished(), 1,
                 rollback.setFailure(RolloutFailure.newBuilder().setSlot(2).setError("task: non-zero exit (1)"))))
                 .isEqualTo(

@@ -55,7 +55,8 @@ class PassphraseTest {
                 .isEqualTo(Passphrase.promptForExisting(promptReturning("correct horse")).deriveKey(SEAL));
         assertThatThrownBy(() -> Passphrase.promptForNew(promptReturning("correct horse", "correct house")))
                 .hasMessage("--passphrase: the passphrases do not match");
-        assertThatThrownBy(() -> Passphrase.promptForNew(promptReturning("short", "short"))).hasMessageContaining("at least 8");
+        assertThatThrownBy(() -> Passphrase.promptForNew(promptReturning("short", "short")))
+                .hasMessageContaining("at least 8");
         assertThatThrownBy(() -> Passphrase.promptForNew(promptReturning()))
                 .hasMessage("--passphrase needs a terminal, and there is none: use --passphrase-file");
     }

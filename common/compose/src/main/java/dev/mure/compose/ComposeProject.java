@@ -225,8 +225,9 @@ public final class ComposeProject {
                         .collect(Collectors.toCollection(TreeSet::new));
         for (String profile : requestedProfiles) {
             if (!knownProfiles.contains(profile) && !profile.equals("*")) {
-                context.warnings().add(all.location(), "no service has the profile " + InputQuoting.quote(profile) + ": "
-                        + InputQuoting.suggest(profile, knownProfiles, "leave it out"));
+                context.warnings().add(all.location(),
+                        "no service has the profile " + InputQuoting.quote(profile) + ": "
+                                + InputQuoting.suggest(profile, knownProfiles, "leave it out"));
             }
         }
         List<String> profiles = requestedProfiles.isEmpty()

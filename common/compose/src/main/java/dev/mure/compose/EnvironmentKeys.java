@@ -113,7 +113,7 @@ final class EnvironmentKeys {
                 .findFirst()
                 .ifPresent(entry -> context.warnings().add(new SourceLocation(name, entry.line()),
                         "quotes, comments and trailing spaces are part of the value, as with docker stack deploy:"
-                + " to strip them, write \"- path: FILE\" under env_file"));
+                                + " to strip them, write \"- path: FILE\" under env_file"));
         return CommonSyntaxes
                 .parseKeyValues(
                         file.withContent(entries.stream().map(entry -> file.withContent(entry.text())).toList()))

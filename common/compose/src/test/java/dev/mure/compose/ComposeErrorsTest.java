@@ -89,12 +89,14 @@ class ComposeErrorsTest {
                 .isEqualTo("standard input:2: not valid YAML: use spaces instead of the tab");
         assertThat(errorMessage(WEB + "   user: a"))
                 .startsWith("standard input:4: not valid YAML at column 4: check the indentation");
-        assertThat(errorMessage(WEB + "\u0007")).startsWith("standard input:4: YAML does not allow the character U+0007");
+        assertThat(errorMessage(WEB + "\u0007"))
+                .startsWith("standard input:4: YAML does not allow the character U+0007");
         assertThat(errorMessage("services: {web: {build: .}}"))
                 .contains("services.web: has no image, and nothing is built here");
         assertThat(errorMessage(WEB + "    scale: 2\n    deploy: {replicas: 3}"))
                 .contains("scale: conflicts with the value under deploy");
-        assertThat(errorMessage(WEB + "    depends_on: [db]\n  db: {profiles: [local]}")).endsWith("add --profile local");
+        assertThat(errorMessage(WEB + "    depends_on: [db]\n  db: {profiles: [local]}"))
+                .endsWith("add --profile local");
         assertThat(errorMessage("include: [a.yml]")).startsWith("a.yml:1: include: is a circular reference");
         assertThat(errorMessage("include: [b.yml, c.yml]")).startsWith("c.yml:2: services.web: is also in b.yml:2");
         assertThat(errorMessage("include: [latin.yml]")).endsWith("line 2 is not in UTF-8: save the file as UTF-8");
@@ -115,16 +117,20 @@ class ComposeErrorsTest {
     @Test
     void rejectsInputThatExpandsBeyondTheLimits() throws IOException {
         String limitMessage = "more than 200000 values or 32 MiB";
-        assertThat(errorMessage("#".repeat(ExpansionBudget.MAX_FILE_BYTES + 1))).endsWith("it has more than 8388608 bytes");
+        assertThat(errorMessage("#".repeat(ExpansionBudget.MAX_FILE_BYTES + 1)))
+                .endsWith("it has more than 8388608 bytes");
         assertThat(errorMessage("[".repeat(100_000))).contains("nested more than 50 levels deep");
         assertThat(errorMessage("name: " + "${A:-".repeat(100_000))).contains("nested more than 50 levels deep");
         assertThat(errorMessage("x-0: &a0 x\n" + lines(40, "x-NEXT: &aNEXT [*aTHIS, *aTHIS]"))).contains(limitMessage);
-        assertThat(errorMessage("x-0: &a0 {}\n" + lines(20, "x-NEXT: &aNEXT {<<: [*aTHIS, *aTHIS]}"))).contains(limitMessage);
+        assertThat(errorMessage("x-0: &a0 {}\n" + lines(20, "x-NEXT: &aNEXT {<<: [*aTHIS, *aTHIS]}")))
+                .contains(limitMessage);
         assertThat(errorMessage(WEB + "    ports:\n" + lines(1000, "      - 1-65535"))).contains(limitMessage);
         assertThat(errorMessage("services:\n" + lines(1000, "  sTHIS: {extends: sNEXT}")))
                 .contains("nested more than 50 levels deep");
-        assertThat(errorMessage(WEB + "    volumes:\n" + lines(1000, "      - v:/THIS") + "volumes:\n  v:\n    labels:\n"
-                + lines(1000, "      aTHIS: b"))).contains(limitMessage);
+        assertThat(
+                errorMessage(WEB + "    volumes:\n" + lines(1000, "      - v:/THIS") + "volumes:\n  v:\n    labels:\n"
+                        + lines(1000, "      aTHIS: b")))
+                .contains(limitMessage);
 
         for (int i = 0; i <= 30; i++) {
             Files.writeString(directory.resolve(i + ".yml"),

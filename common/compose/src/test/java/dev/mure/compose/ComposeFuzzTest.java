@@ -57,7 +57,8 @@ class ComposeFuzzTest {
         FUZZ.fuzzBytes(List.of(Files.readAllBytes(SampleStack.ROOT.resolve("compose/.env")),
                 Files.readAllBytes(SampleStack.ROOT.resolve("docker/parts/app.env"))), bytes -> {
                     Files.write(directory.resolve("app.env"), bytes);
-                    loadAndCheck("services: {a: {image: a, env_file: app.env}, b: {image: b, env_file: [path: app.env]}}",
+                    loadAndCheck(
+                            "services: {a: {image: a, env_file: app.env}, b: {image: b, env_file: [path: app.env]}}",
                             directory);
                 });
     }

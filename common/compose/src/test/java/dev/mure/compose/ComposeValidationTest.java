@@ -137,7 +137,8 @@ class ComposeValidationTest {
     @Test
     void neverSuggestsTheServiceItself() {
         assertThat(errors(WEB + "    depends_on: [wep]")).singleElement().asString().endsWith("leave it out");
-        assertThat(errors(WEB + "    extends: wep")).singleElement().asString().endsWith("specify its location with file");
+        assertThat(errors(WEB + "    extends: wep")).singleElement().asString()
+                .endsWith("specify its location with file");
         assertThat(errors(WEB + "    depends_on: [web2]\n  wep1: {image: a}")).singleElement().asString()
                 .endsWith("did you mean wep1?");
     }

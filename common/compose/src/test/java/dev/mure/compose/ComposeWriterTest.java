@@ -57,7 +57,8 @@ class ComposeWriterTest {
                     .addServices(randomService("web", random).addDependsOn("shop_web")).build();
             StackSpec reparsed = roundTrip(stack);
 
-            assertThat(SampleStack.normalizedSpecs(reparsed)).as("run " + run).isEqualTo(SampleStack.normalizedSpecs(stack));
+            assertThat(SampleStack.normalizedSpecs(reparsed)).as("run " + run)
+                    .isEqualTo(SampleStack.normalizedSpecs(stack));
             assertThat(reparsed.getServices(1).getDependsOnList()).containsExactly("shop_web");
             SampleStack.normalizedSpecs(reparsed).forEach(spec -> collectSetFields(spec, preserved));
         }
@@ -73,7 +74,8 @@ class ComposeWriterTest {
                 Stream.of(ByteString.EMPTY, ByteString.copyFrom(binary),
                         ByteString.copyFromUtf8("$".repeat(1_000_000))),
                 IntStream.range(0, Fuzz.runs())
-                        .mapToObj(run -> ByteString.copyFromUtf8("a\n".repeat(run % 2) + randomString(Fuzz.random(run)))))
+                        .mapToObj(
+                                run -> ByteString.copyFromUtf8("a\n".repeat(run % 2) + randomString(Fuzz.random(run)))))
                 .forEach(data -> {
                     StackSpec stack =
                             SampleStack.fromStdin("services: {web: {image: web}}", directory, Map.of()).stack("shop")
@@ -129,7 +131,8 @@ class ComposeWriterTest {
 
     /** Returns a random service, limited to values that a manager could store. */
     private static StackService.Builder randomService(String name, Random random) {
-        ServiceSpec.Builder spec = ((ServiceSpec) randomValue(ServiceSpec.newBuilder(), random)).toBuilder().setName(name);
+        ServiceSpec.Builder spec =
+                ((ServiceSpec) randomValue(ServiceSpec.newBuilder(), random)).toBuilder().setName(name);
         ContainerSpec.Builder container = spec.getTaskBuilder().getContainerBuilder().setImage("web");
         container.getMountsBuilderList().forEach(mount -> mount.setTarget('/' + mount.getTarget())
                 .setSource((mount.getType() == Mount.Type.BIND ? "/" : "") + mount.getSource()));
@@ -153,10 +156,12 @@ class ComposeWriterTest {
     private static Message randomValue(Message.Builder message, Random random) {
         for (FieldDescriptor field : message.getDescriptorForType().getFields()) {
             if (SpecDocument.isLabels(field)) {
-                message.setField(field, Stream.generate(() -> randomString(random)).limit(random.nextInt(3)).distinct().sorted()
-                        .map(key -> Label.newBuilder().setKey(key).setValue(random.nextBoolean() ? "" : randomString(random))
-                                .build())
-                        .toList());
+                message.setField(field,
+                        Stream.generate(() -> randomString(random)).limit(random.nextInt(3)).distinct().sorted()
+                                .map(key -> Label.newBuilder().setKey(key)
+                                        .setValue(random.nextBoolean() ? "" : randomString(random))
+                                        .build())
+                                .toList());
             } else if (field.isRepeated()) {
                 message.setField(field,
                         Stream.generate(() -> randomValue(message, field, random)).limit(random.nextInt(3)).toList());
@@ -189,7 +194,8 @@ class ComposeWriterTest {
     }
 
     private static String randomString(Random random) {
-        return Stream.generate(() -> oneOf(FRAGMENTS, random)).limit(1 + random.nextInt(4)).collect(Collectors.joining());
+        return Stream.generate(() -> oneOf(FRAGMENTS, random)).limit(1 + random.nextInt(4))
+                .collect(Collectors.joining());
     }
 
     private static <T> T oneOf(List<T> choices, Random random) {

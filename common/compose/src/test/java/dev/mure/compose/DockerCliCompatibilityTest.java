@@ -47,7 +47,8 @@ class DockerCliCompatibilityTest {
     @ParameterizedTest
     @MethodSource("samples")
     void dockerDeploysTheSameSpecs(SampleStack sample, @TempDir Path scratch) throws Exception {
-        assertThat(SampleStack.normalizedSpecs(sample.stack())).isEqualTo(deployWithDocker(sample.files(), sample.directory(), scratch));
+        assertThat(SampleStack.normalizedSpecs(sample.stack()))
+                .isEqualTo(deployWithDocker(sample.files(), sample.directory(), scratch));
     }
 
     @ParameterizedTest
@@ -55,7 +56,8 @@ class DockerCliCompatibilityTest {
     void dockerDeploysTheSameSpecsFromOurConfig(SampleStack sample, @TempDir Path scratch) throws Exception {
         Files.writeString(scratch.resolve("all.yml"), sample.load(true).config());
 
-        assertThat(deployWithDocker(List.of("all.yml"), scratch, scratch)).isEqualTo(SampleStack.normalizedSpecs(sample.stack()));
+        assertThat(deployWithDocker(List.of("all.yml"), scratch, scratch))
+                .isEqualTo(SampleStack.normalizedSpecs(sample.stack()));
     }
 
     @ParameterizedTest
@@ -74,7 +76,8 @@ class DockerCliCompatibilityTest {
                 .isEqualTo(fromDocker.toBuilder().clearServices().build());
     }
 
-    private static List<ServiceSpec> deployWithDocker(List<String> files, Path directory, Path scratch) throws Exception {
+    private static List<ServiceSpec> deployWithDocker(List<String> files, Path directory, Path scratch)
+            throws Exception {
         try (RecordingSwarm swarm = new RecordingSwarm()) {
             docker(directory, scratch,
                     List.of("-H", swarm.address(), "stack", "deploy", "--resolve-image", "never", "-c",

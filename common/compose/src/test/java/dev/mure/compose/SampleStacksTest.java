@@ -30,14 +30,16 @@ class SampleStacksTest {
 
         assertThat(specText).contains(sample.directives("has"));
         assertThat(sample.directives("lacks")).noneMatch(specText::contains);
-        assertThat(warnings).hasSameSizeAs(sample.directives("warns")).allMatch(line -> line.matches("[\\w./-]+:\\d+: .+"));
+        assertThat(warnings).hasSameSizeAs(sample.directives("warns"))
+                .allMatch(line -> line.matches("[\\w./-]+:\\d+: .+"));
         sample.directives("warns").forEach(expected -> assertThat(warnings).anyMatch(line -> line.contains(expected)));
     }
 
     @ParameterizedTest
     @MethodSource("samples")
     void configIsEquivalentInAnyDirectory(SampleStack sample, @TempDir Path otherDirectory) throws IOException {
-        ComposeProject reparsed = SampleStack.fromStdin(sample.load(true).config(), otherDirectory, Map.of("TOKEN", "open#sesame"));
+        ComposeProject reparsed =
+                SampleStack.fromStdin(sample.load(true).config(), otherDirectory, Map.of("TOKEN", "open#sesame"));
 
         assertThat(reparsed.stack(SampleStack.STACK)).isEqualTo(sample.stack());
     }

@@ -95,7 +95,8 @@ class NewFieldsTest {
                 .setContainer(ContainerSpec.newBuilder().setImage("web").setUnknownFields(unknownFields))
                 .build();
         assertThat(UnknownFields.findFirst("spec", spec)).contains("field 99 of spec.container");
-        assertThat(UnknownFields.findFirst("spec", spec.toBuilder().clearContainer().setUnknownFields(unknownFields).build()))
+        assertThat(UnknownFields.findFirst("spec",
+                spec.toBuilder().clearContainer().setUnknownFields(unknownFields).build()))
                 .contains("field 99 of spec");
         assertThat(UnknownFields.findFirst("spec", TaskSpec.getDefaultInstance())).isEmpty();
     }

@@ -153,7 +153,8 @@ class SchemaTest {
                 assertThat(valueNames(field.getEnumType())).as(
                         "values of %s: new values have no feature level check yet", field.getEnumType().getFullName())
                         .isEqualTo(
-                                valueNames(Objects.requireNonNull(released.enums.get(field.getEnumType().getFullName()))));
+                                valueNames(
+                                        Objects.requireNonNull(released.enums.get(field.getEnumType().getFullName()))));
             }
         }
     }

@@ -32,7 +32,7 @@ public record UnresponsiveManager(Path root) {
         }
         if (isRunning(directory)) {
             return Optional.of("its manager is running, but is not ready yet or uses another socket: specify that"
-                + " with --host");
+                    + " with --host");
         }
         return Optional.of(directory.equals(root.resolve("var/lib/mure")) && isInstalled()
                 ? START_SERVICE

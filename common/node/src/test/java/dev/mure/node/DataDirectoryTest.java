@@ -105,7 +105,8 @@ class DataDirectoryTest {
     @EnabledIf("isRoot")
     void filesWrittenByRootBelongToTheDirectoryOwner() throws IOException {
         DataDirectory directory = DataDirectory.open(temp.resolve("data"));
-        UserPrincipal unprivileged = temp.getFileSystem().getUserPrincipalLookupService().lookupPrincipalByName("nobody");
+        UserPrincipal unprivileged =
+                temp.getFileSystem().getUserPrincipalLookupService().lookupPrincipalByName("nobody");
         Files.setOwner(directory.path(), unprivileged);
 
         String id = directory.nodeId(new SecureRandom());
@@ -122,7 +123,8 @@ class DataDirectoryTest {
     @EnabledIf("isRoot")
     void transfersRootOwnedFilesToTheOwnerExceptTheAgents() throws IOException {
         DataDirectory directory = DataDirectory.open(temp.resolve("data"));
-        UserPrincipal unprivileged = temp.getFileSystem().getUserPrincipalLookupService().lookupPrincipalByName("nobody");
+        UserPrincipal unprivileged =
+                temp.getFileSystem().getUserPrincipalLookupService().lookupPrincipalByName("nobody");
         UserPrincipal root = Files.getOwner(directory.path());
         Files.createDirectories(directory.resolve("raft/current"));
         Files.writeString(directory.resolve("raft/current/log"), "entry");

@@ -28,7 +28,8 @@ class NativeLibraryDirectoryTest {
         Path tmpDirectory = Files.createDirectory(directory.resolve("tmp"));
         Path fallback = Files.createDirectory(directory.resolve("data"));
         assertThat(selectedDirectory("true", tmpDirectory, fallback)).isEqualTo("the usual one");
-        assertThat(selectedDirectory("mount -t tmpfs -o noexec none " + tmpDirectory, tmpDirectory, fallback)).isEqualTo(fallback.toString());
+        assertThat(selectedDirectory("mount -t tmpfs -o noexec none " + tmpDirectory, tmpDirectory, fallback))
+                .isEqualTo(fallback.toString());
     }
 
     private static String selectedDirectory(String setupCommand, Path tmpDirectory, Path fallback) throws Exception {

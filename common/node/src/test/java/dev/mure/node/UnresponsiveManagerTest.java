@@ -25,9 +25,11 @@ class UnresponsiveManagerTest {
         Path manualDirectory = root.resolve("srv/my node");
         createFile("var/lib/mure", "raft-identity");
         createFile("srv/my node", "raft-identity");
-        assertThat(diagnosis.diagnose(serviceDirectory)).contains("its manager is not running: mure manager --data-dir " + serviceDirectory);
+        assertThat(diagnosis.diagnose(serviceDirectory))
+                .contains("its manager is not running: mure manager --data-dir " + serviceDirectory);
         createFile("usr/lib/systemd/system", "mure-manager.service");
-        assertThat(diagnosis.diagnose(serviceDirectory)).contains("its manager is not running: systemctl start mure-manager");
+        assertThat(diagnosis.diagnose(serviceDirectory))
+                .contains("its manager is not running: systemctl start mure-manager");
         assertThat(diagnosis.diagnose(manualDirectory))
                 .contains("its manager is not running: mure manager --data-dir '" + manualDirectory + "'");
         assertThat(diagnosis.diagnose(root.resolve("srv"))).isEmpty();

@@ -31,7 +31,8 @@ final class MountValidation {
                     && problems.require(!target.isEmpty(), "target is required, for example "
                             + problems.spelling("type=volume,source=data,target=/data", "data:/data"))) {
                 String path = ContainerPaths.normalize(target);
-                problems.warnIf(segments(target).contains(".."), "the target " + quote(target) + " means " + quote(path));
+                problems.warnIf(segments(target).contains(".."),
+                        "the target " + quote(target) + " means " + quote(path));
                 problems.require(target.startsWith("/") && !path.equals("/"),
                         "the target " + quote(target) + " must be an absolute path in the container, and not /");
                 problems.require(targets.add(path),

@@ -73,7 +73,8 @@ final class NetworkValidation {
                     + " may not resolve: use letters, digits, '-' and '_', first and last a letter or digit");
             problems.entry(alias).require(!alias.toLowerCase(Locale.ROOT).startsWith(TASKS_PREFIX),
                     "alias " + quoteIfNeeded(alias)
-                            + ": names that begin with " + TASKS_PREFIX + " resolve to individual tasks: use another one");
+                            + ": names that begin with " + TASKS_PREFIX
+                            + " resolve to individual tasks: use another one");
         }
     }
 

@@ -132,7 +132,8 @@ public final class CredentialFile {
             String pem = Files.readString(requestFile());
             return Optional.of(new KeyPair(
                     KeyFactory.getInstance("EC")
-                            .generatePublic(new X509EncodedKeySpec(Pem.decodeAtLeast(Pem.PUBLIC_KEY, pem, 1).getFirst())),
+                            .generatePublic(
+                                    new X509EncodedKeySpec(Pem.decodeAtLeast(Pem.PUBLIC_KEY, pem, 1).getFirst())),
                     NodeKey.parse(Pem.decodeAtLeast(Pem.PRIVATE_KEY, pem, 1).getFirst())));
         } catch (GeneralSecurityException | IllegalArgumentException e) {
             throw new IOException(requestFile() + " is damaged (" + e.getMessage() + "): delete it", e);

@@ -99,8 +99,8 @@ final class TrustChain {
                 ? "the certificate has expired"
                 : e.getReason() == CertPathValidatorException.BasicReason.NOT_YET_VALID
                         ? "the certificate is not valid yet: the clocks of the two nodes differ, or one of them was"
-                + " wrong when it was issued"
+                                + " wrong when it was issued"
                         : "the certificate is not of this cluster, or of a root that replaced its old one while"
-                + " this node was away, which requires a new join token: " + e.getMessage();
+                                + " this node was away, which requires a new join token: " + e.getMessage();
     }
 }

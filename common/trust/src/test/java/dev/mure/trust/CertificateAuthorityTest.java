@@ -170,7 +170,8 @@ class CertificateAuthorityTest {
     @Test
     void importsAValidOperatorCa() {
         CertificateAuthority operatorCa = cluster.successor();
-        assertThat(CertificateAuthority.ofOperator(operatorCa.root().encoded(), operatorCa.encodedKey(), Instant.now()).root())
+        assertThat(CertificateAuthority.ofOperator(operatorCa.root().encoded(), operatorCa.encodedKey(), Instant.now())
+                .root())
                 .isEqualTo(operatorCa.root());
     }
 
@@ -179,7 +180,8 @@ class CertificateAuthorityTest {
         CertificateAuthority operatorCa = cluster.successor();
         Instant now = Instant.now();
         Credentials node = cluster.credentials("n", NodeRole.WORKER);
-        assertRejected(() -> CertificateAuthority.ofOperator(operatorCa.root().encoded(), cluster.authority.encodedKey(), now),
+        assertRejected(
+                () -> CertificateAuthority.ofOperator(operatorCa.root().encoded(), cluster.authority.encodedKey(), now),
                 "the key does not match the certificate");
         assertRejected(() -> CertificateAuthority.ofOperator(Certificates.encoded(node.certificate()),
                 node.key().getEncoded(), now), "it is not a CA certificate");
@@ -187,9 +189,11 @@ class CertificateAuthorityTest {
                 now.plus(Duration.ofDays(19 * 365 + 1))), "it must be valid for at least 365 days");
         assertRejected(() -> CertificateAuthority.ofOperator(operatorCa.root().encoded(), operatorCa.encodedKey(),
                 now.minus(Duration.ofDays(1))), "it is not valid yet");
-        assertRejected(() -> CertificateAuthority.ofOperator(operatorCa.encodedKey(), operatorCa.encodedKey(), now), "can't be read");
+        assertRejected(() -> CertificateAuthority.ofOperator(operatorCa.encodedKey(), operatorCa.encodedKey(), now),
+                "can't be read");
         assertRejected(() -> CertificateAuthority.ofOperator(
-                Certificates.encoded(cluster.authority.crossSign(operatorCa.root(), cluster.random, now).crossCertificate()),
+                Certificates.encoded(
+                        cluster.authority.crossSign(operatorCa.root(), cluster.random, now).crossCertificate()),
                 operatorCa.encodedKey(), now), "it is not self-signed");
     }
 

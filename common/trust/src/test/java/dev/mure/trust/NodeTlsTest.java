@@ -64,7 +64,8 @@ class NodeTlsTest {
         TestCa foreignCa = new TestCa();
         NodeTls foreignNode = new NodeTls(
                 foreignCa.credentials(new NodeIdentity("m2", NodeRole.MANAGER, TestCa.CLUSTER), time));
-        assertThatThrownBy(() -> handshake(m1, trustingKnownPeer(m1, foreignNode), foreignNode, trustingKnownPeer(foreignNode, m1)))
+        assertThatThrownBy(() -> handshake(m1, trustingKnownPeer(m1, foreignNode), foreignNode,
+                trustingKnownPeer(foreignNode, m1)))
                 .isInstanceOf(SSLException.class).hasMessageContaining("not of this cluster");
     }
 
@@ -88,8 +89,10 @@ class NodeTlsTest {
                         cluster.random,
                         Instant.now()),
                 successor.root(), Optional.of(expiredCa.crossSign(successor.root(), cluster.random, Instant.now()))));
-        assertThat(handshake(oldNode, oldNode.trustManager(MANAGERS), renewedNode, renewedNode.trustManager(MANAGERS))).isNotNull();
-        assertThat(handshake(renewedNode, renewedNode.trustManager(MANAGERS), oldNode, oldNode.trustManager(MANAGERS))).isNotNull();
+        assertThat(handshake(oldNode, oldNode.trustManager(MANAGERS), renewedNode, renewedNode.trustManager(MANAGERS)))
+                .isNotNull();
+        assertThat(handshake(renewedNode, renewedNode.trustManager(MANAGERS), oldNode, oldNode.trustManager(MANAGERS)))
+                .isNotNull();
     }
 
     @Test

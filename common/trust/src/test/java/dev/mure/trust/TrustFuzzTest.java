@@ -28,7 +28,8 @@ class TrustFuzzTest {
 
     @Test
     void joinTokens() {
-        List<String> valid = List.of(JoinToken.of(cluster.authority.root(), JoinToken.newSecret(cluster.random)).text());
+        List<String> valid =
+                List.of(JoinToken.of(cluster.authority.root(), JoinToken.newSecret(cluster.random)).text());
         Fuzz.allowing(IllegalArgumentException.class).fuzzStrings(valid, JoinToken::parse);
     }
 

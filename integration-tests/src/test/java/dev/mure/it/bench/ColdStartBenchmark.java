@@ -50,7 +50,8 @@ final class ColdStartBenchmark implements Benchmark {
                 cluster.managers().forEach(manager -> manager.process().kill());
                 startNanos = System.nanoTime();
                 cluster.managers().forEach(manager -> manager.process().start());
-                await("every manager is ready", () -> cluster.managers().stream().allMatch(ColdStartBenchmark::isReady));
+                await("every manager is ready",
+                        () -> cluster.managers().stream().allMatch(ColdStartBenchmark::isReady));
                 timeToReady.add(Duration.ofNanos(System.nanoTime() - startNanos));
                 cluster.control().create(Specs.service("written-" + i, "redis:3.0.6", 0));
                 timeToWrite.add(Duration.ofNanos(System.nanoTime() - startNanos));
@@ -92,7 +93,8 @@ final class ColdStartBenchmark implements Benchmark {
     }
 
     private static void await(String description, Condition condition) {
-        Awaitility.await(description).atMost(TIMEOUT).pollInterval(POLL_INTERVAL).pollDelay(Duration.ZERO).ignoreExceptions()
+        Awaitility.await(description).atMost(TIMEOUT).pollInterval(POLL_INTERVAL).pollDelay(Duration.ZERO)
+                .ignoreExceptions()
                 .until(condition::holds);
     }
 

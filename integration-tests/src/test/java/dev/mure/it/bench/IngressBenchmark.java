@@ -58,7 +58,8 @@ final class IngressBenchmark implements Benchmark {
 
     private static void measureFromAnotherHost(int rounds, int seconds, JsonObject json) throws IOException {
         NamespaceNetwork network = NamespaceNetwork.create();
-        try (ClusterHarness cluster = ClusterHarness.start(ClusterShape.of(1, 1), new AgentRuntime.Processes(), network);
+        try (ClusterHarness cluster =
+                ClusterHarness.start(ClusterShape.of(1, 1), new AgentRuntime.Processes(), network);
                 Haproxy haproxy = Haproxy.prepare(network.host("a1"))) {
             TestImages.addTo(cluster);
             Target target = Target.withFreePorts("near");
@@ -151,8 +152,10 @@ final class IngressBenchmark implements Benchmark {
             throws IOException {
         Comparison comparison = new Comparison();
         for (Workload workload : Workload.values()) {
-            routes.forEach((placement, ports) -> ports.get(workload.isDownload() ? 1 : 0).forEach((route, port) -> comparison
-                    .add(resultName(workload, placement, route), () -> HttpLoad.measure(workload, port, seconds))));
+            routes.forEach((placement, ports) -> ports.get(workload.isDownload() ? 1 : 0)
+                    .forEach((route, port) -> comparison
+                            .add(resultName(workload, placement, route),
+                                    () -> HttpLoad.measure(workload, port, seconds))));
         }
         comparison.measure(rounds);
         JsonObject json = new JsonObject();

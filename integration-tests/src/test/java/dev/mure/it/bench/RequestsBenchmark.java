@@ -42,7 +42,8 @@ final class RequestsBenchmark implements Benchmark {
         Network network = containers ? hosts.network() : NamespaceNetwork.create();
         try (ClusterHarness cluster = ClusterHarness.start(ClusterShape.of(3, 3), runtime, network)) {
             TestImages.addTo(cluster);
-            ServiceLifecycle service = new ServiceLifecycle(cluster, containers ? Workload.CONTAINER : Workload.PROCESS);
+            ServiceLifecycle service =
+                    new ServiceLifecycle(cluster, containers ? Workload.CONTAINER : Workload.PROCESS);
             service.create();
             long startNanos = System.nanoTime();
             try (RequestLoad load = containers

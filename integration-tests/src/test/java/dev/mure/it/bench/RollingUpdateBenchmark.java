@@ -104,7 +104,8 @@ final class RollingUpdateBenchmark implements Benchmark {
             List<Duration> rollback = rollback(manager, tasks);
             latencies.addAll(controlLatencies(engine, beforeRollback));
             Instant beforeManual = Instant.now();
-            Optional<Duration> manual = engine.map(docker -> new ManualUpdateBaseline(docker.api()).replace(OLD_IMAGE, NEW_IMAGE, tasks));
+            Optional<Duration> manual =
+                    engine.map(docker -> new ManualUpdateBaseline(docker.api()).replace(OLD_IMAGE, NEW_IMAGE, tasks));
             List<Duration> gaps = controlLatencies(engine, beforeManual).stream().limit(tasks).toList();
             BenchMain.progress((round > 0 ? "round " + round : "warm-up") + ": update " + update.getLast().toMillis()
                     + " ms, rollback " + rollback.getLast().toMillis() + " ms"
@@ -163,7 +164,8 @@ final class RollingUpdateBenchmark implements Benchmark {
      * until the task was seen running.
      */
     private static List<Duration> update(ManagerNode manager, int tasks) throws IOException {
-        UpdateServiceResponse response = manager.control().update(SERVICE, current -> Specs.withImage(current, NEW_IMAGE));
+        UpdateServiceResponse response =
+                manager.control().update(SERVICE, current -> Specs.withImage(current, NEW_IMAGE));
         List<Duration> runningAfter = watchRunning(manager, response.getIndex(), response.getRevision(), tasks);
         awaitState(manager, RolloutState.ROLLOUT_STATE_COMPLETED);
         return runningAfter;
@@ -198,7 +200,8 @@ final class RollingUpdateBenchmark implements Benchmark {
     }
 
     private static long countRunning(ServiceProgress progress, long revision) {
-        return progress.getTasksList().stream().map(TaskView::getTask).filter(task -> isRunning(task, revision)).count();
+        return progress.getTasksList().stream().map(TaskView::getTask).filter(task -> isRunning(task, revision))
+                .count();
     }
 
     private static boolean isRunning(Task task, long revision) {

@@ -51,7 +51,8 @@ final class UiMeasurements {
             Measurements changes = new Measurements();
             json.addProperty("page_open_manager_cores", Measurements.rounded(measureCoresWhileScaling(desired -> {
                 long startNanos = System.nanoTime();
-                Duration _ = pollForSelector(browser, "[data-service='" + service + "'][data-count$='/" + desired + "']");
+                Duration _ =
+                        pollForSelector(browser, "[data-service='" + service + "'][data-count$='/" + desired + "']");
                 changes.add(Duration.ofNanos(System.nanoTime() - startNanos));
             })));
             changes.describe(json, "page_change_");

@@ -61,11 +61,13 @@ final class VirtualIpBenchmark implements Benchmark {
             Map<String, Map<String, String>> routesByPlacement = new LinkedHashMap<>();
             cluster.cli().run("network", "create", "shop").succeeded();
             for (String placement : List.of("same_node", "other_node")) {
-                routesByPlacement.put(placement, createService(cluster, placement, client, FIRST_PROXY_PORT + routesByPlacement.size()));
+                routesByPlacement.put(placement,
+                        createService(cluster, placement, client, FIRST_PROXY_PORT + routesByPlacement.size()));
             }
             Process haproxy = startHaproxy(client, routesByPlacement);
             try {
-                routesByPlacement.values().forEach(routes -> routes.values().forEach(address -> awaitPong(client, address)));
+                routesByPlacement.values()
+                        .forEach(routes -> routes.values().forEach(address -> awaitPong(client, address)));
                 return measure(client, routesByPlacement, rounds);
             } finally {
                 var _ = haproxy.destroyForcibly().onExit().join();
@@ -74,14 +76,16 @@ final class VirtualIpBenchmark implements Benchmark {
     }
 
     /** Creates a service with the given placement, and returns the address of its task for each route. */
-    private static Map<String, String> createService(ClusterHarness cluster, String placement, Network.Host client, int proxyPort) {
+    private static Map<String, String> createService(ClusterHarness cluster, String placement, Network.Host client,
+            int proxyPort) {
         MureCli mure = cluster.cli();
         mure.run("service", "create", "--name", placement, "--network", "shop", "--constraint",
                 "node.hostname==" + (placement.startsWith("same") ? "a1" : "a2"), "redis:3.0.6").succeeded();
         String virtualIp = mure.run("network", "inspect", "--verbose", "--format",
                 "{{(index .Services \"" + placement + "\").VIP}}", "shop").succeeded().strip();
-        String taskAddress = new ObservedService(cluster, placement).awaitTask(placement, ObservedService::isRunning).getAddresses(0)
-                .getAddress();
+        String taskAddress =
+                new ObservedService(cluster, placement).awaitTask(placement, ObservedService::isRunning).getAddresses(0)
+                        .getAddress();
         Map<String, String> routes = new LinkedHashMap<>();
         routes.put("direct", taskAddress + ":" + PORT);
         routes.put("haproxy", client.address() + ":" + proxyPort);
@@ -89,7 +93,8 @@ final class VirtualIpBenchmark implements Benchmark {
         return routes;
     }
 
-    private static Process startHaproxy(Network.Host host, Map<String, Map<String, String>> routesByPlacement) throws IOException {
+    private static Process startHaproxy(Network.Host host, Map<String, Map<String, String>> routesByPlacement)
+            throws IOException {
         StringBuilder config = new StringBuilder(
                 "defaults\n mode tcp\n timeout connect 5s\n timeout client 60s\n timeout server 60s\n");
         routesByPlacement.forEach((placement, routes) -> config.append("listen %s\n bind %s\n server task %s\n"
@@ -106,7 +111,8 @@ final class VirtualIpBenchmark implements Benchmark {
                 .until(() -> SystemCommand.run(command(client, "redis-cli", address, List.of("PING"))), "PONG"::equals);
     }
 
-    private static JsonObject measure(Network.Host client, Map<String, Map<String, String>> routesByPlacement, int rounds)
+    private static JsonObject measure(Network.Host client, Map<String, Map<String, String>> routesByPlacement,
+            int rounds)
             throws IOException {
         Comparison comparison = new Comparison();
         for (Workload workload : Workload.values()) {

@@ -36,8 +36,10 @@ final class ScreenshotCompressor {
             int[] pixels = original.getRGB(0, 0, width, height, null, 0, width);
             int[] palette = paletteOf(pixels);
             Map<Integer, Integer> paletteIndexes = new HashMap<>();
-            Arrays.setAll(pixels, pixel -> paletteIndexes.computeIfAbsent(pixels[pixel], colour -> IntStream.range(0, palette.length)
-                    .boxed().min(Comparator.comparingInt(index -> distance(palette[index], colour))).orElseThrow()));
+            Arrays.setAll(pixels,
+                    pixel -> paletteIndexes.computeIfAbsent(pixels[pixel], colour -> IntStream.range(0, palette.length)
+                            .boxed().min(Comparator.comparingInt(index -> distance(palette[index], colour)))
+                            .orElseThrow()));
             BufferedImage compressed = new BufferedImage(width, height, BufferedImage.TYPE_BYTE_INDEXED,
                     new IndexColorModel(8, palette.length, palette, 0, false, -1, 0));
             compressed.getRaster().setPixels(0, 0, width, height, pixels);

@@ -35,7 +35,8 @@ final class UiDriver {
 
     /** Locates the row of a service or node in the overview. */
     Locator row(String group, String name) {
-        return locator("section[aria-label='%s'] :is([data-service='%s'], [data-node='%s'])".formatted(group, name, name));
+        return locator(
+                "section[aria-label='%s'] :is([data-service='%s'], [data-node='%s'])".formatted(group, name, name));
     }
 
     Locator panel(String title) {

@@ -226,7 +226,8 @@ class WebUiIT {
         driver.click(head, "Update image");
         dialog.getByLabel("Image").fill("web:1.10.0");
         // The length of a plan's forecast depends on how busy the leader is.
-        driver.assertShows(dialog, "image 1.9.0 → 1.10.0", "1 + 2", "then it waits for you (canary)", "3 + 4", "2 at the peak");
+        driver.assertShows(dialog, "image 1.9.0 → 1.10.0", "1 + 2", "then it waits for you (canary)", "3 + 4",
+                "2 at the peak");
         driver.assertAccessible("dialog");
         driver.screenshot("plan");
         driver.confirm("mure service update --image web:1.10.0 web", "Roll out");
@@ -389,7 +390,8 @@ class WebUiIT {
             for (String route : List.of("services/shop_api", "nodes/a1", "stacks/shop")) {
                 driver.navigate("#/" + route);
                 driver.assertHeading(route.substring(route.indexOf('/') + 1) + " .*");
-                assertThat(driver.locator("main button:not(.quiet), a[href^='#/shell'], .revisions button")).hasCount(0);
+                assertThat(driver.locator("main button:not(.quiet), a[href^='#/shell'], .revisions button"))
+                        .hasCount(0);
             }
         }
 

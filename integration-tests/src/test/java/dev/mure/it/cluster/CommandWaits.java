@@ -14,6 +14,7 @@ public final class CommandWaits {
 
     /** Polls only once a second, because each poll starts a process that takes CPU time from the work being awaited. */
     public static ConditionFactory awaiting(String description) {
-        return Awaitility.await(description).atMost(ClusterHarness.CONVERGENCE_TIMEOUT).pollDelay(Duration.ZERO).pollInterval(POLL_INTERVAL);
+        return Awaitility.await(description).atMost(ClusterHarness.CONVERGENCE_TIMEOUT).pollDelay(Duration.ZERO)
+                .pollInterval(POLL_INTERVAL);
     }
 }

@@ -140,7 +140,8 @@ public final class NamespaceNetwork implements Network {
 
     @Override
     public void dropPackets(String to, int percent) {
-        addFilterRule(to, "-m", "statistic", "--mode", "random", "--probability", Double.toString(percent / 100.0), "-j",
+        addFilterRule(to, "-m", "statistic", "--mode", "random", "--probability", Double.toString(percent / 100.0),
+                "-j",
                 "DROP");
     }
 

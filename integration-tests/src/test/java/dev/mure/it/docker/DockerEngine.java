@@ -299,7 +299,8 @@ public final class DockerEngine implements AutoCloseable {
                     .until(() -> containers.stream().noneMatch(ProcessHandle::isAlive));
             try {
                 unmount();
-                new ProcessBuilder("rm", "-rf", execRoot, directory.path().resolve("pid").toString()).inheritIO().start()
+                new ProcessBuilder("rm", "-rf", execRoot, directory.path().resolve("pid").toString()).inheritIO()
+                        .start()
                         .waitFor();
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
@@ -385,7 +386,8 @@ public final class DockerEngine implements AutoCloseable {
                 }
                 unmount();
                 if (command.contains(HIDE_CONTROLLERS_SCRIPT)) {
-                    new ProcessBuilder(inMountNamespace(REMOVE_CGROUPS_SCRIPT, directory)).inheritIO().start().waitFor();
+                    new ProcessBuilder(inMountNamespace(REMOVE_CGROUPS_SCRIPT, directory)).inheritIO().start()
+                            .waitFor();
                 }
             } catch (IOException e) {
                 throw new UncheckedIOException(e);

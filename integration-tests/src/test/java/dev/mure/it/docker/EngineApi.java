@@ -65,7 +65,8 @@ public final class EngineApi {
 
     public boolean hasImage(String reference) {
         try {
-            return HttpConnection.exchange(engine, Request.get("/images/" + reference + "/json"), TIMEOUT).status() == 200;
+            return HttpConnection.exchange(engine, Request.get("/images/" + reference + "/json"), TIMEOUT)
+                    .status() == 200;
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -157,7 +158,8 @@ public final class EngineApi {
         try {
             Response response = HttpConnection.exchange(engine, request, TIMEOUT);
             if (response.status() != expectedStatus) {
-                throw new IllegalStateException(request.method() + " " + request.path() + ": " + response.status() + " " + response.text());
+                throw new IllegalStateException(
+                        request.method() + " " + request.path() + ": " + response.status() + " " + response.text());
             }
             return response.text();
         } catch (IOException e) {

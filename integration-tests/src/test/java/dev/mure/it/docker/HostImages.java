@@ -34,7 +34,8 @@ public final class HostImages {
     /** Creates {@code redis:3.0.6}, {@code redis:3.0.7} and {@code redis:bad}, unless the engine already has them. */
     static void createRedis(EngineApi engine) {
         // Protected mode is off so that other containers can connect.
-        List<String> serverCommand = List.of(REDIS_SERVER, "--save", "", "--loglevel", "warning", "--protected-mode", "no");
+        List<String> serverCommand =
+                List.of(REDIS_SERVER, "--save", "", "--loglevel", "warning", "--protected-mode", "no");
         createRedisImage(engine, "3.0.6", serverCommand);
         createRedisImage(engine, "3.0.7", serverCommand);
         // An unknown argument makes Redis exit with code 1.

@@ -126,7 +126,8 @@ public final class PrivateRegistry implements AutoCloseable {
 
     private void docker(DockerEngine engine, String... arguments) {
         List<String> command =
-                new ArrayList<>(List.of("docker", "--config", dockerConfigDirectory(), "-H", "unix://" + engine.socket()));
+                new ArrayList<>(
+                        List.of("docker", "--config", dockerConfigDirectory(), "-H", "unix://" + engine.socket()));
         command.addAll(List.of(arguments));
         try {
             Process client = new ProcessBuilder(command).redirectErrorStream(true).start();

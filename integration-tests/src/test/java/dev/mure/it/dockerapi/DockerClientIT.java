@@ -80,7 +80,8 @@ class DockerClientIT {
         service.awaitRunning(1, 2);
         CompletableFuture<CliResult> update =
                 CompletableFuture.supplyAsync(() -> docker.type("docker service update --image steered:2 left"));
-        service.awaitTask("the first new task runs", task -> task.getRevision() == 2 && ObservedService.isRunning(task));
+        service.awaitTask("the first new task runs",
+                task -> task.getRevision() == 2 && ObservedService.isRunning(task));
 
         leader.process().kill();
 

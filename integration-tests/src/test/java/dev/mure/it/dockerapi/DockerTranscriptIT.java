@@ -191,7 +191,8 @@ class DockerTranscriptIT {
         String localOutput = run(dockerAt(HOSTS.engine("m1").socket()), recorded.command()).output()
                 .replaceFirst("(?m)^ Name: .*", " Name: m1");
         Matcher swarm = SWARM_IN_INFO.matcher(recorded.output());
-        return recorded.withOutput(swarm.find() ? SWARM_IN_INFO.matcher(localOutput).replaceFirst(swarm.group()) : localOutput);
+        return recorded.withOutput(
+                swarm.find() ? SWARM_IN_INFO.matcher(localOutput).replaceFirst(swarm.group()) : localOutput);
     }
 
     private RecordedCommand run(MureCli user, String command) {

@@ -63,8 +63,9 @@ class ProvisioningToolsIT {
 
     @Test
     void ansibleChangesNothingOnItsSecondRun() throws IOException {
-        String play = ThirdPartyTools.program("ansible-playbook") + " --diff -i localhost, -e ansible_python_interpreter="
-                + ThirdPartyTools.program("python") + " " + copyResource("playbook.yml");
+        String play =
+                ThirdPartyTools.program("ansible-playbook") + " --diff -i localhost, -e ansible_python_interpreter="
+                        + ThirdPartyTools.program("python") + " " + copyResource("playbook.yml");
         MureCli shell = shell().with("ANSIBLE_HOME", directory.toString())
                 .with("ANSIBLE_REMOTE_TEMP", directory.toString()).with("LC_ALL", "C.UTF-8");
 

@@ -112,7 +112,8 @@ class RemoteDockerClientIT {
         String files = directory.resolve("dave").toString();
         assertThat(shell().type("curl -sS --retry 20 --retry-delay 1 --retry-all-errors --cacert " + files
                 + "/ca.pem --cert " + files + "/cert.pem --key " + files + "/key.pem --connect-to " + ADDITIONAL_NAME
-                + ":" + port + ":127.0.0.1:" + port + " https://" + ADDITIONAL_NAME + ":" + port + "/_ping").succeeded())
+                + ":" + port + ":127.0.0.1:" + port + " https://" + ADDITIONAL_NAME + ":" + port + "/_ping")
+                .succeeded())
                 .isEqualTo("OK");
     }
 }

@@ -47,7 +47,8 @@ public final class ChaosMain {
             String selectedFault = options.choice("--fault", Stream
                     .concat(Stream.of(ANY), Stream.of(ManagerFault.values()).map(ManagerFault::name))
                     .toArray(String[]::new));
-            if (!runRounds(Duration.ofMinutes(options.number("--minutes", 10)), options.number("--seed", 1), selectedFault)) {
+            if (!runRounds(Duration.ofMinutes(options.number("--minutes", 10)), options.number("--seed", 1),
+                    selectedFault)) {
                 System.exit(1);
             }
         } catch (IllegalArgumentException e) {
@@ -61,9 +62,11 @@ public final class ChaosMain {
         System.out.println("seed " + seed);
         Stream.of(FaultRequirement.values()).filter(requirement -> !available.contains(requirement))
                 .forEach(requirement -> System.out.println("skipped: faults that need " + requirement));
-        Network network = available.contains(FaultRequirement.HOSTS) ? NamespaceNetwork.create() : new Network.Loopback();
+        Network network =
+                available.contains(FaultRequirement.HOSTS) ? NamespaceNetwork.create() : new Network.Loopback();
         List<ManagerFault> faults = Stream.of(ManagerFault.values())
-                .filter(fault -> available.containsAll(fault.requirements()) && (selectedFault.equals(ANY) || selectedFault.equals(fault.name())))
+                .filter(fault -> available.containsAll(fault.requirements())
+                        && (selectedFault.equals(ANY) || selectedFault.equals(fault.name())))
                 .toList();
         Random random = new Random(seed);
         Map<ManagerFault, FaultStats> statsByFault = new EnumMap<>(ManagerFault.class);
@@ -76,7 +79,8 @@ public final class ChaosMain {
                 try {
                     int checkedCalls = rounds.run(fault);
                     Duration elapsed = Duration.ofNanos(System.nanoTime() - startNanos);
-                    statsByFault.put(fault, statsByFault.getOrDefault(fault, FaultStats.EMPTY).plus(checkedCalls, elapsed));
+                    statsByFault.put(fault,
+                            statsByFault.getOrDefault(fault, FaultStats.EMPTY).plus(checkedCalls, elapsed));
                     System.out.printf("%-42s %4d calls, %5.1f s%n", fault, checkedCalls, elapsed.toMillis() / 1000.0);
                 } catch (AssertionError | RuntimeException e) {
                     Path logDirectory = Path.of("target", "chaos-logs").toAbsolutePath();

@@ -78,7 +78,8 @@ class CorruptFilesIT {
     private static boolean tryStart(ManagerNode manager, List<String> services, String fault) {
         int logOffset = manager.process().log().length();
         manager.process().start();
-        await(fault + ": the manager starts or exits").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).pollDelay(POLL_INTERVAL).pollInterval(POLL_INTERVAL)
+        await(fault + ": the manager starts or exits").atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
+                .pollDelay(POLL_INTERVAL).pollInterval(POLL_INTERVAL)
                 .ignoreExceptionsInstanceOf(StatusRuntimeException.class)
                 .until(() -> !manager.process().isAlive() || !serviceNames(manager).isEmpty());
         if (manager.process().isAlive()) {

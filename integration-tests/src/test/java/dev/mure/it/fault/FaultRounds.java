@@ -138,10 +138,11 @@ final class FaultRounds {
 
     /** Waits only for equal indexes, not for equal contents: a difference at the same index would be permanent. */
     private void assertManagersAgree() {
-        Map<String, AppliedState> states = await("all managers are at the same index").atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
-                .pollDelay(Duration.ZERO).pollInterval(POLL_INTERVAL)
-                .ignoreExceptionsMatching(failure -> failure.getCause() instanceof IOException)
-                .until(this::readStates, FaultRounds::haveSameIndex);
+        Map<String, AppliedState> states =
+                await("all managers are at the same index").atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
+                        .pollDelay(Duration.ZERO).pollInterval(POLL_INTERVAL)
+                        .ignoreExceptionsMatching(failure -> failure.getCause() instanceof IOException)
+                        .until(this::readStates, FaultRounds::haveSameIndex);
         AppliedState first = states.values().iterator().next();
         assertThat(states).allSatisfy(
                 (manager, state) -> assertThat(state.contents()).as("state of %s", manager)

@@ -52,7 +52,8 @@ record PublishedService(ClusterHarness cluster, Network network, ObservedService
     }
 
     void assertResponsesMatchState() {
-        await("each node forwards to the running tasks").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).pollDelay(Duration.ZERO)
+        await("each node forwards to the running tasks").atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
+                .pollDelay(Duration.ZERO)
                 .pollInterval(POLL_INTERVAL).untilAsserted(() -> {
                     SortedSet<String> runningSlots = service.tasks().stream().filter(ObservedService::isRunning)
                             .map(task -> Integer.toString(task.getSlot()))

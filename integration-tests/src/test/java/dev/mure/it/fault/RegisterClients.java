@@ -125,7 +125,8 @@ final class RegisterClients implements AutoCloseable {
                 switch (e.getStatus().getCode()) {
                     case ABORTED -> recordWrite(new RegisterOperation.Rejected(observed), System.nanoTime());
                     // No manager responded in time, so the outcome is unknown.
-                    case UNAVAILABLE, UNKNOWN -> recordWrite(new RegisterOperation.Swap(observed, next, false), Long.MAX_VALUE);
+                    case UNAVAILABLE, UNKNOWN ->
+                            recordWrite(new RegisterOperation.Swap(observed, next, false), Long.MAX_VALUE);
                     default -> throw e;
                 }
             }

@@ -128,9 +128,10 @@ class RollingUpgradeIT {
     private static void useNewFeature(ClusterHarness cluster, Distribution current) {
         CliResult created = createWithNewFeature(cluster.cli(current));
         assertThat(created.exitCode()).as(created.err()).isZero();
-        await("the reason why the task waits").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).untilAsserted(() -> assertThat(
-                cluster.cli(current).run("service", "ps", "--no-trunc", "new").out())
-                .contains("3 nodes run an older agent"));
+        await("the reason why the task waits").atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
+                .untilAsserted(() -> assertThat(
+                        cluster.cli(current).run("service", "ps", "--no-trunc", "new").out())
+                        .contains("3 nodes run an older agent"));
         assertThat(cluster.reader().cluster().getCluster().getFeatureLevel()).isEqualTo(NEW_FEATURE_LEVEL);
     }
 

@@ -43,7 +43,8 @@ final class SnapshotInstallFault {
         IntStream.range(0, SERVICES).forEach(i -> cluster.control().create(largeService(i)));
         ManagerNode killed = victim.apply(follower);
         follower.process().start();
-        await("the leader's snapshot arrives at " + follower.name()).atMost(TIMEOUT).pollDelay(POLL_INTERVAL).pollInterval(POLL_INTERVAL)
+        await("the leader's snapshot arrives at " + follower.name()).atMost(TIMEOUT).pollDelay(POLL_INTERVAL)
+                .pollInterval(POLL_INTERVAL)
                 .until(() -> isReceiving(follower));
         killed.process().kill();
         killed.process().start();

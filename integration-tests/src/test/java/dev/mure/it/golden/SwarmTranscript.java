@@ -26,7 +26,8 @@ public record SwarmTranscript(List<RecordedCommand> exchanges, List<Difference> 
         }
 
         private static Stream<String> linesWithPrefix(String paragraph, String prefix) {
-            return paragraph.lines().filter(line -> line.startsWith(prefix)).map(line -> line.substring(prefix.length()));
+            return paragraph.lines().filter(line -> line.startsWith(prefix))
+                    .map(line -> line.substring(prefix.length()));
         }
     }
 

@@ -76,7 +76,8 @@ public final class Linearizability {
     private List<Integer> candidates(BitSet linearized) {
         List<Integer> candidates = new ArrayList<>();
         long earliestReturn = Long.MAX_VALUE;
-        for (int index = linearized.nextClearBit(0); index < operations.size(); index = linearized.nextClearBit(index + 1)) {
+        for (int index = linearized.nextClearBit(0); index < operations.size(); index =
+                linearized.nextClearBit(index + 1)) {
             RegisterOperation operation = operations.get(index);
             if (operation.invoked() > earliestReturn) {
                 break;

@@ -40,7 +40,8 @@ record ManualPage(String text) {
         List<String> sections = List.of(text.split("(?m)^(?=##+ )"));
         List<String> selected =
                 sections.stream().filter(section -> heading.test(section.lines().findFirst().orElse(""))).toList();
-        assertThat(selected).as("the page has this section and at least one other").isNotEmpty().hasSizeLessThan(sections.size());
+        assertThat(selected).as("the page has this section and at least one other").isNotEmpty()
+                .hasSizeLessThan(sections.size());
         return new ManualPage(String.join("", selected));
     }
 

@@ -33,8 +33,9 @@ class AgentLeavesIT {
 
     @Test
     void agentLeavesItsTasksMoveAndItRejoinsAsANewNode() {
-        MureProcess agent = cluster.createUntracked("agent", "leaver", List.of("--join", cluster.awaitLeader().address(),
-                "--token", cluster.reader().joinToken(CertificateRole.CERTIFICATE_ROLE_WORKER)));
+        MureProcess agent =
+                cluster.createUntracked("agent", "leaver", List.of("--join", cluster.awaitLeader().address(),
+                        "--token", cluster.reader().joinToken(CertificateRole.CERTIFICATE_ROLE_WORKER)));
         agent.start();
         awaitState("leaver", NodeState.NODE_STATE_READY);
         ObservedService service = new ObservedService(cluster, "moves");
@@ -51,7 +52,8 @@ class AgentLeavesIT {
         assertThat(node("leaver").orElseThrow().getState()).isEqualTo(NodeState.NODE_STATE_DOWN);
         assertThat(node("leaver").orElseThrow().getMessage()).isEqualTo("left the swarm");
         service.awaitRunning(1, 4);
-        assertThat(service.tasks()).filteredOn(ObservedService::isRunning).noneMatch(task -> task.getNodeId().equals(id));
+        assertThat(service.tasks()).filteredOn(ObservedService::isRunning)
+                .noneMatch(task -> task.getNodeId().equals(id));
         ObservedService.assertProcessesMatchState(cluster);
 
         cluster.cli().run("node", "rm", "leaver").succeeded();
@@ -78,9 +80,11 @@ class AgentLeavesIT {
             assertThat(stopped.exitCode()).isEqualTo(3);
             manager.process().start();
             dedicatedCluster.awaitReady();
-            assertThat(dedicatedCluster.cli(manager.host()).run("swarm", "leave").succeeded()).isEqualTo("Node left the swarm.\n");
+            assertThat(dedicatedCluster.cli(manager.host()).run("swarm", "leave").succeeded())
+                    .isEqualTo("Node left the swarm.\n");
             assertThat(manager.process().awaitExit()).as("exit code of the manager").isZero();
-            assertThat(dedicatedCluster.agent("m1").awaitExit()).as("exit code of the agent; %s", dedicatedCluster.agent("m1").log()).isZero();
+            assertThat(dedicatedCluster.agent("m1").awaitExit())
+                    .as("exit code of the agent; %s", dedicatedCluster.agent("m1").log()).isZero();
             service.awaitRunning(1, 4);
             assertThat(dedicatedCluster.control().nodes()).extracting(NodeView::getNode)
                     .filteredOn(node -> node.getName().equals("m1")).allSatisfy(node -> {

@@ -59,7 +59,8 @@ class BackupIT {
         Cluster before = cluster.reader().cluster().getCluster();
 
         cluster.control().update("rolled", spec -> Specs.withDelay(Specs.withImage(spec, "redis:3.0.7"), 500));
-        rolled.awaitTask("the first slot is updated", task -> task.getRevision() == 2 && ObservedService.isRunning(task));
+        rolled.awaitTask("the first slot is updated",
+                task -> task.getRevision() == 2 && ObservedService.isRunning(task));
         Path file = dir.resolve("backup");
         try (AcknowledgedWrites writes = AcknowledgedWrites.start(cluster, "meanwhile")) {
             assertThat(cluster.cli(cluster.follower().host()).run("swarm", "backup", file.toString()).succeeded())

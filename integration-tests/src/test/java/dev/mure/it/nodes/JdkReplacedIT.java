@@ -42,7 +42,8 @@ class JdkReplacedIT {
         try (ServerSocket unusedSocket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             ProcessBuilder agent = new ProcessBuilder(LAUNCHER.toString(), "agent",
                     "--runtime", "process", "--data-dir", directory.subdirectory("data").toString(), "--join",
-                    "127.0.0.1:" + unusedSocket.getLocalPort()).redirectErrorStream(true).redirectOutput(output.toFile());
+                    "127.0.0.1:" + unusedSocket.getLocalPort()).redirectErrorStream(true)
+                    .redirectOutput(output.toFile());
             agent.environment().put("MURE_JAVA_HOME", jdk.toString());
             agent.environment().remove("MURE_JOIN_TOKEN");
 

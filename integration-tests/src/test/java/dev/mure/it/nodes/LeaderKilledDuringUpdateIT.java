@@ -65,7 +65,8 @@ class LeaderKilledDuringUpdateIT {
             @Override
             public void reach(ObservedService service) {
                 List<String> ids = service.tasks().stream().map(Task::getId).toList();
-                await("a task was asked to stop").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).pollInterval(Duration.ofMillis(10))
+                await("a task was asked to stop").atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
+                        .pollInterval(Duration.ofMillis(10))
                         .until(() -> cluster.taskControl().stoppingTasks().stream().anyMatch(ids::contains));
             }
 

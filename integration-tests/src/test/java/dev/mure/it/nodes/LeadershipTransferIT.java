@@ -27,7 +27,8 @@ class LeadershipTransferIT {
 
             String log = leader.process().log().substring(logOffset);
             assertThat(log).contains("Leadership transferred")
-                    .doesNotContain("not transferred; an election will follow", "Leadership ended with uncommitted changes");
+                    .doesNotContain("not transferred; an election will follow",
+                            "Leadership ended with uncommitted changes");
             // On an overloaded host, the manager stops waiting for requests in flight after one second, and logs that.
             if (!log.contains("HTTP requests still in flight")) {
                 inFlight.assertNoneAppliedWithoutAResponse(cluster.control());

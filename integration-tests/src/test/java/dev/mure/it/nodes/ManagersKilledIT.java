@@ -44,7 +44,8 @@ class ManagersKilledIT {
         Map<String, SortedSet<Long>> untouched = bystander.processes();
 
         cluster.control().update("updated", current -> Specs.withImage(current, "steered:2"));
-        service.awaitTask("the first new task runs", task -> task.getRevision() == 2 && ObservedService.isRunning(task));
+        service.awaitTask("the first new task runs",
+                task -> task.getRevision() == 2 && ObservedService.isRunning(task));
         List<ServiceView> specsBefore = specsOnly(cluster.control().services());
         Map<String, SortedSet<Long>> running = cluster.taskProcesses();
         cluster.managers().forEach(manager -> manager.process().kill());

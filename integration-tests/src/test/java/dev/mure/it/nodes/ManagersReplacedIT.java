@@ -90,7 +90,8 @@ class ManagersReplacedIT {
         cluster.managers().stream().filter(manager -> !manager.equals(leader) && !manager.equals(alive))
                 .forEach(manager -> manager.process().kill());
 
-        await("the dead manager is reported unreachable").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).pollInterval(Duration.ofMillis(200))
+        await("the dead manager is reported unreachable").atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
+                .pollInterval(Duration.ofMillis(200))
                 .until(() -> cluster.control().nodes().stream().anyMatch(
                         node -> node.getNode().hasManager() && !node.getReachable()));
         for (ManagerNode manager : new ManagerNode[]{alive, leader}) {

@@ -40,7 +40,8 @@ class MembershipIT {
         int logOffset = manager.process().log().length();
         ManagerNode restarted = cluster.withFlags(manager, flags);
         restarted.process().start();
-        await("one line about " + flags[0]).atMost(ClusterHarness.CONVERGENCE_TIMEOUT).pollInterval(Duration.ofMillis(100))
+        await("one line about " + flags[0]).atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
+                .pollInterval(Duration.ofMillis(100))
                 .untilAsserted(() -> {
                     List<String> lines = restarted.process().log().substring(logOffset).lines()
                             .filter(line -> line.contains(flags[0])).toList();

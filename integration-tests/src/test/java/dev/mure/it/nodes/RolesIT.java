@@ -112,7 +112,8 @@ class RolesIT {
     void managerDemotedWhileDownDetectsItOnRestart() {
         ManagerNode down = cluster.follower();
         down.process().kill();
-        await("the manager is reported unreachable").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).until(() -> !isReachable(down.name()));
+        await("the manager is reported unreachable").atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
+                .until(() -> !isReachable(down.name()));
         assertThat(cluster.cli().run("node", "demote", down.name()).succeeded()).contains("demoted in the swarm");
         cluster.markDemoted(down);
         down.process().start();
@@ -142,7 +143,8 @@ class RolesIT {
         ManagerNode leader = cluster.awaitLeader();
         ManagerNode dead = cluster.follower();
         dead.process().kill();
-        await("the dead manager is reported unreachable").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).until(() -> !isReachable(dead.name()));
+        await("the dead manager is reported unreachable").atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
+                .until(() -> !isReachable(dead.name()));
         for (ManagerNode manager : cluster.managers()) {
             if (!manager.equals(dead)) {
                 CliResult demotion = cluster.cli().run("node", "demote", manager.name());

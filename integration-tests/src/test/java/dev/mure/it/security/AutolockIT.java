@@ -29,8 +29,9 @@ class AutolockIT {
 
     private static final int FAILURE = 1;
     private static final int WRONG_USAGE = 125;
-    private static final String LOCKED_MESSAGE = "Swarm is encrypted and needs to be unlocked before it can be used. Please use"
-            + " \"mure swarm unlock\" to unlock it.";
+    private static final String LOCKED_MESSAGE =
+            "Swarm is encrypted and needs to be unlocked before it can be used. Please use"
+                    + " \"mure swarm unlock\" to unlock it.";
 
     @Test
     void restartedManagerWaitsForTheUnlockKey() throws IOException {
@@ -45,7 +46,8 @@ class AutolockIT {
         locked.process().kill();
         locked.process().start();
         awaitLocked(cluster, locked);
-        assertThat(cluster.cli().run("node", "ls").succeeded()).as("status reported by the other managers").contains(locked.name());
+        assertThat(cluster.cli().run("node", "ls").succeeded()).as("status reported by the other managers")
+                .contains(locked.name());
 
         CliResult wrong = cluster.cli(locked.host()).withInput(wrongKey(first) + "\n").run("swarm", "unlock");
         assertThat(wrong.exitCode()).isEqualTo(FAILURE);
@@ -72,7 +74,8 @@ class AutolockIT {
         awaitLocked(cluster, locked);
         MureCli docker = cluster.cli().with("DOCKER_HOST", "unix://" + locked.dataDir().resolve("mure.sock"));
         assertThat(docker.type("docker service ls").err())
-                .isEqualTo("Error response from daemon: " + LOCKED_MESSAGE.replace("mure swarm", "docker swarm") + "\n");
+                .isEqualTo(
+                        "Error response from daemon: " + LOCKED_MESSAGE.replace("mure swarm", "docker swarm") + "\n");
         assertThat(docker.type("docker info").out()).contains("Swarm: locked");
         assertThat(docker.withInput(wrongKey(key) + "\n").type("docker swarm unlock").err())
                 .contains("swarm could not be unlocked: invalid key provided");
@@ -85,7 +88,8 @@ class AutolockIT {
      * Rotates the unlock key while a manager is down. That manager needs the old key once more, and the new key from
      * the following start on.
      */
-    private static String rotateKeyWhileOffline(ClusterHarness cluster, ManagerNode offline, String oldKey) throws IOException {
+    private static String rotateKeyWhileOffline(ClusterHarness cluster, ManagerNode offline, String oldKey)
+            throws IOException {
         offline.process().terminate();
         CliResult rotation = cluster.cli().run("swarm", "unlock-key", "--rotate");
         assertThat(rotation.succeeded()).startsWith("Successfully rotated manager unlock key.\n\nTo unlock a swarm");
@@ -99,7 +103,8 @@ class AutolockIT {
         unlock(cluster, offline, oldKey);
         cluster.awaitReady();
         for (ManagerNode manager : cluster.managers()) {
-            await("the keys of " + manager.name() + " are locked with the new key").atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
+            await("the keys of " + manager.name() + " are locked with the new key")
+                    .atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
                     .pollInterval(Duration.ofMillis(200))
                     .until(() -> countLogLines(manager, "are locked with a new key") == 2);
         }
@@ -117,7 +122,8 @@ class AutolockIT {
             CliResult withoutKey = cluster.cli().run(recoverCommand.toArray(String[]::new));
             assertThat(withoutKey.exitCode()).isEqualTo(FAILURE);
             assertThat(withoutKey.err()).contains("are locked: give the unlock key with --unlock-key-file");
-            assertThat(cluster.cli().with("MURE_UNLOCK_KEY", key).run(recoverCommand.toArray(String[]::new)).succeeded())
+            assertThat(
+                    cluster.cli().with("MURE_UNLOCK_KEY", key).run(recoverCommand.toArray(String[]::new)).succeeded())
                     .contains("Nothing was changed.");
             for (ManagerNode manager : cluster.managers()) {
                 cluster.withFlags(manager, "--unlock-key-file", file.toString()).process().start();

@@ -90,7 +90,8 @@ class ClientCertificateIT {
         bob.run("swarm", "status").succeeded();
         assertRejected(bob.run("service", "create", "--name", "mine", "redis:3.0.6"),
                 "CreateService is not allowed for read-only operator bob");
-        assertRejected(bob.run("swarm", "join-token", "worker"), "GetJoinToken is not allowed for read-only operator bob");
+        assertRejected(bob.run("swarm", "join-token", "worker"),
+                "GetJoinToken is not allowed for read-only operator bob");
         assertRejected(bob.run("swarm", "client-certificate", "--role", "admin", "bob"),
                 "IssueClientCertificate is not allowed for read-only operator bob");
     }
@@ -115,7 +116,8 @@ class ClientCertificateIT {
         CliResult rotation = frank.run("swarm", "ca", "--rotate");
         // Progress may never be printed: with one manager, the rotation can finish before the first poll.
         rotation.succeeded();
-        assertThat(rotation.err()).contains("the root was rotated, so this command's client certificate is no longer valid");
+        assertThat(rotation.err())
+                .contains("the root was rotated, so this command's client certificate is no longer valid");
         assertRejected(frank.run("service", "ls"), "the cluster's root has been rotated");
         assertThat(SHARED.get().cli().run("swarm", "client-certificate", "--list", "--format", "{{.Name}} {{.Status}}")
                 .succeeded()).contains("frank Revoked\n");
@@ -130,7 +132,8 @@ class ClientCertificateIT {
         try (ClusterHarness otherCluster = ClusterHarness.start(ClusterShape.of(1, 0),
                 new AgentRuntime.Processes())) {
             Path file = directory.path().resolve("eve.pem");
-            otherCluster.cli().run("swarm", "client-certificate", "--role", "admin", "-o", file.toString(), "eve").succeeded();
+            otherCluster.cli().run("swarm", "client-certificate", "--role", "admin", "-o", file.toString(), "eve")
+                    .succeeded();
             assertRejected(outsider.with("MURE_CERT", file.toString()).run("--host", address, "service", "ls"),
                     address + " is not a manager of the cluster whose CA is in " + file);
         }

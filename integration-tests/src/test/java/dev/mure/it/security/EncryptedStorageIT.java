@@ -133,7 +133,8 @@ class EncryptedStorageIT {
             secrets.forEach((description, secret) -> {
                 files.forEach((file, content) -> assertThat(content.contains(secret)).as("%s in %s", description, file)
                         .isFalse());
-                assertThat(manager.process().log().contains(secret)).as("%s in the log of %s", description, manager.name())
+                assertThat(manager.process().log().contains(secret))
+                        .as("%s in the log of %s", description, manager.name())
                         .isFalse();
             });
         }

@@ -80,7 +80,8 @@ class TrustIT {
         agent.start();
         awaitReady("removed");
         remove(agent);
-        assertThat(awaitRejection("agent", agent)).contains("was removed from this cluster").contains("empty data directory");
+        assertThat(awaitRejection("agent", agent)).contains("was removed from this cluster")
+                .contains("empty data directory");
     }
 
     private static MureProcess joiningNode(String program, String name, String... flags) {

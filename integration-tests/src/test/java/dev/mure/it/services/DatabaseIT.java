@@ -66,7 +66,8 @@ class DatabaseIT {
 
     @Test
     void dataSurvivesUpdatesAndFailures() throws IOException, InterruptedException {
-        mure.withInput("{{.Service.Name}}@{{.Node.ID}}").run("secret", "create", "--template-driver", "golang", "who", "-")
+        mure.withInput("{{.Service.Name}}@{{.Node.ID}}")
+                .run("secret", "create", "--template-driver", "golang", "who", "-")
                 .succeeded();
         mure.run("service", "create", "--name", "db", "--secret", "who", "--mount",
                 "type=volume,source=dbdata-{{.Task.Slot}},target=/data", "--hostname", "db-{{.Task.Slot}}",
@@ -170,7 +171,8 @@ class DatabaseIT {
         TaskView before = runningTask();
         cluster.reinstall(cluster.agent(nodeName));
         // Allow extra time, because the old node must first be marked down.
-        await("the database is on the new node").atMost(ClusterHarness.CONVERGENCE_TIMEOUT.multipliedBy(2)).ignoreExceptions()
+        await("the database is on the new node").atMost(ClusterHarness.CONVERGENCE_TIMEOUT.multipliedBy(2))
+                .ignoreExceptions()
                 .untilAsserted(() -> assertThat(runningTask().getTask().getNodeId())
                         .isNotEqualTo(before.getTask().getNodeId()));
         assertThat(engine.api().containers(EngineContainer.TASK_LABEL)).extracting(EngineContainer::taskId)
@@ -180,10 +182,12 @@ class DatabaseIT {
     }
 
     private void assertDataIntact(DockerEngine engine, String nodeName, String... keys) {
-        await("the database serves all its data").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).ignoreExceptions().untilAsserted(() -> {
-            assertThat(runningTask().getNodeName()).isEqualTo(nodeName);
-            assertThat(List.of(keys)).allSatisfy(key -> assertThat(sendCommand(engine, "EXISTS " + key)).isEqualTo(":1"));
-        });
+        await("the database serves all its data").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).ignoreExceptions()
+                .untilAsserted(() -> {
+                    assertThat(runningTask().getNodeName()).isEqualTo(nodeName);
+                    assertThat(List.of(keys))
+                            .allSatisfy(key -> assertThat(sendCommand(engine, "EXISTS " + key)).isEqualTo(":1"));
+                });
     }
 
     private TaskView runningTask() {
@@ -210,7 +214,8 @@ class DatabaseIT {
      * volumes are directories on this host.
      */
     private static String sendCommand(DockerEngine engine, String command) {
-        try (SocketChannel channel = SocketChannel.open(UnixDomainSocketAddress.of(volumePath(engine).resolve(SOCKET)))) {
+        try (SocketChannel channel =
+                SocketChannel.open(UnixDomainSocketAddress.of(volumePath(engine).resolve(SOCKET)))) {
             channel.write(ByteBuffer.wrap((command + "\r\n").getBytes(StandardCharsets.UTF_8)));
             return new BufferedReader(new InputStreamReader(Channels.newInputStream(channel), StandardCharsets.UTF_8))
                     .readLine();

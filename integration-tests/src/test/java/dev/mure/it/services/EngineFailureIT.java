@@ -86,14 +86,16 @@ class EngineFailureIT {
         FAILING_ENGINE.get().kill();
 
         await("the node reports the failure").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).untilAsserted(
-                () -> assertThat(nodeStatuses()).contains("a1 Ready \"the container engine is in trouble: ", "a2 Ready \n"));
+                () -> assertThat(nodeStatuses()).contains("a1 Ready \"the container engine is in trouble: ",
+                        "a2 Ready \n"));
         cluster.agent("a1").kill();
         cluster.agent("a1").start();
         // By the time this task's replacement runs, any task that is wrongly replaced because of the unresponsive
         // engine would have been replaced too.
         ProcessSignals.send("KILL", pid(victim));
-        await("exited tasks are rescheduled elsewhere").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).until(() -> cluster.control()
-                .tasks("ends").stream().anyMatch(task -> isRunning(task) && task.getNodeName().equals("a2")));
+        await("exited tasks are rescheduled elsewhere").atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
+                .until(() -> cluster.control()
+                        .tasks("ends").stream().anyMatch(task -> isRunning(task) && task.getNodeName().equals("a2")));
         createService("late", 2);
         assertThat(cluster.control().tasks("late")).extracting(TaskView::getNodeName).containsOnly("a2");
         assertUntouched(web);
@@ -122,7 +124,8 @@ class EngineFailureIT {
     /** Asserts that the same tasks run in the same containers, and that their processes are alive. */
     private void assertUntouched(List<TaskView> before) {
         List<TaskView> current = cluster.control().tasks(before.getFirst().getServiceName());
-        assertThat(current).allMatch(EngineFailureIT::isRunning).extracting(task -> task.getTask().getId(), EngineFailureIT::pid)
+        assertThat(current).allMatch(EngineFailureIT::isRunning)
+                .extracting(task -> task.getTask().getId(), EngineFailureIT::pid)
                 .containsExactlyInAnyOrderElementsOf(before.stream()
                         .map(task -> tuple(task.getTask().getId(), pid(task))).toList());
         assertThat(current).allMatch(task -> ProcessHandle.of(pid(task)).filter(ProcessHandle::isAlive).isPresent());

@@ -60,7 +60,8 @@ class ExplainIT {
         awaitExplanation("crash.1", "task: non-zero exit (1)", "  | bad configuration", "next step: ");
         awaitExplanation("large", "needs 5000 CPUs, ", "mure swarm join-token worker");
         awaitExplanation("picky", "not met: node.labels.disk==ssd", "mure node update --label-add disk=ssd ");
-        awaitExplanation("missing", "exec: \"no-such-program\": executable file not found", "--entrypoint COMMAND missing");
+        awaitExplanation("missing", "exec: \"no-such-program\": executable file not found",
+                "--entrypoint COMMAND missing");
         awaitExplanation("door4", "port 18080 is held by door", "published=18081");
         // Poll, because the crashing task runs briefly after each restart.
         CommandWaits.awaiting("all causes at once")

@@ -63,7 +63,8 @@ class ExplainRemediationIT {
                 .orElseThrow()
                 .substring(prefix.length());
         // Detach, because the test need not wait for the update to finish.
-        runCommands(command.replace(problem.placeholder(), problem.replacement()).replace("mure service update", UPDATE.strip()));
+        runCommands(command.replace(problem.placeholder(), problem.replacement()).replace("mure service update",
+                UPDATE.strip()));
     }
 
     /** Makes a running task of the service exit, other than the excluded one, and returns its id. */

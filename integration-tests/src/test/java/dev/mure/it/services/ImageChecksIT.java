@@ -78,7 +78,8 @@ class ImageChecksIT {
                 "docker service update --with-registry-auth --image " + pushed + " good")) {
             CliResult rejected = user().type(command);
             assertThat(rejected.exitCode()).as(rejected.toString()).isEqualTo(1);
-            assertThat(rejected.err()).contains("is for linux/" + FOREIGN_ARCHITECTURE + ", but the nodes are linux/" + NATIVE_ARCHITECTURE);
+            assertThat(rejected.err()).contains(
+                    "is for linux/" + FOREIGN_ARCHITECTURE + ", but the nodes are linux/" + NATIVE_ARCHITECTURE);
         }
         assertThat(good.tasks()).isEqualTo(before);
 
@@ -87,7 +88,8 @@ class ImageChecksIT {
         new ObservedService(SHARED.get(), "bad").awaitTask("one has failed",
                 task -> task.getStatus().getLastOutputCount() > 0);
         assertThat(user().run("explain", "bad").out())
-                .contains("exec format error: the image is for linux/" + FOREIGN_ARCHITECTURE + ", the node is linux/" + NATIVE_ARCHITECTURE)
+                .contains("exec format error: the image is for linux/" + FOREIGN_ARCHITECTURE + ", the node is linux/"
+                        + NATIVE_ARCHITECTURE)
                 .contains("build the image and its programs for linux/" + NATIVE_ARCHITECTURE);
         user().run("service", "rm", "good", "bad").succeeded();
     }

@@ -83,7 +83,8 @@ class StackFilesIT {
         mure.run("service", "rm", "mg_migrate").succeeded();
         CliResult secondResult = second.await(ClusterHarness.CONVERGENCE_TIMEOUT);
         assertThat(secondResult.succeeded()).endsWith("Stack mg is deployed\n");
-        assertThat(secondResult.err()).containsOnlyOnce("the deployment waits for it: 'mure service rm mg_migrate' stops it");
+        assertThat(secondResult.err())
+                .containsOnlyOnce("the deployment waits for it: 'mure service rm mg_migrate' stops it");
         mure.run("stack", "rm", "mg").succeeded();
     }
 

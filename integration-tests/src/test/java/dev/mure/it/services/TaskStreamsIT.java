@@ -85,8 +85,10 @@ class TaskStreamsIT {
         MureCli mure = SHARED.get().cli();
         CliResult created = mure.runForFirstLine("service", "create", "--name", "talk", "--update-monitor", "1h",
                 "talking:1");
-        assertThat(created.err()).startsWith("mure: the output pipe was closed: the operation continues in background, use 'mure"
-                + " service ps ").endsWith("\nexit code 4\n");
+        assertThat(created.err())
+                .startsWith("mure: the output pipe was closed: the operation continues in background, use 'mure"
+                        + " service ps ")
+                .endsWith("\nexit code 4\n");
         awaitExecReady(mure, "talk");
 
         CliResult followed = mure.runForFirstLine("service", "logs", "--follow", "--raw", "talk");

@@ -117,7 +117,8 @@ class ImportIT {
     private void deployShop() throws IOException {
         Files.writeString(directory.resolve("redis.conf"), "dir /data\nappendonly yes\ninclude /run/secrets/more\n");
         Files.writeString(directory.resolve("more.conf"), "protected-mode no\n");
-        Path file = Files.writeString(directory.resolve("shop.yml"), SHOP_COMPOSE_FILE.replace("WORKER", SWARM.nodeId(WORKER)));
+        Path file = Files.writeString(directory.resolve("shop.yml"),
+                SHOP_COMPOSE_FILE.replace("WORKER", SWARM.nodeId(WORKER)));
         SWARM.docker("node update --label-add zone=east " + SWARM.nodeId(WORKER));
         SWARM.docker("stack deploy --resolve-image never -c " + file + " shop");
         SWARM.docker("service create -d --no-resolve-image --name migrate --mode replicated-job --network shop_default"

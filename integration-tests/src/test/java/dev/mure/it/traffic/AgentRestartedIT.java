@@ -36,22 +36,27 @@ class AgentRestartedIT {
             MureProcess agent = cluster.withSystemdSettings(cluster.agent("a1"));
             agent.start();
             int port = FreePorts.next();
-            cluster.cli().run("service", "create", "--name", "shout", "--publish", port + ":80", "steered:1", ECHO_SCRIPT)
+            cluster.cli()
+                    .run("service", "create", "--name", "shout", "--publish", port + ":80", "steered:1", ECHO_SCRIPT)
                     .succeeded();
-            await().atMost(ClusterHarness.CONVERGENCE_TIMEOUT).ignoreExceptions().until(() -> sendHello(port), "HELLO"::equals);
+            await().atMost(ClusterHarness.CONVERGENCE_TIMEOUT).ignoreExceptions().until(() -> sendHello(port),
+                    "HELLO"::equals);
 
-            ProcessHandle oldProxyProcess = ProcessHandle.of(agent.pid()).orElseThrow().children().findFirst().orElseThrow();
+            ProcessHandle oldProxyProcess =
+                    ProcessHandle.of(agent.pid()).orElseThrow().children().findFirst().orElseThrow();
             try (Socket connection = connect(port)) {
                 assertThat(exchange(connection, "before")).isEqualTo("BEFORE");
                 agent.terminate();
                 assertThat(agent.awaitExit()).isZero();
                 assertThat(exchange(connection, "while it is away")).isEqualTo("WHILE IT IS AWAY");
                 agent.start();
-                await().atMost(ClusterHarness.CONVERGENCE_TIMEOUT).ignoreExceptions().until(() -> sendHello(port), "HELLO"::equals);
+                await().atMost(ClusterHarness.CONVERGENCE_TIMEOUT).ignoreExceptions().until(() -> sendHello(port),
+                        "HELLO"::equals);
                 assertThat(exchange(connection, "after")).isEqualTo("AFTER");
                 assertThat(oldProxyProcess.isAlive()).isTrue();
             }
-            await("the previous proxy process exits").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).until(() -> !oldProxyProcess.isAlive());
+            await("the previous proxy process exits").atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
+                    .until(() -> !oldProxyProcess.isAlive());
             agent.terminate();
         }
     }

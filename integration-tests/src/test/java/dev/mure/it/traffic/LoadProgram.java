@@ -79,14 +79,16 @@ final class LoadProgram {
         for (int i = 1; !stopped; i++) {
             int number = SENT.incrementAndGet();
             long startNanos = System.nanoTime();
-            String response = send(host, port, String.format(request.template, i % SLOW_REQUEST_PERIOD == 0 ? "long" : ""));
+            String response =
+                    send(host, port, String.format(request.template, i % SLOW_REQUEST_PERIOD == 0 ? "long" : ""));
             long millis = (System.nanoTime() - startNanos) / 1_000_000;
             MAX_LATENCY_MILLIS.accumulateAndGet(millis, Math::max);
             if (response.startsWith(request.response)) {
                 long now = System.nanoTime();
                 MAX_GAP_MILLIS.accumulateAndGet((now - LAST_RESPONSE_NANOS.getAndSet(now)) / 1_000_000, Math::max);
             } else {
-                LOST.add(Instant.now() + " request " + number + " to " + host + " after " + millis + " ms: " + response);
+                LOST.add(
+                        Instant.now() + " request " + number + " to " + host + " after " + millis + " ms: " + response);
             }
             LockSupport.parkNanos(REQUEST_INTERVAL_NANOS);
         }

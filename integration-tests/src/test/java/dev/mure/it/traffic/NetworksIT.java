@@ -154,8 +154,9 @@ class NetworksIT {
         Network.Host client = HOSTS.network().host("visitors");
         for (MureProcess agent : cluster.agents()) {
             List<String> listClients = new ArrayList<>(client.launcher());
-            listClients.addAll(List.of("redis-cli", "-h", HOSTS.network().host(agent.name()).address(), "-p", "8081", "CLIENT",
-                    "LIST"));
+            listClients.addAll(
+                    List.of("redis-cli", "-h", HOSTS.network().host(agent.name()).address(), "-p", "8081", "CLIENT",
+                            "LIST"));
             await("the caller is seen on " + agent.name()).atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
                     .untilAsserted(() -> assertThat(SystemCommand.run(listClients))
                             .contains("addr=" + client.address() + ":"));

@@ -117,7 +117,8 @@ class PrometheusIT {
     }
 
     private static String formatTarget(JsonObject target) {
-        return getString(target, "scrapePool") + " " + getString(target, "scrapeUrl") + " " + getString(target, "health")
+        return getString(target, "scrapePool") + " " + getString(target, "scrapeUrl") + " "
+                + getString(target, "health")
                 + getString(target, "lastError");
     }
 

@@ -27,7 +27,8 @@ class PublishedPortsIT {
     private static @Nullable Network network;
 
     @RegisterExtension
-    static final SharedCluster SHARED = SharedCluster.ofProcesses(ClusterShape.of(3, 3), PublishedPortsIT::createNetwork);
+    static final SharedCluster SHARED =
+            SharedCluster.ofProcesses(ClusterShape.of(3, 3), PublishedPortsIT::createNetwork);
 
     private static Network createNetwork() {
         assumeTrue(NamespaceNetwork.isSupported(), "separate hosts need root and iproute2");

@@ -61,7 +61,8 @@ public record ServiceLifecycle(ClusterHarness cluster, Workload workload) {
      */
     public void applyChanges() {
         MureCli mure = cluster.cli();
-        mure.run("service", "update", "--update-order", "start-first", "--image", workload.secondImage, NAME).succeeded();
+        mure.run("service", "update", "--update-order", "start-first", "--image", workload.secondImage, NAME)
+                .succeeded();
         mure.run("service", "update", "--update-order", "stop-first", "--image", workload.firstImage, NAME).succeeded();
         updateWhileTheLeaderIsKilled(mure);
         mure.run("service", "scale", NAME + "=4").succeeded();
@@ -74,7 +75,8 @@ public record ServiceLifecycle(ClusterHarness cluster, Workload workload) {
     private void updateWhileTheLeaderIsKilled(MureCli mure) {
         ObservedService service = new ObservedService(cluster, NAME);
         Set<String> before = service.tasks().stream().map(Task::getId).collect(Collectors.toSet());
-        RunningCli update = mure.start("service", "update", "--image", workload.secondImage, "--update-delay", "1s", NAME);
+        RunningCli update =
+                mure.start("service", "update", "--image", workload.secondImage, "--update-delay", "1s", NAME);
         service.awaitTask("the first new task runs",
                 task -> !before.contains(task.getId()) && ObservedService.isRunning(task));
         ManagerNode killed = cluster.awaitLeader();
@@ -89,7 +91,8 @@ public record ServiceLifecycle(ClusterHarness cluster, Workload workload) {
             Session before = session(agent);
             agent.terminate();
             agent.start();
-            await(agent.name() + " is back").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).until(() -> hasReconnected(before, agent));
+            await(agent.name() + " is back").atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
+                    .until(() -> hasReconnected(before, agent));
         }
         // On a busy host a node may have been marked down in the meantime, so that its tasks are being replaced.
         new ObservedService(cluster, NAME).awaitStoppedTasksExited();

@@ -37,11 +37,13 @@ class StackLifecycleIT {
 
     private static final List<String> NODES = List.of("a1", "a2", "a3");
     private static final EngineHosts HOSTS = new EngineHosts(NODES.toArray(String[]::new));
-    private static final String COMPOSE_FILE = Path.of("src/test/resources/shop/compose.yml").toAbsolutePath().toString();
+    private static final String COMPOSE_FILE =
+            Path.of("src/test/resources/shop/compose.yml").toAbsolutePath().toString();
     private static final Duration DEPLOYMENT_TIMEOUT = Duration.ofMinutes(4);
 
     @RegisterExtension
-    static final SharedCluster SHARED = SharedCluster.of(ClusterShape.of(3, 3), StackLifecycleIT::engines, HOSTS::network);
+    static final SharedCluster SHARED =
+            SharedCluster.of(ClusterShape.of(3, 3), StackLifecycleIT::engines, HOSTS::network);
 
     private final ClusterHarness cluster = SHARED.get();
     private final MureCli mure = cluster.cli();
@@ -65,7 +67,8 @@ class StackLifecycleIT {
             deployUpdate();
             deployBrokenRelease();
             killLeaderDuring(mure.start("stack", "rollback", "shop"), "rolling back").succeeded();
-            assertThat(fetchPage("a2", 8080)).as("the effects of jobs persist").isEqualTo("release 1, open, migrations:3");
+            assertThat(fetchPage("a2", 8080)).as("the effects of jobs persist")
+                    .isEqualTo("release 1, open, migrations:3");
             exportAndRedeploy(directory.resolve("exported.yml"));
 
             RequestLoad.Result result = load.stop();
@@ -88,9 +91,12 @@ class StackLifecycleIT {
 
     private void deployUpdate() {
         MureCli secondRelease = mure.with("RELEASE", "2").with("BANNER", "sale");
-        assertThat(secondRelease.run("stack", "deploy", "--plan", "-c", COMPOSE_FILE, "shop").succeeded()).containsSubsequence(
-                "changed    config   shop_banner", "unchanged  service  shop_db", "changed    service  shop_migrate",
-                "task.container.env.RELEASE: 1 -> 2", "changed    service  shop_web", "unchanged  service  shop_proxy");
+        assertThat(secondRelease.run("stack", "deploy", "--plan", "-c", COMPOSE_FILE, "shop").succeeded())
+                .containsSubsequence(
+                        "changed    config   shop_banner", "unchanged  service  shop_db",
+                        "changed    service  shop_migrate",
+                        "task.container.env.RELEASE: 1 -> 2", "changed    service  shop_web",
+                        "unchanged  service  shop_proxy");
 
         killLeaderDuring(deploy(secondRelease), "shop_migrate: 1/1  done").succeeded();
 

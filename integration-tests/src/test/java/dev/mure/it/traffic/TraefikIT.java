@@ -27,7 +27,8 @@ class TraefikIT {
 
     private static final List<String> NODES = List.of("m1", "a1");
     private static final EngineHosts HOSTS = new EngineHosts(NODES.toArray(String[]::new));
-    private static final String COMPOSE_FILE = Path.of("src/test/resources/traefik/compose.yml").toAbsolutePath().toString();
+    private static final String COMPOSE_FILE =
+            Path.of("src/test/resources/traefik/compose.yml").toAbsolutePath().toString();
     private static final Duration TIMEOUT = Duration.ofMinutes(3);
 
     @RegisterExtension

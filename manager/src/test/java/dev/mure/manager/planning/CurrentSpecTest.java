@@ -91,7 +91,8 @@ class CurrentSpecTest {
     @Test
     void aDifferentSpecIsOutdated() {
         assertThat(isUpToDate(SPEC, SPEC.toBuilder().setForceUpdate(1).build(), "n1")).isFalse();
-        assertThat(isUpToDate(SPEC, SPEC.toBuilder().setResources(Resources.getDefaultInstance()).build(), "n1")).isFalse();
+        assertThat(isUpToDate(SPEC, SPEC.toBuilder().setResources(Resources.getDefaultInstance()).build(), "n1"))
+                .isFalse();
     }
 
     @Test
@@ -110,6 +111,7 @@ class CurrentSpecTest {
 
     @Test
     void aPlacementChangeWithOtherChangesIsOutdated() {
-        assertThat(isUpToDate(SPEC, withConstraint("node.id==n1").toBuilder().setForceUpdate(1).build(), "n1")).isFalse();
+        assertThat(isUpToDate(SPEC, withConstraint("node.id==n1").toBuilder().setForceUpdate(1).build(), "n1"))
+                .isFalse();
     }
 }

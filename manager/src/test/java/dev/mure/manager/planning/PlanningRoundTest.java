@@ -14,7 +14,8 @@ import org.junit.jupiter.api.Test;
 /** Tests running several planners to a fixed point. */
 class PlanningRoundTest {
 
-    private static final Changes N1_CHANGED = new Changes(new TreeSet<>(List.of("n1")), new TreeSet<>(), new TreeSet<>());
+    private static final Changes N1_CHANGED =
+            new Changes(new TreeSet<>(List.of("n1")), new TreeSet<>(), new TreeSet<>());
 
     private static ClusterState twoNodes() {
         return Scenario.nodes(2).state();

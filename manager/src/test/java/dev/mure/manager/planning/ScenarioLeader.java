@@ -50,7 +50,8 @@ final class ScenarioLeader {
         plan.wakeups().times().forEach((key, at) -> timers.merge(key, at, Math::min));
         if (!plan.mutations().isEmpty()) {
             if (planCount++ == failover.planIndex()) {
-                commitPlan(plan.mutations().subList(0, Math.min(failover.committedMutations(), plan.mutations().size())));
+                commitPlan(
+                        plan.mutations().subList(0, Math.min(failover.committedMutations(), plan.mutations().size())));
                 now += failover.outageMillis();
                 startNewTerm();
                 return;

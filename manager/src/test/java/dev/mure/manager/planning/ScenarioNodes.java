@@ -100,7 +100,8 @@ final class ScenarioNodes {
         if (state.leavingTasks().stream().anyMatch(this::hasShutdownDelay) || state.leavingTasks().isEmpty()) {
             routeConvergence.check(state, _ -> state.index(), leader.now())
                     .ifPresent(
-                            settled -> reports.add(RouteConvergence.mutation(state, settled, leader.now()).toBuilder()));
+                            settled -> reports
+                                    .add(RouteConvergence.mutation(state, settled, leader.now()).toBuilder()));
         }
         for (Task task : leader.state().tasks()) {
             nextState(task).filter(observed -> isConnected(task))
@@ -129,7 +130,8 @@ final class ScenarioNodes {
             return Optional.of(TaskState.TASK_STATE_SHUTDOWN);
         } else if (TaskStates.isBefore(observed, TaskState.TASK_STATE_READY)) {
             return Optional.of(image.startsWith("bad") ? TaskState.TASK_STATE_REJECTED : TaskState.TASK_STATE_READY);
-        } else if (observed == TaskState.TASK_STATE_READY && task.getDesired().getState() == TaskState.TASK_STATE_RUNNING
+        } else if (observed == TaskState.TASK_STATE_READY
+                && task.getDesired().getState() == TaskState.TASK_STATE_RUNNING
                 && leader.state().task(task.getDesired().getStartAfterStopOf()).map(TaskStates::isTerminal)
                         .orElse(true)) {
             return Optional.of(image.startsWith("crash")

@@ -124,7 +124,8 @@ final class DisruptionBudgetInvariant {
                 .toList();
         boolean abandoned = progress.stream()
                 .anyMatch(entry -> !entry.getFailedTaskId().isEmpty() && entry.getSettledClockMillis() > 0);
-        return !service.getRemoved() && slot.exists() && isUnavailable(state, slot) && !abandoned && hasUsableNode(state, slot)
+        return !service.getRemoved() && slot.exists() && isUnavailable(state, slot) && !abandoned
+                && hasUsableNode(state, slot)
                 && slot.tasks().stream().anyMatch(task -> isFirstAttemptWithinDeadline(state, task));
     }
 

@@ -109,7 +109,8 @@ class FailoverTest {
                     return web;
                 }),
                 new Workload("start-first, good after a while", web -> stable(web, 3)
-                        .updatePolicy(update -> update.setOrder(Order.START_FIRST).setMinHealthy(Durations.fromSeconds(1)))
+                        .updatePolicy(
+                                update -> update.setOrder(Order.START_FIRST).setMinHealthy(Durations.fromSeconds(1)))
                         .update("v2")
                         .settleFor(10_000)),
                 new Workload("start-first, with an image that crashes", web -> stable(web, 2)
@@ -117,7 +118,8 @@ class FailoverTest {
                         .update("crash")
                         .settleFor(8_000)),
                 new Workload("a deadline per slot that passes", web -> stable(web, 3)
-                        .updatePolicy(update -> update.setStartDeadline(Durations.fromSeconds(2)).setMaxFailureRatio(0.5f))
+                        .updatePolicy(
+                                update -> update.setStartDeadline(Durations.fromSeconds(2)).setMaxFailureRatio(0.5f))
                         .update("hang")
                         .settleFor(40_000)),
                 new Workload("a deadline per rollout that passes", web -> stable(web, 2)
@@ -195,7 +197,8 @@ class FailoverTest {
             for (Mutation mutation : transaction.getMutationsList()) {
                 if (mutation.hasCreateTask()) {
                     Task task = mutation.getCreateTask();
-                    names.put(task.getId(), task.getSlot() + "#" + createdPerSlot.merge(task.getSlot(), 1, Integer::sum));
+                    names.put(task.getId(),
+                            task.getSlot() + "#" + createdPerSlot.merge(task.getSlot(), 1, Integer::sum));
                 }
                 recordAction(mutation, names, actions);
             }
@@ -225,7 +228,8 @@ class FailoverTest {
         }
     }
 
-    private static void recordAction(Map<String, List<String>> actions, @org.jspecify.annotations.Nullable String subject,
+    private static void recordAction(Map<String, List<String>> actions,
+            @org.jspecify.annotations.Nullable String subject,
             String line) {
         actions.computeIfAbsent(String.valueOf(subject), name -> new ArrayList<>()).add(line);
     }

@@ -72,9 +72,11 @@ final class FailureCountInvariant {
             return;
         }
         Slot slot = Slot.of(before, new SlotId(service.getId(), task.getSlot()));
-        boolean tracked = rollout.get().getSlotsList().stream().anyMatch(progress -> progress.getSlot() == slot.number());
+        boolean tracked =
+                rollout.get().getSlotsList().stream().anyMatch(progress -> progress.getSlot() == slot.number());
         boolean hasDirtyTask = slot.desiredTasks().stream().anyMatch(other -> !current.isUpToDate(other));
-        ObservedFailures observed = byRollout.computeIfAbsent(RolloutKey.of(rollout.get()), key -> new ObservedFailures());
+        ObservedFailures observed =
+                byRollout.computeIfAbsent(RolloutKey.of(rollout.get()), key -> new ObservedFailures());
         boolean excused = task.getStatus().getFailure() == FailureKind.FAILURE_KIND_INFRASTRUCTURE
                 && observed.infrastructureFailures.merge(slot.number(), 1, Integer::sum) <= INFRASTRUCTURE_LIMIT;
         boolean alone =
@@ -97,7 +99,8 @@ final class FailureCountInvariant {
      */
     void onRolloutWritten(ClusterState before, ClusterState after, Rollout previous, Rollout rollout) {
         ObservedFailures observed = byRollout.computeIfAbsent(RolloutKey.of(rollout), key -> new ObservedFailures());
-        if (RolloutKey.of(previous).equals(RolloutKey.of(rollout)) && !previous.getPolicy().equals(rollout.getPolicy())) {
+        if (RolloutKey.of(previous).equals(RolloutKey.of(rollout))
+                && !previous.getPolicy().equals(rollout.getPolicy())) {
             observed.policyChanged = true;
         }
         for (SlotProgress slot : rollout.getSlotsList()) {
@@ -134,7 +137,8 @@ final class FailureCountInvariant {
     /** Checks all rollouts. Call only when no entry is in flight. */
     void check(ClusterState state) {
         for (Service service : state.services()) {
-            state.rollout(service.getId()).filter(rollout -> !service.getRemoved()).ifPresent(FailureCountInvariant.this::check);
+            state.rollout(service.getId()).filter(rollout -> !service.getRemoved())
+                    .ifPresent(FailureCountInvariant.this::check);
         }
     }
 
@@ -146,7 +150,8 @@ final class FailureCountInvariant {
         String context = " in the rollout of " + rollout.getServiceId() + " to " + rollout.getToRevision();
         assertThat(counted).as("slots counted as failed" + context).containsAll(observed.certain);
         assertThat(explained).as("slots that may count as failed" + context).containsAll(counted);
-        boolean ratioExceeded = (float) counted.size() / rollout.getSlotsTotal() > rollout.getPolicy().getMaxFailureRatio();
+        boolean ratioExceeded =
+                (float) counted.size() / rollout.getSlotsTotal() > rollout.getPolicy().getMaxFailureRatio();
         boolean stopsOnFailure = rollout.getPolicy().getFailureAction() != UpdateConfig.FailureAction.CONTINUE;
         assertThat(ratioExceeded && stopsOnFailure && RolloutStates.isInProgress(rollout) && !observed.policyChanged)
                 .as("continues although " + counted + " of " + rollout.getSlotsTotal() + " failed" + context)

@@ -61,7 +61,8 @@ final class Invariants {
         for (Mutation mutation : transaction.getMutationsList()) {
             trace.log(() -> "#" + after.index() + (byUser ? " USER " : " ") + TraceText.mutation(after, mutation));
             if (mutation.hasSetNodeState() && mutation.getSetNodeState().getState() == NodeState.NODE_STATE_DOWN) {
-                before.tasksOnNode(mutation.getSetNodeState().getNodeId()).forEach(task -> exemptTasks.add(task.getId()));
+                before.tasksOnNode(mutation.getSetNodeState().getNodeId())
+                        .forEach(task -> exemptTasks.add(task.getId()));
             }
             switch (mutation.getKindCase()) {
                 case PUT_ROLLOUT -> services.add(mutation.getPutRollout().getServiceId());
@@ -127,7 +128,8 @@ final class Invariants {
                 && (!TaskStates.isTerminal(old) || task.getStatus().getState() == old.getStatus().getState())
                 && (old.getNodeId().isEmpty() || task.getNodeId().equals(old.getNodeId()));
         if (!forward) {
-            assertThat(TraceText.task(task)).as("a task's state regresses or its node changes").isEqualTo(TraceText.task(old));
+            assertThat(TraceText.task(task)).as("a task's state regresses or its node changes")
+                    .isEqualTo(TraceText.task(old));
         }
     }
 
@@ -159,7 +161,8 @@ final class Invariants {
             startFirstTasks.add(task.getId());
             rollouts.checkStartFirst(before, after, slot, task, blocking.getFirst());
         } else {
-            assertThat(blocking.stream().map(TraceText::task)).as("tasks running alongside the started " + TraceText.task(task))
+            assertThat(blocking.stream().map(TraceText::task))
+                    .as("tasks running alongside the started " + TraceText.task(task))
                     .isEmpty();
         }
         Optional<Service> job = after.service(task.getServiceId()).filter(Service::hasJob);
@@ -212,7 +215,8 @@ final class Invariants {
         CurrentSpec current = new CurrentSpec(after, service);
         if (!redundant) {
             assertThat(remaining).as("successor of " + TraceText.task(task))
-                    .anyMatch(other -> TaskStates.isRunning(other) || SimulatedVolumes.isWaitingForDataNode(after, other, task)
+                    .anyMatch(other -> TaskStates.isRunning(other)
+                            || SimulatedVolumes.isWaitingForDataNode(after, other, task)
                             || !TaskStates.isBefore(other.getStatus().getState(), TaskState.TASK_STATE_READY));
             // Evaluates the old task, because a task counts as unsupported by an older agent only while it is desired.
             boolean evicted = Eviction.isDue(after, old);
@@ -231,7 +235,8 @@ final class Invariants {
     private static void checkTaskRemoval(ClusterState before, ClusterState after, Task old) {
         boolean retainedForData = EffectiveTaskState.isLost(before, old) && LocalVolumes.hasPersistentData(before, old)
                 && after.node(old.getNodeId()).isPresent();
-        assertThat(!retainedForData && (EffectiveTaskState.isReleased(before, old) || EffectiveTaskState.isReleased(after, old)))
+        assertThat(!retainedForData
+                && (EffectiveTaskState.isReleased(before, old) || EffectiveTaskState.isReleased(after, old)))
                 .as("deletes a task that may be running: " + TraceText.task(old))
                 .isTrue();
     }
@@ -276,7 +281,8 @@ final class Invariants {
                 .stream()
                 .anyMatch(other -> other.getStable() && other.getNumber() > number);
         boolean stable = before.revision(serviceId, number).filter(Revision::getStable).isPresent();
-        assertThat(serviceRemoved || hasNewerStable || !stable).as("prunes revision " + number + ", the newest stable one").isTrue();
+        assertThat(serviceRemoved || hasNewerStable || !stable)
+                .as("prunes revision " + number + ", the newest stable one").isTrue();
     }
 
     /** Checks the target of an aborted update: a stable revision, or else one that all slots ran at least briefly. */
@@ -312,7 +318,8 @@ final class Invariants {
                     SlotId slot = new SlotId(task.getServiceId(), task.getSlot());
                     String other = alive.put(slot, task.getId());
                     boolean allowed = other == null
-                            || ((startFirstTasks.contains(task.getId()) || startFirstTasks.contains(other)) && slotsWithTwoTasks.add(slot));
+                            || ((startFirstTasks.contains(task.getId()) || startFirstTasks.contains(other))
+                                    && slotsWithTwoTasks.add(slot));
                     assertThat(allowed).as(task.getId() + " runs alongside " + other + " in slot " + task.getSlot())
                             .isTrue();
                 }

@@ -72,7 +72,8 @@ final class JobRunInvariant {
         if (after.service(task.getServiceId()).filter(Service::hasJob).isPresent()) {
             Run revisionKey = new Run(task.getServiceId(), task.getRevision());
             workByTask.put(task.getId(),
-                    new WorkItem(runByRevision.getOrDefault(revisionKey, revisionKey), slotKey(task), generations.getOrDefault(slotKey(task), 0)));
+                    new WorkItem(runByRevision.getOrDefault(revisionKey, revisionKey), slotKey(task),
+                            generations.getOrDefault(slotKey(task), 0)));
         }
     }
 

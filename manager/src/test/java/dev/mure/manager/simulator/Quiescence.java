@@ -113,11 +113,13 @@ final class Quiescence {
                 : new Explanations(state, simulation.log().state().clockMillis() + EXPLANATION_DELAY_MILLIS,
                         ManagerObservations.HEALTHY)
                         .of(slot.tasks().getLast());
-        return running || done || explanations.stream().anyMatch(explanation -> !explanation.getSummary().isEmpty() && !explanation.getStep().isEmpty());
+        return running || done || explanations.stream()
+                .anyMatch(explanation -> !explanation.getSummary().isEmpty() && !explanation.getStep().isEmpty());
     }
 
     /** Checks that a global service has one slot on each eligible node, and none on nodes that it has to leave. */
-    private static void inspectGlobalSlots(ClusterState state, Service service, List<Slot> slots, List<String> problems) {
+    private static void inspectGlobalSlots(ClusterState state, Service service, List<Slot> slots,
+            List<String> problems) {
         TaskSpec spec = state.currentRevision(service).map(Revision::getTask).orElseThrow();
         List<String> nodes = slots.stream().map(slot -> slot.tasks().getLast().getOnlyNodeId()).toList();
         if (nodes.size() != nodes.stream().distinct().count()) {
@@ -151,7 +153,8 @@ final class Quiescence {
             return;
         }
         String name = service.getId() + "." + slot.number();
-        boolean allLongRunning = desired.stream().allMatch(task -> image(state, service, task.getRevision()).isLongRunning());
+        boolean allLongRunning =
+                desired.stream().allMatch(task -> image(state, service, task.getRevision()).isLongRunning());
         // A task stays pending if no node can run it, even alongside the task that it replaces.
         boolean unschedulable = desired.stream().anyMatch(task -> isUnschedulable(state, task));
         // With its own max-unavailable limit, a service that has failed slots is not disrupted further by a drain.
@@ -173,7 +176,8 @@ final class Quiescence {
         if (allLongRunning && evictionDue && !service.hasMaxUnavailable() && !hasUnschedulableTask(state, service)) {
             problems.add(name + " is still on a node that it has to leave");
         }
-        if (!mayBeOutdated && !(noDesiredTask ? slot.lastDesired().stream() : desired.stream()).allMatch(current::isUpToDate)) {
+        if (!mayBeOutdated
+                && !(noDesiredTask ? slot.lastDesired().stream() : desired.stream()).allMatch(current::isUpToDate)) {
             problems.add(name + " is not on the current revision");
         }
     }

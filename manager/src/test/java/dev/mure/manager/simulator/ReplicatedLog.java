@@ -79,6 +79,7 @@ final class ReplicatedLog {
                 .forEach(service -> assertThat(actual.tasksOfService(service.getId()))
                         .isEqualTo(expected.tasksOfService(service.getId())));
         expected.nodes()
-                .forEach(node -> assertThat(actual.tasksOnNode(node.getId())).isEqualTo(expected.tasksOnNode(node.getId())));
+                .forEach(node -> assertThat(actual.tasksOnNode(node.getId()))
+                        .isEqualTo(expected.tasksOnNode(node.getId())));
     }
 }

@@ -89,7 +89,8 @@ final class RolloutInvariants {
                 "a cause only while it is paused", rollout);
         assertHolds((rollout.getProgressDeadlineClockMillis() > 0) == RolloutStates.isInProgress(rollout),
                 "a deadline only while it is in progress", rollout);
-        assertHolds(rollout.getPauseCause() != PauseCause.PAUSE_CAUSE_FAILURE || rollout.hasFailure(), "a failure pause records the failure",
+        assertHolds(rollout.getPauseCause() != PauseCause.PAUSE_CAUSE_FAILURE || rollout.hasFailure(),
+                "a failure pause records the failure",
                 rollout);
     }
 
@@ -126,7 +127,8 @@ final class RolloutInvariants {
         if (newlyStarted.isEmpty()) {
             return;
         }
-        assertThat(RolloutStates.isInProgress(rollout)).as("starts " + newlyStarted + " while it is " + rollout.getState())
+        assertThat(RolloutStates.isInProgress(rollout))
+                .as("starts " + newlyStarted + " while it is " + rollout.getState())
                 .isTrue();
         int size = Slot.existingOf(after, rollout.getServiceId()).size();
         UpdateConfig policy = rollout.getPolicy();
@@ -140,9 +142,11 @@ final class RolloutInvariants {
                 .count();
         assertThat(occupied).as("lanes in use, including those of " + newlyStarted)
                 .isLessThanOrEqualTo(DisruptionBudgetInvariant.lanes(policy.getParallelism(), size));
-        int startedSlots = (int) rollout.getSlotsList().stream().filter(slot -> slot.getStartedClockMillis() > 0).count();
+        int startedSlots =
+                (int) rollout.getSlotsList().stream().filter(slot -> slot.getStartedClockMillis() > 0).count();
         stageLimit(rollout, size).ifPresent(
-                limit -> assertThat(startedSlots).as("slots started, including " + newlyStarted).isLessThanOrEqualTo(limit));
+                limit -> assertThat(startedSlots).as("slots started, including " + newlyStarted)
+                        .isLessThanOrEqualTo(limit));
     }
 
     /** Returns the number of slots that may be started before the rollout has to pause. */
@@ -155,7 +159,8 @@ final class RolloutInvariants {
         IntStream canary = policy.hasCanary()
                 ? IntStream.of(Math.max(1, DisruptionBudgetInvariant.slotCount(policy.getCanary(), size)))
                 : IntStream.empty();
-        IntStream stages = policy.getPauseAfterList().stream().mapToInt(share -> DisruptionBudgetInvariant.slotCount(share, size));
+        IntStream stages =
+                policy.getPauseAfterList().stream().mapToInt(share -> DisruptionBudgetInvariant.slotCount(share, size));
         return IntStream.concat(steps, IntStream.concat(canary, stages)
                 .filter(slots -> slots > rollout.getReleasedSlots())).min();
     }
@@ -205,7 +210,8 @@ final class RolloutInvariants {
         if (RolloutStates.isPaused(previous) && previous.getToRevision() == service.getRevision()) {
             boolean monitored = previous.getPauseCause() == PauseCause.PAUSE_CAUSE_CANARY
                     || previous.getPauseCause() == PauseCause.PAUSE_CAUSE_STAGE;
-            assertThat(monitored || (state == previous.getState() && rollout.getPauseCause() == previous.getPauseCause()))
+            assertThat(
+                    monitored || (state == previous.getState() && rollout.getPauseCause() == previous.getPauseCause()))
                     .as("advances automatically from " + previous.getMessage() + " to " + rollout.getMessage())
                     .isTrue();
             assertThat(RolloutStates.isInProgress(rollout) && !RolloutStates.isRollback(rollout))
@@ -242,7 +248,8 @@ final class RolloutInvariants {
                 .anyMatch(slot -> slot.getSettledClockMillis() > 0 && previous.getSlotsList()
                         .stream()
                         .anyMatch(other -> other.getSlot() == slot.getSlot() && other.getSettledClockMillis() == 0));
-        assertThat(healthy > healthyBefore || canaryFinished || finished).as("the deadline moves without progress").isTrue();
+        assertThat(healthy > healthyBefore || canaryFinished || finished).as("the deadline moves without progress")
+                .isTrue();
         UpdateConfig policy = rollout.getPolicy();
         long start = orDefault(Durations.toMillis(policy.getStartDeadline()), 5 * 60_000)
                 + MinHealthy.maxMillis(policy);
@@ -281,7 +288,8 @@ final class RolloutInvariants {
         boolean leftOver = before.task(predecessor.get().getId())
                 .filter(old -> !TaskStates.isDesired(old) || (existing && !EffectiveTaskState.holdsSlot(after, old)))
                 .isPresent();
-        assertThat(leftOver || isSlotStarted(rollout, task.getSlot())).as("a rollout that starts " + TraceText.task(task))
+        assertThat(leftOver || isSlotStarted(rollout, task.getSlot()))
+                .as("a rollout that starts " + TraceText.task(task))
                 .isTrue();
         boolean paused = rollout.filter(RolloutStates::isPaused).isPresent()
                 && rollout(before, service.get()).filter(RolloutStates::isPaused).isPresent();
@@ -315,13 +323,16 @@ final class RolloutInvariants {
         long slotsWithExtraTask = Slot.existingOf(after, service.getId())
                 .stream()
                 .filter(candidate -> hasUsableNode(after, candidate.tasks().getLast()))
-                .filter(candidate -> candidate.tasks().stream().filter(slotTask -> EffectiveTaskState.mayBeRunning(after, slotTask))
+                .filter(candidate -> candidate.tasks().stream()
+                        .filter(slotTask -> EffectiveTaskState.mayBeRunning(after, slotTask))
                         .count() > 1)
-                .filter(candidate -> candidate.desiredTasks().stream().anyMatch(slotTask -> !current.isUpToDate(slotTask)))
+                .filter(candidate -> candidate.desiredTasks().stream()
+                        .anyMatch(slotTask -> !current.isUpToDate(slotTask)))
                 .count();
         int size = Slot.existingOf(after, service.getId()).size();
         assertThat(slotsWithExtraTask).as("slots with an extra task")
-                .isLessThanOrEqualTo(DisruptionBudgetInvariant.lanes(rollout.orElseThrow().getPolicy().getParallelism(), size));
+                .isLessThanOrEqualTo(
+                        DisruptionBudgetInvariant.lanes(rollout.orElseThrow().getPolicy().getParallelism(), size));
     }
 
     /** I18: a paused rollout stops no serving task, unless the new task has already taken over. */
@@ -376,7 +387,9 @@ final class RolloutInvariants {
                 .getRestart();
         int consecutive = task.getRestart().getInARow();
         double initialDelay = Durations.toMillis(policy.getDelay());
-        double delay = initialDelay > 0 ? initialDelay * Math.pow(2, consecutive - 1) : consecutive < 2 ? 0 : 100 * Math.pow(2, consecutive - 2);
+        double delay = initialDelay > 0
+                ? initialDelay * Math.pow(2, consecutive - 1)
+                : consecutive < 2 ? 0 : 100 * Math.pow(2, consecutive - 2);
         double cap = Math.max(Durations.toMillis(policy.getDelay()),
                 policy.hasMaxDelay() ? Durations.toMillis(policy.getMaxDelay()) : 5 * 60_000);
         assertThat((double) task.getRestart().getNotBeforeClockMillis()).as("restart of " + TraceText.task(task))

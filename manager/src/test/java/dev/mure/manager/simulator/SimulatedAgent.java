@@ -59,7 +59,8 @@ final class SimulatedAgent {
     SimulatedAgent(Simulation simulation, String nodeId) {
         this.simulation = simulation;
         this.nodeId = nodeId;
-        this.description = simulation.networks().restarted(simulation.versions().restarted(simulation.resources().describeNode(nodeId)));
+        this.description = simulation.networks()
+                .restarted(simulation.versions().restarted(simulation.resources().describeNode(nodeId)));
         this.random = simulation.random();
     }
 
@@ -232,7 +233,8 @@ final class SimulatedAgent {
         boolean hasUnknownContainer = containers.values()
                 .stream()
                 .anyMatch(
-                        container -> !container.isTerminated() && simulation.log().state().task(container.task.getId()).isEmpty());
+                        container -> !container.isTerminated()
+                                && simulation.log().state().task(container.task.getId()).isEmpty());
         boolean reachedLeader = simulation.withLeader(leader -> leader.decide((state, now) -> containers.values()
                 .stream()
                 .filter(container -> state.task(container.task.getId()).isEmpty())
@@ -286,7 +288,8 @@ final class SimulatedAgent {
         files.receive(state, tasks);
         tasks.forEach(task -> applyAssignment(state, task));
         // A terminated container is removed once its task is deleted; a live one is stopped only by its desired state.
-        containers.values().removeIf(container -> container.isTerminated() && state.task(container.task.getId()).isEmpty());
+        containers.values()
+                .removeIf(container -> container.isTerminated() && state.task(container.task.getId()).isEmpty());
     }
 
     private void applyAssignment(ClusterState state, Task task) {
@@ -339,13 +342,15 @@ final class SimulatedAgent {
     }
 
     private void prepare(SimulatedContainer container) {
-        assertThat(NewFields.of(container.spec).level()).as("feature level that %s requires of %s", container.task.getId(), nodeId)
+        assertThat(NewFields.of(container.spec).level())
+                .as("feature level that %s requires of %s", container.task.getId(), nodeId)
                 .isLessThanOrEqualTo(description.getFeatureLevel());
         container.interrupted = false;
         schedule(container, simulation.faults().prepareTime(), () -> {
             if (container.image == SimulatedImage.MISSING) {
                 fail(container, TaskState.TASK_STATE_REJECTED, FailureKind.FAILURE_KIND_IMAGE);
-            } else if (!SimulatedImage.canRunOn(container.imageReference(), nodeId) || simulation.faults().engineFails()) {
+            } else if (!SimulatedImage.canRunOn(container.imageReference(), nodeId)
+                    || simulation.faults().engineFails()) {
                 container.registryUnavailable = random.nextBoolean();
                 fail(container, TaskState.TASK_STATE_REJECTED, FailureKind.FAILURE_KIND_INFRASTRUCTURE);
             } else {
@@ -361,7 +366,8 @@ final class SimulatedAgent {
             return;
         }
         long time =
-                simulation.faults().startTime() + (container.image == SimulatedImage.SLOW ? simulation.faults().slowStartDelay() : 0);
+                simulation.faults().startTime()
+                        + (container.image == SimulatedImage.SLOW ? simulation.faults().slowStartDelay() : 0);
         boolean crashesNow = container.image == SimulatedImage.CRASHES
                 || (container.image == SimulatedImage.FLAPS && random.nextInt(3) == 0);
         boolean crashesLater = container.image == SimulatedImage.CRASHES_LATER
@@ -380,7 +386,8 @@ final class SimulatedAgent {
                 schedule(container, simulation.faults().lifetime(),
                         () -> fail(container, TaskState.TASK_STATE_FAILED, FailureKind.FAILURE_KIND_APPLICATION));
             } else if (container.image == SimulatedImage.COMPLETES) {
-                schedule(container, simulation.faults().lifetime(), () -> transition(container, TaskState.TASK_STATE_COMPLETE));
+                schedule(container, simulation.faults().lifetime(),
+                        () -> transition(container, TaskState.TASK_STATE_COMPLETE));
             }
         });
     }
@@ -471,7 +478,8 @@ final class SimulatedAgent {
                                             default -> "";
                                         })
                                         .setContainer(ContainerStatus.newBuilder().setStarted(container.started))
-                                        .setFailure(container.failure).setRegistryTrouble(container.registryUnavailable)))
+                                        .setFailure(container.failure)
+                                        .setRegistryTrouble(container.registryUnavailable)))
                         .build());
             }
         }

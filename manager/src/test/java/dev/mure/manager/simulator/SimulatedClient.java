@@ -287,7 +287,8 @@ final class SimulatedClient {
             case 2 -> changes.setFailureAction(policy.getFailureAction());
             case 3 -> changes.setMaxFailureRatio(policy.getMaxFailureRatio());
             case 4 -> changes.setMinHealthy(policy.getMinHealthy());
-            default -> changes.setStartDeadline(randomDuration(1_000, 20_000)).setProgressDeadline(randomDuration(1_000, 60_000));
+            default -> changes.setStartDeadline(randomDuration(1_000, 20_000))
+                    .setProgressDeadline(randomDuration(1_000, 60_000));
         }
         return changes.build();
     }

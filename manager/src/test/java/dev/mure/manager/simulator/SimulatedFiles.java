@@ -169,7 +169,8 @@ final class SimulatedFiles {
             }
         }
         after.tasks().stream().filter(SimulatedFiles::needsFiles)
-                .forEach(task -> checkReferencesExist(after, CapacityInvariant.spec(after, task), TraceText.task(task)));
+                .forEach(
+                        task -> checkReferencesExist(after, CapacityInvariant.spec(after, task), TraceText.task(task)));
     }
 
     /** Checks that the content under an id never changes, and that every service moves to the new version. */
@@ -208,7 +209,8 @@ final class SimulatedFiles {
     }
 
     private static void checkReferencesExist(ClusterState state, TaskSpec spec, String owner) {
-        assertThat(FileReference.firstMissing(state, spec)).as("what " + owner + " references but is missing").isEmpty();
+        assertThat(FileReference.firstMissing(state, spec)).as("what " + owner + " references but is missing")
+                .isEmpty();
     }
 
     private static boolean needsFiles(Task task) {

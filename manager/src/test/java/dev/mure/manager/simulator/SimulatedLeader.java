@@ -95,7 +95,8 @@ final class SimulatedLeader {
      */
     void decideForUser(BiFunction<ClusterState, Long, List<Mutation>> decision) {
         List<Mutation> mutations = decision.apply(pending, clock());
-        if (!simulation.versions().isSupportedByLeader(NewFields.of(Transaction.newBuilder().addAllMutations(mutations).build()))) {
+        if (!simulation.versions()
+                .isSupportedByLeader(NewFields.of(Transaction.newBuilder().addAllMutations(mutations).build()))) {
             return;
         }
         try {
@@ -199,7 +200,9 @@ final class SimulatedLeader {
         plan.wakeups().times().forEach(this::scheduleTimer);
         List<Mutation> remaining = plan.mutations();
         while (!remaining.isEmpty()) {
-            int size = simulation.faults().splitsPlan() ? 1 + simulation.random().nextInt(remaining.size()) : remaining.size();
+            int size = simulation.faults().splitsPlan()
+                    ? 1 + simulation.random().nextInt(remaining.size())
+                    : remaining.size();
             propose(remaining.subList(0, size), false);
             remaining = remaining.subList(size, remaining.size());
         }

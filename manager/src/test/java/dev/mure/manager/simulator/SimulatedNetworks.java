@@ -132,7 +132,8 @@ final class SimulatedNetworks {
                     .count();
             return layout.isPresent() && isInMesh(node) && node.getMeshNumber() <= layout.get().maxNodes()
             // One address may be reserved for updates.
-                    && allocated < Math.max(1, layout.get().taskAddressIndexes(node.getMeshNumber(), false).count() - 1);
+                    && allocated < Math.max(1,
+                            layout.get().taskAddressIndexes(node.getMeshNumber(), false).count() - 1);
         });
     }
 
@@ -182,7 +183,8 @@ final class SimulatedNetworks {
         Node node = state.node(task.getNodeId()).orElseThrow();
         for (NetworkAddress address : task.getAddressesList()) {
             assertThat(isInMesh(node)).as(node.getId() + " is in the mesh").isTrue();
-            AddressRange nodeRange = layout(state, address.getNetworkId()).orElseThrow().nodeSubnet(node.getMeshNumber());
+            AddressRange nodeRange =
+                    layout(state, address.getNetworkId()).orElseThrow().nodeSubnet(node.getMeshNumber());
             assertThat(nodeRange.contains(AddressRange.parse(address.getAddress()).orElseThrow()))
                     .as(address.getAddress() + " is in " + nodeRange + " of " + node.getId()).isTrue();
         }

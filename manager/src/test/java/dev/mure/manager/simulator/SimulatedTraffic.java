@@ -105,7 +105,8 @@ final class SimulatedTraffic {
     /** Checks that the stop of a routed task is held from the transaction that requests it. */
     private static void checkLeavesRoutesFirst(ClusterState before, Task current) {
         boolean stopped =
-                !TaskStates.isDesired(current) && before.task(current.getId()).filter(TaskStates::isDesired).isPresent();
+                !TaskStates.isDesired(current)
+                        && before.task(current.getId()).filter(TaskStates::isDesired).isPresent();
         if (stopped && targets(before).contains(current.getId())) {
             assertThat(current.hasLeaving()).as(current.getId() + " leaves the routes before it stops").isTrue();
         }
@@ -133,7 +134,8 @@ final class SimulatedTraffic {
                 nodeRoutes.session = session;
                 nodeRoutes.index = state.index();
                 nodeRoutes.tasks = targets(state);
-                simulation.timeline().after(random.nextInt(30), () -> simulation.withLeader(leader -> reportAck(leader, agent)));
+                simulation.timeline().after(random.nextInt(30),
+                        () -> simulation.withLeader(leader -> reportAck(leader, agent)));
             }
         });
     }
@@ -163,7 +165,8 @@ final class SimulatedTraffic {
         ClusterState state = simulation.log().state();
         Optional<Task> leaving = state.task(taskId).filter(Task::hasLeaving);
         if (leaving.isEmpty()
-                || simulation.log().clock() - leaving.get().getLeaving().getClockMillis() >= HeldStops.MAX_HOLD_MILLIS) {
+                || simulation.log().clock()
+                        - leaving.get().getLeaving().getClockMillis() >= HeldStops.MAX_HOLD_MILLIS) {
             return;
         }
         for (SimulatedAgent agent : simulation.agents()) {

@@ -94,7 +94,7 @@ public final class DockerFiles implements AutoCloseable {
         SecretEnvLauncher envLauncher =
                 launcher.orElseThrow(() -> new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE,
                         "secrets can't be passed as environment variables on this node: there is no launcher for"
-                + " its architecture"));
+                                + " its architecture"));
         List<String> command = SecretEnvLauncher.command(request.spec(), image.get());
         Path launcherPath = envLauncher.install();
         return create -> SecretEnvLauncher.wrap(files.addMounts(create, directory), launcherPath, command,

@@ -165,8 +165,8 @@ public final class DockerRuntime implements ContainerRuntime {
             if (EngineCapabilities.isInDockerSwarm(info) && !swarmWarningLogged.getAndSet(true)) {
                 log.warn(
                         "The engine is also in a Docker swarm, whose services keep running alongside Mure's."
-                + " Migrate them with 'mure import', then leave that swarm: docker --host {} swarm leave"
-                + " --force",
+                                + " Migrate them with 'mure import', then leave that swarm: docker --host {} swarm leave"
+                                + " --force",
                         address);
             }
             return new RuntimeDescription("docker", Objects.requireNonNullElse(version.getVersion(), ""),

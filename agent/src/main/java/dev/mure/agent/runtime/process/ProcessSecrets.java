@@ -28,7 +28,9 @@ record ProcessSecrets(Map<String, TaskFileMounts.Entry> entries, Map<String, Str
                 FileTarget target = file.target().get();
                 if (target.getName().startsWith("/")) {
                     throw applicationError(
-                            file + ": target " + target.getName() + " is not supported for a plain process, which reads it from $" + DIRECTORY_VARIABLE + ": use a name without a leading '/'");
+                            file + ": target " + target.getName()
+                                    + " is not supported for a plain process, which reads it from $"
+                                    + DIRECTORY_VARIABLE + ": use a name without a leading '/'");
                 }
                 // No owner or group is set: changing them needs privileges, and other users cannot enter the directory.
                 TaskFileMounts.Entry entry =

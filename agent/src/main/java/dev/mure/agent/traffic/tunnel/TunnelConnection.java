@@ -103,7 +103,8 @@ public final class TunnelConnection extends ChannelInboundHandlerAdapter {
     @Override
     public void channelInactive(ChannelHandlerContext context) {
         pendingRequest
-                .ifPresent(pending -> pending.completeExceptionally(new IOException("its agent closed the connection")));
+                .ifPresent(
+                        pending -> pending.completeExceptionally(new IOException("its agent closed the connection")));
         context.fireChannelInactive();
     }
 }

@@ -154,7 +154,9 @@ public final class TunnelServer {
             // Count the connection now: until the task accepts it, nothing else would keep this process from exiting.
             if (!connectionLimiter.tryAcquireUnlessShuttingDown()) {
                 reject(context, new IOException("the agent of this node "
-                        + (connectionLimiter.isShuttingDown() ? "is shutting down" : "has reached its connection limit")));
+                        + (connectionLimiter.isShuttingDown()
+                                ? "is shutting down"
+                                : "has reached its connection limit")));
                 return;
             }
             if (request.getDatagramPort() != 0) {

@@ -26,7 +26,8 @@ class ContainerExitTest {
             false | 2026-01-01T10:00:00Z | 2026-01-01T11:00:00Z | Lost[reason=exited when the container engine was restarted]
             true  | 2026-01-01T10:00:00Z | 2026-01-01T11:00:00Z | Lost[reason=exited when the container engine was restarted]
             """)
-    void aContainerStoppedExternallyOrByAnEngineRestartIsLost(boolean signaled, String finishedAt, String engineStart, String expectedState)
+    void aContainerStoppedExternallyOrByAnEngineRestartIsLost(boolean signaled, String finishedAt, String engineStart,
+            String expectedState)
             throws Exception {
         HttpServer engine = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         stub(engine, "/", "OK");

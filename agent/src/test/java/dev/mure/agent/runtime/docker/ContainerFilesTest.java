@@ -158,7 +158,8 @@ class ContainerFilesTest {
     }
 
     /** Returns the files under the directory that contain the text. */
-    private static List<Path> findFilesContaining(Path directory, String text) throws IOException, InterruptedException {
+    private static List<Path> findFilesContaining(Path directory, String text)
+            throws IOException, InterruptedException {
         Process grep = new ProcessBuilder("grep", "-rlF", text, directory.toString())
                 .redirectError(ProcessBuilder.Redirect.DISCARD).start();
         String found = new String(grep.getInputStream().readAllBytes(), java.nio.charset.StandardCharsets.UTF_8);

@@ -56,7 +56,8 @@ class ContainerInspectionTest {
                     {"Start": "2026-01-01T%sZ", "ExitCode": %d, "Output": "Health check exceeded timeout (1s)"}]}},
                  "Config": {"Image": "redis:3.0.6"}, "NetworkSettings": {"Networks": {}, "Ports": {}}}
                 """.formatted(checkStart, code)).engineHealth();
-        assertThat(health.isConclusive(responsiveAt == null ? Instant.MAX : Instant.parse("2026-01-01T" + responsiveAt + "Z")))
+        assertThat(health
+                .isConclusive(responsiveAt == null ? Instant.MAX : Instant.parse("2026-01-01T" + responsiveAt + "Z")))
                 .isEqualTo(conclusive);
     }
 

@@ -67,10 +67,12 @@ class DockerMountsTest {
 
     @Test
     void findsAndRemovesLeftoverContainersOfAnotherNodeButKeepsVolumes() throws Exception {
-        String leftoverSpec = "mounts { type: VOLUME source: 'left' target: '/data' } mounts { type: VOLUME target: '/x' }"
-                + " stop_grace_period { seconds: 60 }";
+        String leftoverSpec =
+                "mounts { type: VOLUME source: 'left' target: '/data' } mounts { type: VOLUME target: '/x' }"
+                        + " stop_grace_period { seconds: 60 }";
         ContainerRef running = run(new NodeScope("cluster", "old"),
-                "trap 'echo ended in time >/data/file; exit' TERM; echo ready; while :; do sleep 0.1; done", leftoverSpec);
+                "trap 'echo ended in time >/data/file; exit' TERM; echo ready; while :; do sleep 0.1; done",
+                leftoverSpec);
         await().atMost(TIMEOUT).until(() -> runtime.logs(running, 1).contains("ready"));
         ContainerRef foreign = run(new NodeScope("elsewhere", "old"), "sleep 1000", "");
         List<NeighbourContainer> found = runtime.listNeighbours(SCOPE);
@@ -141,13 +143,15 @@ class DockerMountsTest {
     void rejectsAnExistingVolumeWithDifferentOptions(@TempDir Path directory) throws Exception {
         Path other = Files.createDirectory(directory.resolve("other"));
         assertThat(runAndGetOutput(WRITE, bindVolume(directory))).containsExactly("written");
-        assertThatExceptionOfType(ContainerRuntimeException.class).isThrownBy(() -> runAndGetOutput(READ, bindVolume(other)))
+        assertThatExceptionOfType(ContainerRuntimeException.class)
+                .isThrownBy(() -> runAndGetOutput(READ, bindVolume(other)))
                 .withMessage("volume bound is there with device=" + directory + ", not device=" + other
                         + ": give the new one another name")
                 .extracting(ContainerRuntimeException::kind)
                 .isEqualTo(ContainerRuntimeException.Kind.APPLICATION);
         assertThat(runAndGetOutput(READ, bindVolume(directory))).containsExactly("kept");
-        assertThat(runAndGetOutput(READ, "mounts { type: VOLUME source: 'bound' target: '/data' }")).containsExactly("kept");
+        assertThat(runAndGetOutput(READ, "mounts { type: VOLUME source: 'bound' target: '/data' }"))
+                .containsExactly("kept");
     }
 
     private static String bindVolume(Path directory) {
@@ -173,12 +177,16 @@ class DockerMountsTest {
     @Test
     void rejectsAVolumeSubpathThatIsMissingOrUnsupported() throws Exception {
         assertThat(
-                runAndGetOutput("echo inner > /data/file; echo done", "mounts { type: VOLUME source: 'parts' target: '/data' }"))
+                runAndGetOutput("echo inner > /data/file; echo done",
+                        "mounts { type: VOLUME source: 'parts' target: '/data' }"))
                 .containsExactly("done");
-        String subpathMount = "mounts { type: VOLUME source: 'parts' target: '/data' volume_options { subpath: 'sub' } }";
-        boolean supported = !runtime.describe().support().unsupported().contains("container.mounts.volume_options.subpath");
+        String subpathMount =
+                "mounts { type: VOLUME source: 'parts' target: '/data' volume_options { subpath: 'sub' } }";
+        boolean supported =
+                !runtime.describe().support().unsupported().contains("container.mounts.volume_options.subpath");
         assertThatExceptionOfType(ContainerRuntimeException.class).isThrownBy(() -> runAndGetOutput(READ, subpathMount))
-                .withMessageContaining(supported ? "sub" : "container.mounts.volume_options.subpath is not known to this");
+                .withMessageContaining(
+                        supported ? "sub" : "container.mounts.volume_options.subpath is not known to this");
     }
 
     private static ContainerRef run(NodeScope scope, String script, String mounts) throws Exception {

@@ -122,8 +122,9 @@ class DockerRuntimeTest extends ContainerRuntimeContract {
             List<Future<ExistingContainer>> tasks = Stream.generate(() -> request(spec)).limit(3)
                     .map(request -> threads.submit(() -> dedicated.prepare(scope, request, problems::add)))
                     .toList();
-            await().atMost(TIMEOUT).until(() -> problems.stream().filter(problem -> problem.contains(" is busy (toomanyrequests: "))
-                    .count() > 2);
+            await().atMost(TIMEOUT)
+                    .until(() -> problems.stream().filter(problem -> problem.contains(" is busy (toomanyrequests: "))
+                            .count() > 2);
             registry.setBusy(false);
             assertThat(tasks).allSatisfy(task -> assertThat(task).succeedsWithin(TIMEOUT));
         } finally {
@@ -347,8 +348,9 @@ class DockerRuntimeTest extends ContainerRuntimeContract {
 
     private static Map<String, String> logConfig(PrivateEngine engine, ExistingContainer existing) throws Exception {
         try (EngineConnection connection = new EngineConnection(engine.address())) {
-            return connection.call("inspect", TIMEOUT, docker -> docker.inspectContainerCmd(existing.container().id()).exec()
-                    .getHostConfig().getLogConfig().getConfig());
+            return connection.call("inspect", TIMEOUT,
+                    docker -> docker.inspectContainerCmd(existing.container().id()).exec()
+                            .getHostConfig().getLogConfig().getConfig());
         }
     }
 

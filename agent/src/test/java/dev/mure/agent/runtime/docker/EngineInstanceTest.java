@@ -17,7 +17,8 @@ class EngineInstanceTest {
             # The clock was an hour ahead when the host booted.
             2026-01-01T10:00:30Z, 2026-01-01T11:00:05Z, 2026-01-01T10:01:00Z, false
             """)
-    void anExitBeforeTheEngineStartBelongsToThePreviousInstance(Instant exitTime, Instant engineStart, Instant now, boolean expected) {
+    void anExitBeforeTheEngineStartBelongsToThePreviousInstance(Instant exitTime, Instant engineStart, Instant now,
+            boolean expected) {
         assertThat(new EngineInstance(engineStart).startedAfter(exitTime, now)).isEqualTo(expected);
     }
 }

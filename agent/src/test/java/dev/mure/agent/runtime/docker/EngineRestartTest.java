@@ -77,7 +77,8 @@ class EngineRestartTest {
                 () -> assertThat(runtime.await(exited)).isEqualTo(new ContainerState.Exited(0, "")));
 
         try (DockerRuntime restarted = new DockerRuntime(DOCKER.engine().address())) {
-            assertThat(restarted.listContainers(scope)).extracting(ExistingContainer::container, ExistingContainer::state)
+            assertThat(restarted.listContainers(scope))
+                    .extracting(ExistingContainer::container, ExistingContainer::state)
                     .containsExactlyInAnyOrder(org.assertj.core.api.Assertions.tuple(stopped, LOST_WITH_ENGINE),
                             org.assertj.core.api.Assertions.tuple(lost, LOST_WITH_ENGINE),
                             org.assertj.core.api.Assertions.tuple(exited, new ContainerState.Exited(0, "")));
@@ -190,6 +191,7 @@ class EngineRestartTest {
 
     /** Retries the call, because each connection from before a restart fails once. */
     private static <T> T eventually(Callable<T> call) {
-        return await().atMost(TIMEOUT).ignoreExceptionsInstanceOf(ContainerRuntimeException.class).until(call, _ -> true);
+        return await().atMost(TIMEOUT).ignoreExceptionsInstanceOf(ContainerRuntimeException.class).until(call,
+                _ -> true);
     }
 }

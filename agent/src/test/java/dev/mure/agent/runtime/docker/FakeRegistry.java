@@ -158,10 +158,11 @@ final class FakeRegistry implements AutoCloseable {
         Content content = contents.getOrDefault(path, ping ? EMPTY : MANIFEST_UNKNOWN);
         byte[] bytes = content.bytes().toByteArray();
         ByteArrayOutputStream response = new ByteArrayOutputStream();
-        String head = "HTTP/1.1 " + (content.equals(MANIFEST_UNKNOWN) ? "404 Not Found" : "200 OK") + "\r\nContent-Type: "
-                + content.type()
-                + "\r\nDocker-Content-Digest: " + digest(bytes) + "\r\nConnection: close\r\nContent-Length: "
-                + bytes.length + "\r\n\r\n";
+        String head =
+                "HTTP/1.1 " + (content.equals(MANIFEST_UNKNOWN) ? "404 Not Found" : "200 OK") + "\r\nContent-Type: "
+                        + content.type()
+                        + "\r\nDocker-Content-Digest: " + digest(bytes) + "\r\nConnection: close\r\nContent-Length: "
+                        + bytes.length + "\r\n\r\n";
         response.writeBytes(head.getBytes(StandardCharsets.UTF_8));
         if (!parts[0].equals("HEAD")) {
             response.writeBytes(bytes);

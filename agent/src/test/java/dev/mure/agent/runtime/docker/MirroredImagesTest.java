@@ -73,7 +73,8 @@ class MirroredImagesTest {
             1.43 | "http://127.0.0.1:1/" | 127.0.0.1:1/web:1 | IMAGE          | No such image: 127.0.0.1:1/web:1
             1.44 | "http://127.0.0.1:1/" | web:1             | IMAGE          | No such image: web:1
             """)
-    void aTagMissingFromAMirrorIsNotAnImageFailureOnOlderEngines(String engineVersion, String engineMirrors, String image,
+    void aTagMissingFromAMirrorIsNotAnImageFailureOnOlderEngines(String engineVersion, String engineMirrors,
+            String image,
             ContainerRuntimeException.Kind kind, String messagePrefix) {
         version = engineVersion;
         mirrors = engineMirrors;

@@ -143,7 +143,8 @@ final class PrivateEngine {
         long containerdPid = containerdPid();
         daemon.destroyForcibly().waitFor();
         // Wait for containerd to die with its parent, so that the new engine does not consider it alive.
-        await().atMost(START_TIMEOUT).until(() -> ProcessHandle.of(containerdPid).filter(ProcessHandle::isAlive).isEmpty());
+        await().atMost(START_TIMEOUT)
+                .until(() -> ProcessHandle.of(containerdPid).filter(ProcessHandle::isAlive).isEmpty());
         daemon = launch();
         awaitReady();
     }
@@ -198,11 +199,12 @@ final class PrivateEngine {
 
     private Process launch() throws IOException {
         Files.deleteIfExists(directory.resolve("pid"));
-        List<String> command = new ArrayList<>(List.of(findExecutable("dockerd").orElseThrow().toString(), "-H", address(),
-                "--data-root", directory.resolve("data").toString(), "--exec-root",
-                directory.resolve("exec").toString(),
-                "--pidfile", directory.resolve("pid").toString(), "--bridge", bridge, "--iptables=false",
-                "--ip6tables=false"));
+        List<String> command =
+                new ArrayList<>(List.of(findExecutable("dockerd").orElseThrow().toString(), "-H", address(),
+                        "--data-root", directory.resolve("data").toString(), "--exec-root",
+                        directory.resolve("exec").toString(),
+                        "--pidfile", directory.resolve("pid").toString(), "--bridge", bridge, "--iptables=false",
+                        "--ip6tables=false"));
         command.addAll(options);
         return new ProcessBuilder(command).redirectErrorStream(true)
                 .redirectOutput(ProcessBuilder.Redirect.appendTo(directory.resolve("log").toFile()))
@@ -250,7 +252,8 @@ final class PrivateEngine {
         run(List.of("tar", "-C", root.toString(), "-cf", archive.toString(), "."));
         run(List.of("docker", "-H", address(), "import", "-c", "ENV PATH=/bin", archive.toString(), IMAGE));
         run(List.of("docker", "-H", address(), "import", "-c", "ENV PATH=/bin", "-c",
-                "HEALTHCHECK --interval=100ms --retries=2 CMD " + ContainerRuntimeContract.HEALTH_CHECK, archive.toString(),
+                "HEALTHCHECK --interval=100ms --retries=2 CMD " + ContainerRuntimeContract.HEALTH_CHECK,
+                archive.toString(),
                 IMAGE_WITH_HEALTH_CHECK));
     }
 

@@ -98,12 +98,13 @@ class PrivateImagesTest {
 
     private ExistingContainer prepare(DockerRuntime target, Optional<String> digest, Optional<StoredLogin> login)
             throws Exception {
-        return target.prepare(new NodeScope("cluster", "node"), new ContainerRequest("task" + UUID.randomUUID(), "service",
-                "web", 1, 1,
-                TaskSpec.newBuilder()
-                        .setContainer(ContainerSpec.newBuilder().setImage(repository + ":1").addArgs("true"))
-                        .build(),
-                digest, List.of(), login, List.of(), NetworkAttachments.NONE));
+        return target.prepare(new NodeScope("cluster", "node"),
+                new ContainerRequest("task" + UUID.randomUUID(), "service",
+                        "web", 1, 1,
+                        TaskSpec.newBuilder()
+                                .setContainer(ContainerSpec.newBuilder().setImage(repository + ":1").addArgs("true"))
+                                .build(),
+                        digest, List.of(), login, List.of(), NetworkAttachments.NONE));
     }
 
     @Test
@@ -136,7 +137,8 @@ class PrivateImagesTest {
                 new DockerRuntime(engine.address(), DockerLogins.of(Map.of("DOCKER_CONFIG", brokenConfig.toString())),
                         DockerFiles.NONE,
                         PulledImages.inMemory())) {
-            assertFails(withNodeLogins, Optional.empty(), hint + " (" + brokenConfig.resolve("config.json") + ": it is not a valid Docker config file");
+            assertFails(withNodeLogins, Optional.empty(),
+                    hint + " (" + brokenConfig.resolve("config.json") + ": it is not a valid Docker config file");
         }
     }
 
@@ -308,7 +310,8 @@ class PrivateImagesTest {
                 .withMessageContaining("No such image: " + repository + ":1")
                 .extracting(ContainerRuntimeException::kind).isEqualTo(ContainerRuntimeException.Kind.IMAGE);
         push("first");
-        assertThatExceptionOfType(ContainerRuntimeException.class).isThrownBy(() -> resolveDigest(Optional.of(WRONG_LOGIN)))
+        assertThatExceptionOfType(ContainerRuntimeException.class)
+                .isThrownBy(() -> resolveDigest(Optional.of(WRONG_LOGIN)))
                 .withMessageContaining("refuses " + repository + ":1 to the login of me")
                 .extracting(ContainerRuntimeException::kind).isEqualTo(ContainerRuntimeException.Kind.IMAGE);
         assertThatExceptionOfType(ContainerRuntimeException.class).isThrownBy(() -> resolveDigest(Optional.empty()))

@@ -26,12 +26,14 @@ class EndpointPortsTest {
             80 443 | PORT=8080             | {80=8080, 443=20001}     | {PORT_80=8080, PORT_443=20001}
             80 443 | PORT=1 PORT_80=8080   | {80=8080, 443=20001}     | {PORT_443=20001}
             """)
-    void userSetPortVariablesTakePrecedence(String targets, String environment, String expectedPorts, String expectedVariables) {
+    void userSetPortVariablesTakePrecedence(String targets, String environment, String expectedPorts,
+            String expectedVariables) {
         AtomicInteger lastPort = new AtomicInteger(20_000);
         Map<String, String> userVariables = new LinkedHashMap<>();
         split(environment).forEach(entry -> userVariables.put(entry.split("=", 2)[0], entry.split("=", 2)[1]));
         EndpointPorts chosen =
-                EndpointPorts.choose(split(targets).map(Integer::valueOf).toList(), userVariables, lastPort::incrementAndGet);
+                EndpointPorts.choose(split(targets).map(Integer::valueOf).toList(), userVariables,
+                        lastPort::incrementAndGet);
         assertThat(chosen.own()).hasToString(expectedPorts);
         assertThat(chosen.variables()).hasToString(expectedVariables);
     }

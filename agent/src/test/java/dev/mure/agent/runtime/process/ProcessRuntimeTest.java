@@ -80,7 +80,8 @@ class ProcessRuntimeTest extends ContainerRuntimeContract {
             NodeScope old = new NodeScope(scope.clusterId(), "old-" + UUID.randomUUID());
             ContainerRuntime oldRuntime = openTracked(old);
             ContainerRef leftover =
-                    oldRuntime.prepare(old, request("echo ready; " + RUN_UNTIL_STOPPED, ContainerSpec.newBuilder())).container();
+                    oldRuntime.prepare(old, request("echo ready; " + RUN_UNTIL_STOPPED, ContainerSpec.newBuilder()))
+                            .container();
             oldRuntime.start(leftover);
             await().atMost(TIMEOUT).until(() -> oldRuntime.logs(leftover, 1).contains("ready"));
             if (wiped) {
@@ -169,8 +170,10 @@ class ProcessRuntimeTest extends ContainerRuntimeContract {
         Path program = Files.createDirectories(directory.resolve("a=b")).resolve("run");
         Files.writeString(program, "#!/bin/sh\necho \"$0 $1\"\n");
         assertThat(program.toFile().setExecutable(true)).isTrue();
-        assertThat(runAndGetOutput(ContainerSpec.newBuilder().setImage(image()).addCommand(program.toString()).addArgs("c=d")
-                .build())).containsExactly(program + " c=d");
+        assertThat(runAndGetOutput(
+                ContainerSpec.newBuilder().setImage(image()).addCommand(program.toString()).addArgs("c=d")
+                        .build()))
+                .containsExactly(program + " c=d");
     }
 
     @Test
@@ -218,7 +221,8 @@ class ProcessRuntimeTest extends ContainerRuntimeContract {
     void aTaskIsLostAfterAReboot() throws Exception {
         ContainerRef container = prepare(RUN_UNTIL_STOPPED).container();
         Files.writeString(file(container, "identity"), ProcessHandle.current().pid() + " 1 another-boot\n");
-        assertThat(runtime.await(container)).isEqualTo(new ContainerState.Lost("exited when the machine was restarted"));
+        assertThat(runtime.await(container))
+                .isEqualTo(new ContainerState.Lost("exited when the machine was restarted"));
     }
 
     /** A power failure or a full disk leaves recently written files empty or filled with zeros. */

@@ -66,7 +66,8 @@ class FlowLimiterTest {
             flow.sendToTask(buffer("early"));
         }
         channel.runPendingTasks();
-        assertThat(clients).extracting(client -> client.received).containsExactly(List.of("(end)"), List.of(), List.of());
+        assertThat(clients).extracting(client -> client.received).containsExactly(List.of("(end)"), List.of(),
+                List.of());
         limiter.closeIdle();
         channel.runPendingTasks();
         assertThat(clients.get(1).received).isEmpty();

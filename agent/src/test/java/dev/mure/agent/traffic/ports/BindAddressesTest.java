@@ -38,7 +38,8 @@ class BindAddressesTest {
         PublishedPort udp = new PublishedPort(PortConfig.Protocol.UDP, "", 514, false);
         PublishedPort dns = tcp("", 53);
         PublishedPort local = new PublishedPort(PortConfig.Protocol.UDP, "127.0.0.1", 53, false);
-        Function<String, List<InetAddress>> hostAddresses = onlyAt -> onlyAt.isEmpty() ? List.of(LOOPBACK, LAN) : List.of(LOOPBACK);
+        Function<String, List<InetAddress>> hostAddresses =
+                onlyAt -> onlyAt.isEmpty() ? List.of(LOOPBACK, LAN) : List.of(LOOPBACK);
         assertThat(BindAddresses.desiredBindings(Set.of(udp, dns, local), hostAddresses)).containsExactlyInAnyOrder(
                 new Binding(udp, Optional.of(LOOPBACK)), new Binding(udp, Optional.of(LAN)),
                 new Binding(dns, Optional.of(LOOPBACK)), new Binding(dns, Optional.of(LAN)),

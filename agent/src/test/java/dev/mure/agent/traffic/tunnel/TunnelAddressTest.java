@@ -21,7 +21,8 @@ class TunnelAddressTest {
             10.0.0.2 | 7400 | 10.0.0.1:7500 | 10.0.0.1  | 10.0.0.1:7500  | false | 10.0.0.2:7400
             -        | -    | 10.0.0.3:7500 | 10.0.0.1  | 10.0.0.3:7500  | false | 10.0.0.1:7500
             """)
-    void derivesUnsetOptionsFromTheNodeAddress(String host, Integer port, String listen, String localAddress, String bindAddress,
+    void derivesUnsetOptionsFromTheNodeAddress(String host, Integer port, String listen, String localAddress,
+            String bindAddress,
             boolean movable, String advertised) {
         TunnelAddress address = TunnelAddress.of(new TunnelOptions(Optional.ofNullable(host), Optional.ofNullable(port),
                 Optional.ofNullable(listen).flatMap(NodeAddress::parse)), localAddress, "127.0.0.1"::equals);
@@ -40,7 +41,8 @@ class TunnelAddressTest {
             10.0.0.1                    | 10.0.0.9  | 10.0.0.1
             """)
     void keepsThePreviousAddressWhileItIsUsable(String localAddress, String previous, String chosen) {
-        assertThat(TunnelAddress.choose(List.of(localAddress.split(" ", -1)), Optional.ofNullable(previous), "127.0.0.1"::equals))
+        assertThat(TunnelAddress.choose(List.of(localAddress.split(" ", -1)), Optional.ofNullable(previous),
+                "127.0.0.1"::equals))
                 .contains(chosen);
     }
 }

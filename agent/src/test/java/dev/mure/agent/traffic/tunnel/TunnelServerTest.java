@@ -94,7 +94,8 @@ class TunnelServerTest {
     @Test
     void rejectsARemovedNode() {
         node.routes.accept(Routes.newBuilder().addRemovedNodeIds("other").build());
-        assertThat(rejectionReason(cluster.tls("other"), task, 80)).isEqualTo("node other was removed from the cluster");
+        assertThat(rejectionReason(cluster.tls("other"), task, 80))
+                .isEqualTo("node other was removed from the cluster");
         assertThat(connect(cluster.tls("third"), task, 80)).succeedsWithin(Duration.ofSeconds(10));
     }
 

@@ -31,8 +31,8 @@ public final class ExecCommand implements Command {
     public CommandSpec spec() {
         return FlagSpecs.command("[OPTIONS] SERVICE|TASK COMMAND [ARG...]", "Run a command in a running task.", "",
                 "For a service, the longest-running task is used. Exits with the command's exit code. Processes"
-                + " that the command started are terminated with it, even if this client, a manager or the"
-                + " node's agent is killed.",
+                        + " that the command started are terminated with it, even if this client, a manager or the"
+                        + " node's agent is killed.",
                 "", "Requires the admin role. Managers log the user and the command.")
                 .flag("-i", "--interactive", "Forward standard input.")
                 .flag("-t", "--tty", "Allocate a pseudo-TTY.")

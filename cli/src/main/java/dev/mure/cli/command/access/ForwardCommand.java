@@ -32,8 +32,8 @@ public final class ForwardCommand implements Command {
     public CommandSpec spec() {
         return FlagSpecs.command("[OPTIONS] SERVICE|TASK [LOCAL:]PORT", "Forward a local port to a running task.", "",
                 "Listens on 127.0.0.1 and forwards each connection to the task, even if the port is not published,"
-                + " as with a private database. For a service, each connection goes to the longest-running"
-                + " task. Press Ctrl-C to stop.",
+                        + " as with a private database. For a service, each connection goes to the longest-running"
+                        + " task. Press Ctrl-C to stop.",
                 "", "Requires the admin role. Managers log who connected.")
                 .build();
     }

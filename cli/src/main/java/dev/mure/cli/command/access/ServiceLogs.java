@@ -23,7 +23,7 @@ import picocli.CommandLine.Model.CommandSpec;
 public final class ServiceLogs implements Command {
     private static final String HELP_DETAILS =
             "Lines from all nodes are merged in time order. Unreachable nodes are reported and skipped. The tasks'"
-                + " standard error goes to this command's standard error.";
+                    + " standard error goes to this command's standard error.";
 
     private final boolean forStack;
 
@@ -52,9 +52,11 @@ public final class ServiceLogs implements Command {
     @Override
     public CommandSpec spec() {
         return baseSpec().flag("-f", "--follow", "Follow log output.")
-                .value("-n", "--tail", "NUMBER", "Number of lines to show from the end of each task's log. Default: all.")
-                .value("--since", "TIME", "Show logs since this time: 2026-01-02T13:23:37Z, seconds since 1970, or 42m for 42"
-                + " minutes ago.")
+                .value("-n", "--tail", "NUMBER",
+                        "Number of lines to show from the end of each task's log. Default: all.")
+                .value("--since", "TIME",
+                        "Show logs since this time: 2026-01-02T13:23:37Z, seconds since 1970, or 42m for 42"
+                                + " minutes ago.")
                 .flag("-t", "--timestamps", "Show timestamps.")
                 .flag("--details", "Show extra details that the engine recorded with each line.")
                 .flag("--raw", "Print the lines without a prefix.")

@@ -26,8 +26,8 @@ public final class CompletionCommand implements Command {
     public CommandSpec spec() {
         return FlagSpecs.command("bash|zsh|fish|man", "Print a shell completion script.", "",
                 "Put 'source <(mure completion bash)' into ~/.bashrc, the same with zsh into ~/.zshrc, or 'mure"
-                + " completion fish | source' into ~/.config/fish/config.fish. With man, prints the man"
-                + " page. The packages include all of these.")
+                        + " completion fish | source' into ~/.config/fish/config.fish. With man, prints the man"
+                        + " page. The packages include all of these.")
                 .build();
     }
 

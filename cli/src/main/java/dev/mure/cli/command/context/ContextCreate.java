@@ -24,7 +24,7 @@ final class ContextCreate implements Command {
     public CommandSpec spec() {
         return FlagSpecs.command("[OPTIONS] NAME", "Create a context.", "",
                 "The files are copied, so you can delete them afterwards. A file written by 'mure swarm"
-                + " client-certificate' contains certificate, key and CA, so --cert is enough.")
+                        + " client-certificate' contains certificate, key and CA, so --cert is enough.")
                 .list("--host", "ADDRESS",
                         "Manager: tcp://HOST:PORT (its --http-port) or unix://PATH. May be repeated.")
                 .value("--cert", "FILE", "Client certificate (PEM).")

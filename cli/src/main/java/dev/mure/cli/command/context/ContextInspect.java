@@ -19,7 +19,8 @@ import picocli.CommandLine.Model.CommandSpec;
 final class ContextInspect implements Command {
     @Override
     public CommandSpec spec() {
-        return FlagSpecs.command("[OPTIONS] [NAME...]", "Show details of one or more contexts, by default the current one.")
+        return FlagSpecs
+                .command("[OPTIONS] [NAME...]", "Show details of one or more contexts, by default the current one.")
                 .value("-f", "--format", "FORMAT", "'json' or a template such as '{{.Name}}'.").build();
     }
 

@@ -27,8 +27,8 @@ public final class DoctorCommand implements Command {
     public CommandSpec spec() {
         return FlagSpecs.command("[MANAGER...]", "Check that this machine meets the requirements for a node.", "",
                 "Checks the system, container engine, network prerequisites, disk, clock and ports. On a node, also"
-                + " checks that all other nodes are reachable; elsewhere, the managers that you specify,"
-                + " such as 10.0.0.1. Exits with 1 if a check fails.")
+                        + " checks that all other nodes are reachable; elsewhere, the managers that you specify,"
+                        + " such as 10.0.0.1. Exits with 1 if a check fails.")
                 .build();
     }
 

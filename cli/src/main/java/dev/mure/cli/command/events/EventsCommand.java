@@ -31,8 +31,9 @@ public final class EventsCommand implements Command {
         return FlagSpecs.command("[OPTIONS]",
                 "Show events of services, nodes, secrets, configs and networks, and who caused them.", "",
                 "Streams until interrupted, or until --until. Managers retain events for one day, at most 10,000.")
-                .value("--since", "TIME", "Show events since this time: 2026-01-02T13:23:37Z, seconds since 1970, or 42m for 42"
-                + " minutes ago. Default: now.")
+                .value("--since", "TIME",
+                        "Show events since this time: 2026-01-02T13:23:37Z, seconds since 1970, or 42m for 42"
+                                + " minutes ago. Default: now.")
                 .value("--until", "TIME", "Stream events until this time. 0s prints past events and exits.")
                 .list("-f", "--filter", "KEY=VALUE",
                         "Filter by: " + String.join(", ", EventDocument.FILTERS)

@@ -25,7 +25,7 @@ public final class ExplainCommand implements Command {
         return FlagSpecs.command("[OPTIONS] [SERVICE|STACK|TASK|NODE...]",
                 "Explain why something is not running, and what to do next.", "",
                 "Without arguments, lists all problems in the cluster. Specify a task by its ID or a name such as"
-                + " web.2.")
+                        + " web.2.")
                 .value("--format", "FORMAT", "'json' or a template such as '{{.Name}} {{.Cause}}'.")
                 .footer("", "'mure help troubleshooting' lists all causes.")
                 .build();

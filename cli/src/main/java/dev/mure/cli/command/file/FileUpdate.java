@@ -21,8 +21,8 @@ record FileUpdate(FileNoun noun) implements Command {
         return FlagSpecs.command("[OPTIONS] " + noun.argumentLabel() + " [FILE|-]",
                 "Replace a " + noun.displayName() + "'s content, and update the services that use it.", "",
                 "Each service gets a new revision, rolled out according to its update policy; 'service rollback'"
-                + " restores the old content. Exit codes are those of 'service update', such as 10 if an"
-                + " update is paused. Without a file, only the labels change and no service is affected.")
+                        + " restores the old content. Exit codes are those of 'service update', such as 10 if an"
+                        + " update is paused. Without a file, only the labels change and no service is affected.")
                 .list("--label-add", "KEY=VALUE", "Add or change a label. May be repeated.")
                 .list("--label-rm", "KEY", "Remove a label. May be repeated.")
                 .flag("-d", "--detach", "Do not wait until the services are updated.")

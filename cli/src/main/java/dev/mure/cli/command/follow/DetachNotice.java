@@ -30,7 +30,9 @@ public final class DetachNotice {
                 return follower.get();
             }
         } catch (BrokenPipeException e) {
-            throw new CommandException(ExitCode.OUTCOME_UNKNOWN, "the output pipe was closed: the operation continues in background, use '" + progressCommand + "' to check progress");
+            throw new CommandException(ExitCode.OUTCOME_UNKNOWN,
+                    "the output pipe was closed: the operation continues in background, use '" + progressCommand
+                            + "' to check progress");
         }
     }
 }

@@ -34,8 +34,8 @@ public final class ImportCommand implements Command {
                         "Timeout for each phase: preparing, stopping and starting tasks. Default: 5m.")
                 .footer("",
                         "Without arguments, all services move. Services that share a network move together."
-                + " Services that fail to start in Mure are moved back automatically. To resume an"
-                + " interrupted import, run the same command again.")
+                                + " Services that fail to start in Mure are moved back automatically. To resume an"
+                                + " interrupted import, run the same command again.")
                 .build();
     }
 

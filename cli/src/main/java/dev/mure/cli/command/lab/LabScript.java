@@ -94,8 +94,9 @@ record LabScript(List<Step> steps) {
         boolean relative = time.startsWith("+");
         Duration notBefore = relative ? previousStart : parseTime(time);
         if (notBefore.compareTo(previousStart) < 0) {
-            throw new CliUsageException(time + " is before the line above: times count from the start of the script, or from that"
-                + " line if prefixed with +");
+            throw new CliUsageException(
+                    time + " is before the line above: times count from the start of the script, or from that"
+                            + " line if prefixed with +");
         }
         return new Step(location, notBefore, relative ? parseTime(time.substring(1)) : Duration.ZERO, text,
                 parseAction(text));
@@ -140,7 +141,7 @@ record LabScript(List<Step> steps) {
                 || tokens.get(1).startsWith("-")) {
             throw new CliUsageException(
                     "expected a command for the lab's cluster, such as 'mure service ls'; write faults without"
-                + " 'mure lab'");
+                            + " 'mure lab'");
         }
         return new Action.RunCommand(tokens.subList(1, tokens.size()),
                 piped ? Optional.of(echoOutput(line.subList(1, pipe))) : Optional.empty(), expectFailure);

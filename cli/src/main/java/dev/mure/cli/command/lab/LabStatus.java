@@ -41,7 +41,8 @@ final class LabStatus implements Command {
         }
         lab.print(status);
         if (wait && !status.unmetExpectation().isEmpty()) {
-            throw new CommandException(ExitCode.FAILURE, "expectations not met within a minute: " + status.unmetExpectation());
+            throw new CommandException(ExitCode.FAILURE,
+                    "expectations not met within a minute: " + status.unmetExpectation());
         }
     }
 }

@@ -14,7 +14,8 @@ final class LabStop implements Command {
     @Override
     public CommandSpec spec() {
         return NamedLab
-                .command("", "Stop the lab and its tasks, and remove its files.", "", "Succeeds even if no lab is running.")
+                .command("", "Stop the lab and its tasks, and remove its files.", "",
+                        "Succeeds even if no lab is running.")
                 .build();
     }
 

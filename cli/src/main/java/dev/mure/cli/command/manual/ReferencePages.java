@@ -15,7 +15,7 @@ final class ReferencePages {
 
     private static final String NOTICE =
             "<!-- Generated from the commands' help by `./mure reference docs/reference`. Edit the help, not this"
-                + " file. -->\n";
+                    + " file. -->\n";
     /**
      * Matches text to format as code: anything that help puts in quotes, and flags, paths, variables, assignments and
      * templates.
@@ -44,7 +44,7 @@ final class ReferencePages {
         pages.put("files.md", new ReferencePages("Files, sockets and ports").renderGlossaries(
                 EnvironmentReference.FILES_AND_PORTS,
                 "Locations as installed by the packages. The services log to the journal: 'journalctl -u"
-                + " mure-manager -u mure-agent'."));
+                        + " mure-manager -u mure-agent'."));
         return pages;
     }
 

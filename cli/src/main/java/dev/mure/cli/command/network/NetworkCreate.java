@@ -16,7 +16,8 @@ import picocli.CommandLine.Model.CommandSpec;
 
 /** {@code mure network create}. */
 final class NetworkCreate implements Command {
-    private static final String IPAM_REASON = "each node allocates addresses from its own part of the subnet; use --subnet";
+    private static final String IPAM_REASON =
+            "each node allocates addresses from its own part of the subnet; use --subnet";
 
     private static final List<UnsupportedFlag> UNSUPPORTED_FLAGS = List.of(
             new UnsupportedFlag("--scope", true, List.of("", "swarm"), "networks span all nodes"),
@@ -39,14 +40,14 @@ final class NetworkCreate implements Command {
                         "All traffic between nodes is encrypted.")
                 .list("--subnet", "RANGE",
                         "Subnet in CIDR format, for example 10.80.0.0/16; from /8 to /26. Default: a free range for"
-                + " 127 nodes.")
+                                + " 127 nodes.")
                 .flag("--internal", "Block all traffic into and out of the network.")
                 .flag("--attachable", "Allow standalone containers to attach: 'docker run --network NETWORK'.")
                 .list("--label", "KEY=VALUE", "Set a label on the network. May be repeated.")
                 .value("-d", "--driver", "DRIVER", "overlay or bridge, which are equivalent in Mure.")
                 .list("-o", "--opt", "KEY=VALUE",
                         "Docker driver option. com.docker.network.driver.mtu=1400 lowers the MTU; other options are"
-                + " stored and shown, but have no effect. May be repeated.");
+                                + " stored and shown, but have no effect. May be repeated.");
         UNSUPPORTED_FLAGS.forEach(flag -> flag.declare(specs));
         return specs.build();
     }

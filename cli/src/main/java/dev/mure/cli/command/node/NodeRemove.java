@@ -20,12 +20,12 @@ final class NodeRemove implements Command {
     public CommandSpec spec() {
         return FlagSpecs.command("[OPTIONS] NODE [NODE...]", "Remove one or more nodes from the cluster.", "",
                 "The node must be down, and a manager must be unreachable or have left. A removed node can't"
-                + " rejoin: to reuse the machine, join it as a new node with an empty data directory.")
+                        + " rejoin: to reuse the machine, join it as a new node with an empty data directory.")
                 .aliases("remove")
                 .flag("-f", "--force", "Remove a node even if it is not down; its tasks count as lost.")
                 .flag("--release-volumes",
                         "Let tasks with data on the node start elsewhere with empty volumes; otherwise they wait"
-                + " for 'mure volume release'.")
+                                + " for 'mure volume release'.")
                 .build();
     }
 

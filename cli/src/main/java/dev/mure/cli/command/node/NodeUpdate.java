@@ -35,10 +35,10 @@ final class NodeUpdate implements Command {
                 .list("--label-rm", "KEY", "Remove a label. May be repeated.")
                 .value("--role", "ROLE", "worker or manager: same as 'mure node demote' and 'mure node promote'.")
                 .flag("--plan", "Dry run: show where the node's tasks would move and how long it would take. Exits"
-                + " with 1 if a task could not be rescheduled.")
+                        + " with 1 if a task could not be rescheduled.")
                 .flag("--wait",
                         "With --availability drain: wait until the node's tasks have left, and show what blocks"
-                + " them.")
+                                + " them.")
                 .flag("-q", "--quiet", "With --wait: print no progress.")
                 .build();
     }

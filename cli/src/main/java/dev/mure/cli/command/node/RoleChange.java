@@ -35,12 +35,12 @@ record RoleChange(CertificateRole role) implements Command {
         return (role == CertificateRole.CERTIFICATE_ROLE_MANAGER
                 ? FlagSpecs.command("NODE [NODE...]", "Promote one or more nodes to manager in the swarm.", "",
                         "The promotion takes effect once a manager process on the node's data directory has joined."
-                + " A standby manager, left by a demotion or started with 'mure manager --standby', joins"
-                + " automatically.")
+                                + " A standby manager, left by a demotion or started with 'mure manager --standby', joins"
+                                + " automatically.")
                 : FlagSpecs.command("NODE [NODE...]", "Demote one or more nodes from manager in the swarm.", "",
                         "The node loses its vote and continues as a worker; its tasks keep running, and its manager"
-                + " process goes into standby. Refused if it is the last manager, or if too few other"
-                + " managers are reachable."))
+                                + " process goes into standby. Refused if it is the last manager, or if too few other"
+                                + " managers are reachable."))
                 .build();
     }
 

@@ -8,8 +8,9 @@ import dev.mure.v1.PlanUpdateResponse;
 /** Implements {@code --plan} for the commands that control a rollout or roll back a service. */
 public final class RolloutPlan {
     /** The help text of the flag. */
-    public static final String HELP = "Dry run: show which tasks would be replaced, in which waves, how long it would take"
-                + " and what would block it. Exits with 1 if there are blockers.";
+    public static final String HELP =
+            "Dry run: show which tasks would be replaced, in which waves, how long it would take"
+                    + " and what would block it. Exits with 1 if there are blockers.";
 
     private RolloutPlan() {}
 

@@ -51,7 +51,8 @@ public enum PolicyFlags {
     private List<FieldFlag> limits() {
         return List.of(
                 new FieldFlag("", prefix + "parallelism", "N|P%",
-                        "Tasks replaced simultaneously in " + subject + ", as a number or percentage; 0 = all." + defaultNote("1"),
+                        "Tasks replaced simultaneously in " + subject + ", as a number or percentage; 0 = all."
+                                + defaultNote("1"),
                         path + "parallelism", PolicyFlags::parseSlots),
                 flag("delay", "DURATION",
                         "Delay after each task before the next is replaced: 10s, 1m30s." + defaultNote("0s")),
@@ -64,12 +65,14 @@ public enum PolicyFlags {
                                 + defaultNote("pause"),
                         path + "failure_action", this::parseFailureAction),
                 flag("max-failure-ratio", "RATIO",
-                        "Fraction of tasks, 0 to 1, that may fail in " + subject + " before the failure action is taken."
+                        "Fraction of tasks, 0 to 1, that may fail in " + subject
+                                + " before the failure action is taken."
                                 + defaultNote("0")),
                 flag("min-healthy", "DURATION",
                         "Time that a new task must be running and healthy to count as good." + defaultNote("0s")),
                 flag("start-deadline", "DURATION",
-                        "Time for a new task to become good before it counts as failed." + defaultNote("5m, also for 0s")),
+                        "Time for a new task to become good before it counts as failed."
+                                + defaultNote("5m, also for 0s")),
                 flag("progress-deadline", "DURATION",
                         "If no task becomes good within this time, " + subject + " stops. Delays are not counted."
                                 + defaultNote("10m, also for 0s")));
@@ -86,7 +89,7 @@ public enum PolicyFlags {
                     path + "canary", PolicyFlags::parseSlots));
             flags.add(flag("canary-wait", "DURATION",
                     "Promote the canary automatically once it has been good for this long; 0s = promote manually"
-                + " (default)."));
+                            + " (default)."));
             flags.add(new FieldFlag("", prefix + "pause-after", "LIST",
                     "Pause each time this many tasks are updated, for example 1,25%; empty = never (default).",
                     path + "pause_after", PolicyFlags::parseStages));

@@ -59,8 +59,9 @@ final class PrettyRollout {
         if (rollout.hasCompletedAt()) {
             appendLine("Completed", HumanDuration.ago(DockerText.since(rollout.getCompletedAt(), now)));
         }
-        appendLine("Progress", view.getDone() + " of " + view.getSlots() + " done, " + view.getInWork() + " in progress, "
-                + view.getFailed() + " failed");
+        appendLine("Progress",
+                view.getDone() + " of " + view.getSlots() + " done, " + view.getInWork() + " in progress, "
+                        + view.getFailed() + " failed");
         if (view.hasEstimate()) {
             appendLine("Estimate", "about " + formatSeconds(DockerText.of(view.getEstimate()).toMillis()) + " left");
         }

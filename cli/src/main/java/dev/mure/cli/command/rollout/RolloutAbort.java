@@ -14,8 +14,9 @@ import picocli.CommandLine.Model.CommandSpec;
 final class RolloutAbort implements Command {
     @Override
     public CommandSpec spec() {
-        return FlagSpecs.command("[OPTIONS] SERVICE", "Abort a rollout and roll back to the newest stable revision.", "",
-                "Uses the service's rollback policy; 'rollout watch' shows the progress.")
+        return FlagSpecs
+                .command("[OPTIONS] SERVICE", "Abort a rollout and roll back to the newest stable revision.", "",
+                        "Uses the service's rollback policy; 'rollout watch' shows the progress.")
                 .flag("--plan", RolloutPlan.HELP).build();
     }
 

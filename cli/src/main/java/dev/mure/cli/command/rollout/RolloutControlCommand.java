@@ -27,7 +27,7 @@ record RolloutControlCommand(String description, String details, ControlRolloutR
     static Command pause() {
         return new RolloutControlCommand("Pause a rollout.",
                 "Once this command returns, no more tasks are replaced. Slots whose old task is already stopping"
-                + " are completed.",
+                        + " are completed.",
                 ControlRolloutRequest.newBuilder().setPause(PauseRollout.getDefaultInstance()).build(), "paused");
     }
 

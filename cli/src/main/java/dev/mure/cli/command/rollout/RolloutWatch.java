@@ -15,7 +15,7 @@ final class RolloutWatch implements Command {
     public CommandSpec spec() {
         return FlagSpecs.command("[OPTIONS] SERVICE", "Follow the progress of a rollout until it ends.", "",
                 "Exits with 0 if it completed, 10 if it is paused, 11 if it was rolled back, 12 if the rollback"
-                + " failed too, 13 if it made no progress.")
+                        + " failed too, 13 if it made no progress.")
                 .flag("-q", "--quiet", "Print no progress.").build();
     }
 

@@ -25,7 +25,7 @@ import picocli.CommandLine.Model.CommandSpec;
 final class ServiceCreate implements Command {
     private static final String EXIT_CODE_HELP =
             "Waits until all tasks are running. Exits with 13 if no further task starts within the update progress"
-                + " deadline.";
+                    + " deadline.";
     private static final int MAX_RANDOM_NAME_ATTEMPTS = 5;
 
     @Override
@@ -36,8 +36,8 @@ final class ServiceCreate implements Command {
                 .value("--name", "NAME", "Name of the service; generated if omitted.")
                 .value("--mode", "MODE",
                         "replicated (default): a number of tasks; global: one task on each node; replicated-job and"
-                + " global-job: the same for tasks that run to completion once, and again on 'service"
-                + " update --force'.")
+                                + " global-job: the same for tasks that run to completion once, and again on 'service"
+                                + " update --force'.")
                 .list("--env-file", "FILE",
                         "File of KEY=VALUE lines, read literally: quotes are part of the value. May be repeated.");
         SpecTable.LISTS.forEach(list -> list.declareForCreate(specs.group(SpecTable.group(list))));

@@ -19,8 +19,8 @@ final class ServiceRollback implements Command {
     public CommandSpec spec() {
         return FlagSpecs.command("[OPTIONS] SERVICE", "Roll back a service to an older revision.", "",
                 "Without --to, the target is the newest stable revision (its rollout completed) whose spec differs"
-                + " from the current one. Replicas, labels and policies are not changed. Exits with 10 if"
-                + " the rollback is paused, 12 if it fails.")
+                        + " from the current one. Replicas, labels and policies are not changed. Exits with 10 if"
+                        + " the rollback is paused, 12 if it fails.")
                 .value("--to", "REVISION", "Revision to roll back to, as listed by 'service history'.")
                 .flag("--plan", RolloutPlan.HELP)
                 .flag("-d", "--detach", "Do not wait for the service to converge.")
@@ -50,7 +50,8 @@ final class ServiceRollback implements Command {
                         RollbackServiceResponse.getDefaultInstance());
         invocation.out().append(service).append('\n');
         if (response.getUnchanged()) {
-            invocation.out().append("revision " + response.getRevision() + " is already running, nothing was changed\n");
+            invocation.out()
+                    .append("revision " + response.getRevision() + " is already running, nothing was changed\n");
             return ExitCode.OK;
         }
         return ChangeFollower.follow(invocation, service, response.getId(), response.getIndex(),

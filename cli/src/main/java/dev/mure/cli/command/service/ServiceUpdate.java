@@ -34,16 +34,17 @@ final class ServiceUpdate implements Command {
     @Override
     public CommandSpec spec() {
         FlagSpecs specs = FlagSpecs
-                .command("[OPTIONS] SERVICE", "Update a service, replacing its tasks according to its update policy.", "",
+                .command("[OPTIONS] SERVICE", "Update a service, replacing its tasks according to its update policy.",
+                        "",
                         "Without flags, resumes a paused update. Exits with 10 if the update is paused, 11 if it"
-                + " was rolled back, 12 if the rollback failed too, 13 if it made no progress.")
+                                + " was rolled back, 12 if the rollback failed too, 13 if it made no progress.")
                 .value("--image", "IMAGE", "New image.")
                 .value("--args", "ARGS", "New command arguments, as a single string.")
                 .flag("--force", "Replace all tasks even if nothing else changed.")
                 .flag("--rollback", "Roll back the service, as 'service rollback' does.")
                 .flag("--plan",
                         "Dry run: show what would change, in which waves, how long it would take and what would"
-                + " block it. Exits with 1 if there are blockers.")
+                                + " block it. Exits with 1 if there are blockers.")
                 .value("--if-revision", "N", "Update only if N is the service's current revision.");
         SpecTable.LISTS.forEach(list -> list.declareForUpdate(specs.group(SpecTable.group(list))));
         return SpecFlags.declare(ImageFlags.declare(specs.group(""))).build();

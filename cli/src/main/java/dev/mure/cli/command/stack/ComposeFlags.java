@@ -32,8 +32,9 @@ final class ComposeFlags {
         return specs
                 .list("-c", "--compose-file", "FILE",
                         "A compose file, or - for standard input; later files override earlier ones. Default:"
-                + " compose.yml or docker-compose.yml in this directory.")
-                .list("--env-file", "FILE", "File of variables to use instead of the .env next to the first compose file.")
+                                + " compose.yml or docker-compose.yml in this directory.")
+                .list("--env-file", "FILE",
+                        "File of variables to use instead of the .env next to the first compose file.")
                 .list("--profile", "NAME", "Include the services of this profile. May be repeated.");
     }
 

@@ -54,12 +54,14 @@ final class StackDeploy implements Command {
 
     @Override
     public CommandSpec spec() {
-        FlagSpecs specs = FlagSpecs.command("[OPTIONS] STACK", "Deploy an application from compose files as a single unit.", "",
+        FlagSpecs specs = FlagSpecs.command("[OPTIONS] STACK",
+                "Deploy an application from compose files as a single unit.", "",
                 "Each service is updated once its dependencies are healthy. If one fails, all are rolled back and"
-                + " the command exits with 11. STACK is optional if the file has a name.")
+                        + " the command exits with 11. STACK is optional if the file has a name.")
                 .aliases("up")
                 .flag("--plan", "Dry run: show what is new, changed, unchanged and gone, and why.")
-                .flag("--prune", "Remove services that are no longer in any file. Services of inactive profiles are kept.")
+                .flag("--prune",
+                        "Remove services that are no longer in any file. Services of inactive profiles are kept.")
                 .value(RESOLVE_IMAGE, "WHEN",
                         "Query the registry to resolve image digests: always (default), changed or never.");
         return ImageFlags.declare(StackFollower.declare(ComposeFlags.declare(specs)))
@@ -116,7 +118,8 @@ final class StackDeploy implements Command {
 
     private static ExitCode plan(Invocation invocation, Application application, DeployStackRequest.Builder request) {
         PlanStackResponse plan = invocation.client().call(PlanStackRequest.newBuilder().setDeployment(request).build(),
-                PlanStackResponse.getDefaultInstance(), ControlClient.imageLookupTime(ImageChoice.IMAGE_CHOICE_LOOK_UP));
+                PlanStackResponse.getDefaultInstance(),
+                ControlClient.imageLookupTime(ImageChoice.IMAGE_CHOICE_LOOK_UP));
         invocation.warn(application.unprintedWarnings(plan.getWarningsList()));
         plan.getChangesList().stream().flatMap(change -> StackText.describePlan(change).stream())
                 .forEach(line -> invocation.out().append(line).append('\n'));
@@ -125,12 +128,14 @@ final class StackDeploy implements Command {
 
     private static ExitCode deploy(Invocation invocation, Application application, DeployStackRequest.Builder request) {
         DeployStackResponse response = invocation.client().call(request.setRequest(invocation.newRequestId(0)).build(),
-                DeployStackResponse.getDefaultInstance(), ControlClient.imageLookupTime(ImageChoice.IMAGE_CHOICE_LOOK_UP));
+                DeployStackResponse.getDefaultInstance(),
+                ControlClient.imageLookupTime(ImageChoice.IMAGE_CHOICE_LOOK_UP));
         invocation.warn(application.unprintedWarnings(response.getWarningsList()));
         for (StackChange change : response.getChangesList()) {
             if (change.getEffect() != StackChange.Effect.UNCHANGED) {
                 invocation.out().append(StackText.describeAction(change))
-                        .append(StackText.remark(change, ", which is not in any file: --prune removes it")).append('\n');
+                        .append(StackText.remark(change, ", which is not in any file: --prune removes it"))
+                        .append('\n');
             }
         }
         String name = application.stack().getName();

@@ -138,8 +138,9 @@ final class StackFollower {
                             + stack.getMessage().split(":", 2)[0] + "', or roll back with 'mure stack rollback " + name
                             + "'",
                     ExitCode.PAUSED);
-            case ROLLOUT_STATE_ROLLBACK_PAUSED -> reportFailure(stack, "could not be rolled back completely: " + stack.getMessage()
-                    + "; 'mure stack rollback " + name + "' retries", ExitCode.ROLLBACK_FAILED);
+            case ROLLOUT_STATE_ROLLBACK_PAUSED ->
+                    reportFailure(stack, "could not be rolled back completely: " + stack.getMessage()
+                            + "; 'mure stack rollback " + name + "' retries", ExitCode.ROLLBACK_FAILED);
             case ROLLOUT_STATE_ROLLBACK_COMPLETED -> isRollback
                     ? reportSuccess("rolled back")
                     : reportFailure(stack, "was rolled back: " + stack.getMessage(), ExitCode.ROLLED_BACK);

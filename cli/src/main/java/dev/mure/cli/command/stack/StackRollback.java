@@ -15,7 +15,7 @@ final class StackRollback implements Command {
         return StackFollower.declare(FlagSpecs.command("[OPTIONS] STACK",
                 "Roll back the last deployment of a stack, all services in parallel.", "",
                 "New services are removed, and removed services are restored. Named volumes and the effects of jobs"
-                + " are kept. Waits for running jobs to finish."))
+                        + " are kept. Waits for running jobs to finish."))
                 .build();
     }
 

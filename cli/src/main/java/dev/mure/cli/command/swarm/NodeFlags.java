@@ -14,7 +14,7 @@ final class NodeFlags {
         return specs
                 .value("--advertise-addr", "HOST",
                         "Host name or address at which other nodes reach this machine. Default: its only address,"
-                + " or the one it uses to reach the manager that it joins.")
+                                + " or the one it uses to reach the manager that it joins.")
                 .value("--name", "NAME", "Name of the node. Default: the host name.")
                 .value("--runtime", "docker|process",
                         "Runtime for tasks: a Docker Engine, or plain processes without isolation. Default: docker.");

@@ -76,7 +76,7 @@ final class NodeServices {
         if (!areInstalled()) {
             throw failure(
                     "Mure's systemd services are not installed here: install the package, or start 'mure manager'"
-                + " and 'mure agent' yourself; see 'mure manager --help'");
+                            + " and 'mure agent' yourself; see 'mure manager --help'");
         }
         if (!Files.isWritable(root.resolve("etc"))) {
             throw failure("only root can make this machine a node: run it with sudo");
@@ -107,7 +107,8 @@ final class NodeServices {
                 if (!token.isEmpty()) {
                     Path file = firstStartDir.resolve("token");
                     PrivateFile.write(file, token + "\n");
-                    requireSuccess(runner.run("chown", "mure", file.toString()), "can't give the user mure access to the join token");
+                    requireSuccess(runner.run("chown", "mure", file.toString()),
+                            "can't give the user mure access to the join token");
                     tokenOption = " --token-file /" + FIRST_START_DIR + "/token";
                 }
                 PrivateFile.write(firstStartDir.resolve("manager.env"),

@@ -53,8 +53,8 @@ final class SwarmBackup implements Command {
     public CommandSpec spec() {
         return FlagSpecs.command("[OPTIONS] FILE", "Back up the cluster state to a file.", "",
                 "The managers keep running, and any of them can serve the backup. FILE is written atomically and is"
-                + " readable only by its owner: it contains the private key of the cluster's certificate"
-                + " authority and the join tokens.")
+                        + " readable only by its owner: it contains the private key of the cluster's certificate"
+                        + " authority and the join tokens.")
                 .value("--passphrase-file", "FILE", "Encrypt the backup with the passphrase in a file.")
                 .flag("--passphrase", "Prompt for a passphrase and encrypt the backup with it.")
                 .flag("-f", "--force", "Overwrite FILE if it exists.")
@@ -75,8 +75,9 @@ final class SwarmBackup implements Command {
         invocation.out().flush();
         if (passphrase.isEmpty()) {
             invocation.err()
-                    .append("mure: " + file + " contains the cluster's private key and join tokens unencrypted: protect it like a"
-                + " key, or encrypt it with --passphrase-file\n");
+                    .append("mure: " + file
+                            + " contains the cluster's private key and join tokens unencrypted: protect it like a"
+                            + " key, or encrypt it with --passphrase-file\n");
         }
         return ExitCode.OK;
     }

@@ -34,8 +34,8 @@ final class SwarmCa implements Command {
     public CommandSpec spec() {
         return FlagSpecs.command("[OPTIONS]", "Print or rotate the cluster's root certificate.", "",
                 "With --rotate, all nodes get certificates from a new root, and the old root is then no longer"
-                + " trusted. Existing join tokens and client certificates become invalid: distribute new"
-                + " ones.")
+                        + " trusted. Existing join tokens and client certificates become invalid: distribute new"
+                        + " ones.")
                 .flag("--rotate", "Rotate the root certificate.")
                 .value("--ca-cert", "FILE", "Your own root certificate (PEM) to rotate to.")
                 .value("--ca-key", "FILE", "Its private key (PEM).")
@@ -77,7 +77,7 @@ final class SwarmCa implements Command {
         if (root.isEmpty() || invocation.usesClientCertificate()) {
             invocation.err()
                     .append("mure: the root was rotated, so this command's client certificate is no longer valid:"
-                + " create a new one with 'mure swarm client-certificate' on a manager\n");
+                            + " create a new one with 'mure swarm client-certificate' on a manager\n");
         }
         return ExitCode.OK;
     }

@@ -46,21 +46,22 @@ final class SwarmClientCertificate implements Command {
         return FormatFlags.declareForTables(FlagSpecs
                 .command("[OPTIONS] NAME", "Issue a client certificate for remote access.", "",
                         "Prints key, certificate and the cluster's CA as one file, for 'mure context create"
-                + " --cert'. Anyone who has it gets the permissions of its role until it expires or is"
-                + " revoked: protect it like a password."),
+                                + " --cert'. Anyone who has it gets the permissions of its role until it expires or is"
+                                + " revoked: protect it like a password."),
                 "With --list print only IDs, with --renew only errors.")
                 .value("--role", "ROLE",
                         "admin (full access) or read-only (view everything except secrets). Default: read-only.")
                 .value("--valid", "DURATION", "Validity period, 1h to 9600h (default 720h).")
                 .flag("--renewable", "For automation: the holder may renew the certificate until it is revoked.")
-                .value("-o", "--output", "FILE", "Write to a new file that only you can read, instead of standard output.")
+                .value("-o", "--output", "FILE",
+                        "Write to a new file that only you can read, instead of standard output.")
                 .value("--docker", "DIR",
                         "Write ca.pem, cert.pem and key.pem for Docker's client to a new directory, and print the"
-                + " commands to use them.")
+                                + " commands to use them.")
                 .flag("--list", "List the certificates that may still be valid.")
                 .value("--renew", "FILE|DIR",
                         "Renew a certificate written by --output or --docker, once a third of its lifetime has"
-                + " passed. Suitable for a timer.")
+                                + " passed. Suitable for a timer.")
                 .value("--revoke", "ID", "Revoke a certificate.")
                 .build();
     }
@@ -156,8 +157,9 @@ final class SwarmClientCertificate implements Command {
                         GetSwarmStatusResponse.getDefaultInstance())
                 .getHttpAddress();
         if (address.isEmpty()) {
-            throw new CommandException(ExitCode.FAILURE, "this manager does not accept remote clients: start it with --http-port 7372, or"
-                + " specify one that does with --host");
+            throw new CommandException(ExitCode.FAILURE,
+                    "this manager does not accept remote clients: start it with --http-port 7372, or"
+                            + " specify one that does with --host");
         }
         return address;
     }

@@ -41,7 +41,7 @@ final class SwarmInit implements Command {
         if (!invocation.targetsLocalManager()) {
             throw new CliUsageException(
                     "'swarm init' applies to this machine, but --host, MURE_HOST or a context selects another"
-                + " manager: remove that setting");
+                            + " manager: remove that setting");
         }
         services.requireUnjoined();
         List<String> firstStartOptions = new ArrayList<>(List.of("--init"));

@@ -31,7 +31,7 @@ final class SwarmJoin implements Command {
         return NodeFlags.declare(FlagSpecs.command("[OPTIONS] HOST[:PORT]",
                 "Join this machine to the swarm of the given manager.", "",
                 "The token determines whether it joins as a worker or a manager. Starts the services of the"
-                + " installed package, now and at every boot."))
+                        + " installed package, now and at every boot."))
                 .value("--token", "TOKEN", "Join token: 'mure swarm join-token worker|manager' prints it on a manager.")
                 .value("--token-file", "FILE", "Read the token from a file, because other users can see command lines.")
                 .build();

@@ -32,7 +32,7 @@ final class SwarmJoinToken implements Command {
         return FlagSpecs
                 .command("[OPTIONS] (worker|manager)", "Print the join command and its token.", "",
                         "Anyone with the token can join until it is rotated. Rotation does not affect existing"
-                + " nodes.")
+                                + " nodes.")
                 .flag("-q", "--quiet", "Print the token only.")
                 .flag("--rotate", "Invalidate the token and print a new one.").build();
     }

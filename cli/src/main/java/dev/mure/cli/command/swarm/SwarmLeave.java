@@ -22,10 +22,10 @@ final class SwarmLeave implements Command {
     public CommandSpec spec() {
         return FlagSpecs.command("[OPTIONS]", "Make this node leave the swarm.", "",
                 "A manager transfers leadership, gives up its vote and exits. Refused if it is the last manager, or"
-                + " if too few others are reachable. An agent has its tasks rescheduled, stops them and"
-                + " exits; the node is listed as down until 'mure node rm'. The data directory no longer"
-                + " belongs to a cluster. The services that 'mure swarm init' or 'join' started are"
-                + " stopped.")
+                        + " if too few others are reachable. An agent has its tasks rescheduled, stops them and"
+                        + " exits; the node is listed as down until 'mure node rm'. The data directory no longer"
+                        + " belongs to a cluster. The services that 'mure swarm init' or 'join' started are"
+                        + " stopped.")
                 .flag("-f", "--force", "Leave even if it would be refused.")
                 .build();
     }

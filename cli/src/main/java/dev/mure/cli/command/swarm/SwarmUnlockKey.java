@@ -19,7 +19,7 @@ final class SwarmUnlockKey implements Command {
         return FlagSpecs
                 .command("[OPTIONS]", "Print the key that unlocks managers after a start.", "",
                         "The key exists only while autolock is on. A manager that is down during a rotation needs"
-                + " the old key.")
+                                + " the old key.")
                 .flag("-q", "--quiet", "Print the key only.")
                 .flag("--rotate", "Rotate the unlock key and the key that encrypts the managers' data.").build();
     }

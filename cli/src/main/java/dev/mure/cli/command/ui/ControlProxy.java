@@ -57,7 +57,8 @@ final class ControlProxy {
      * cluster.
      */
     void warmUp() {
-        try (MessageStream<ByteString> stream = client.streams().proxy("WatchCluster", UiExchange.json(Map.of()), false)) {
+        try (MessageStream<ByteString> stream =
+                client.streams().proxy("WatchCluster", UiExchange.json(Map.of()), false)) {
             byte[] _ = next(stream);
         } catch (CommandException e) {
             // The page reports the error if it persists.

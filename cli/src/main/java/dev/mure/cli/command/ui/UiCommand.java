@@ -22,7 +22,7 @@ public final class UiCommand implements Command {
     public CommandSpec spec() {
         return FlagSpecs.command("[OPTIONS]", "Open the web UI in a browser.", "",
                 "Serves the web UI on 127.0.0.1 until Ctrl-C. The UI has your permissions, so its address contains"
-                + " an access key: do not share it. From another machine: ssh -L PORT:127.0.0.1:PORT.")
+                        + " an access key: do not share it. From another machine: ssh -L PORT:127.0.0.1:PORT.")
                 .flag("--no-open", "Only print the address. Otherwise $BROWSER or the desktop's browser opens it.")
                 .value("-p", "--port", "PORT", "Port to listen on. Default: a free one.")
                 .build();

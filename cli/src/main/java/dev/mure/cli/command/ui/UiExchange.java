@@ -133,7 +133,8 @@ final class UiExchange {
         Code code = failure instanceof ControlApiException rejection
                 ? rejection.code()
                 : failure.exitCode() == ExitCode.OUTCOME_UNKNOWN ? Code.UNKNOWN : Code.UNAVAILABLE;
-        Map<String, String> error = new TreeMap<>(Map.of("code", code.text(), "message", String.valueOf(failure.getMessage())));
+        Map<String, String> error =
+                new TreeMap<>(Map.of("code", code.text(), "message", String.valueOf(failure.getMessage())));
         if (streaming) {
             send(FLAG_END_STREAM,
                     json(Map.of("error", error)));

@@ -115,7 +115,8 @@ final class UiServer implements AutoCloseable {
 
     private void route(UiExchange exchange) throws IOException {
         if (!LOOPBACK_HOST.matcher(exchange.header("Host")).matches()) {
-            throw new ControlApiException(Code.PERMISSION_DENIED, "the web UI is served at 127.0.0.1 and localhost only");
+            throw new ControlApiException(Code.PERMISSION_DENIED,
+                    "the web UI is served at 127.0.0.1 and localhost only");
         }
         String path = exchange.path();
         if (exchange.isGet()) {

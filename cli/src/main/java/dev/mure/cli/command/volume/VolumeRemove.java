@@ -19,7 +19,7 @@ final class VolumeRemove implements Command {
                 .command("[OPTIONS] VOLUME [VOLUME...]", "Delete one or more volumes with their data, on all nodes.",
                         "",
                         "The volumes must not be in use by any service. A node that is down deletes its data when"
-                + " it returns.")
+                                + " it returns.")
                 .aliases("remove")
                 .flag("-f", "--force", "Do not fail if the volume does not exist.")
                 .build();

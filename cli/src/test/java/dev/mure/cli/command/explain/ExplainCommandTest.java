@@ -50,7 +50,8 @@ class ExplainCommandTest extends TestWithManager {
     private static final String KEY = "-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----\n";
 
     private void stubExplanations(List<Explanation> explanations, int omitted) {
-        manager.respond("Explain", ExplainResponse.newBuilder().addAllExplanations(explanations).setLeftOut(omitted).build());
+        manager.respond("Explain",
+                ExplainResponse.newBuilder().addAllExplanations(explanations).setLeftOut(omitted).build());
     }
 
     @Test

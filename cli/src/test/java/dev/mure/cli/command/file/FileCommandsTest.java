@@ -69,7 +69,8 @@ class FileCommandsTest extends TestWithManager {
         "secret create db /dev/zero   | FAILURE     | /dev/zero is too large: a secret has 1 to 512000 bytes",
         "secret update db /dev/null   | FAILURE     | /dev/null is empty: a secret has 1 to 512000 bytes",
         "secret create --driver x db x | WRONG_USAGE | --driver"})
-    void rejectsInvalidInputBeforeSendingARequest(String line, @ConvertWith(ExitCodeConverter.class) ExitCode exitCode, String message) {
+    void rejectsInvalidInputBeforeSendingARequest(String line, @ConvertWith(ExitCodeConverter.class) ExitCode exitCode,
+            String message) {
         CliRun run = mure(line.split(" "));
 
         assertThat(run.exitCode()).isEqualTo(exitCode);

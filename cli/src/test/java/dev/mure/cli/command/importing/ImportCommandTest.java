@@ -52,7 +52,8 @@ class ImportCommandTest extends TestWithManager {
     }
 
     private void stubEngine(String path, String json) {
-        engine.respond(path, (out, _) -> out.write(("HTTP/1.1 200 OK\r\n\r\n" + json).getBytes(StandardCharsets.UTF_8)));
+        engine.respond(path,
+                (out, _) -> out.write(("HTTP/1.1 200 OK\r\n\r\n" + json).getBytes(StandardCharsets.UTF_8)));
     }
 
     private CliRun runImport() {

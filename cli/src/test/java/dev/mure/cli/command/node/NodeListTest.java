@@ -96,13 +96,18 @@ class NodeListTest extends TestWithManager {
     /** The error is shown only if other nodes are in the mesh. */
     @Test
     void showsWhyANodeHasNoNetworks() throws IOException {
-        NodeView.Builder withoutNetworks = node("n2", "h2", NodeState.NODE_STATE_READY, Node.Availability.ACTIVE).toBuilder();
-        withoutNetworks.getNodeBuilder().getDescriptionBuilder().getNetworksBuilder().setTrouble("nft is not installed");
+        NodeView.Builder withoutNetworks =
+                node("n2", "h2", NodeState.NODE_STATE_READY, Node.Availability.ACTIVE).toBuilder();
+        withoutNetworks.getNodeBuilder().getDescriptionBuilder().getNetworksBuilder()
+                .setTrouble("nft is not installed");
         NodeView.Builder other = node("n1", "h1", NodeState.NODE_STATE_READY, Node.Availability.ACTIVE).toBuilder();
-        try (StubHttpManager withoutMesh = StubHttpManager.onTcp(); StubHttpManager withMesh = StubHttpManager.onTcp()) {
-            withoutMesh.respond("ListNodes", ListNodesResponse.newBuilder().addNodes(other).addNodes(withoutNetworks).build());
+        try (StubHttpManager withoutMesh = StubHttpManager.onTcp();
+                StubHttpManager withMesh = StubHttpManager.onTcp()) {
+            withoutMesh.respond("ListNodes",
+                    ListNodesResponse.newBuilder().addNodes(other).addNodes(withoutNetworks).build());
             other.getNodeBuilder().setMeshNumber(7);
-            withMesh.respond("ListNodes", ListNodesResponse.newBuilder().addNodes(other).addNodes(withoutNetworks).build());
+            withMesh.respond("ListNodes",
+                    ListNodesResponse.newBuilder().addNodes(other).addNodes(withoutNetworks).build());
 
             assertThat(CliRun.of(withoutMesh, "node", "ls").out()).doesNotContain("ERROR");
             assertThat(CliRun.of(withMesh, "node", "ls", "--format", "{{.Hostname}} {{.Error}}").out())

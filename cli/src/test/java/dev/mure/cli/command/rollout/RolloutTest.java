@@ -45,7 +45,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class RolloutTest extends TestWithManager {
 
-    private ControlRolloutRequest control(String expectedOutput, String... arguments) throws InvalidProtocolBufferException {
+    private ControlRolloutRequest control(String expectedOutput, String... arguments)
+            throws InvalidProtocolBufferException {
         manager.respond("ControlRollout", ControlRolloutResponse.newBuilder().setServiceId("x").setRevision(3).build());
         assertThat(mure(arguments)).isEqualTo(new CliRun(ExitCode.OK, expectedOutput + "\n", ""));
         return ControlRolloutRequest.parseFrom(manager.bodies("ControlRollout").getLast());

@@ -93,7 +93,8 @@ class RegistryAuthTest extends TestWithManager {
     /** As {@code mure explain} advises, a new login retries the pull that the registry rejected. */
     @ParameterizedTest
     @CsvSource({"FAILURE, IMAGE, false", "FAILURE, APPLICATION, true", "REQUEST, IMAGE, true", "CANARY, NONE, true"})
-    void aNewLoginResumesOnlyARolloutPausedByAnImageFailure(String cause, String failure, boolean keepPaused) throws IOException {
+    void aNewLoginResumesOnlyARolloutPausedByAnImageFailure(String cause, String failure, boolean keepPaused)
+            throws IOException {
         var service = SampleViews.redis().toBuilder()
                 .setRevision(2).setRollout(SampleViews.rollout(RolloutState.ROLLOUT_STATE_PAUSED, "paused").toBuilder()
                         .setPauseCause(PauseCause.valueOf("PAUSE_CAUSE_" + cause))

@@ -390,11 +390,13 @@ class ServiceCreateTest extends TestWithManager {
                 "--rollback-failure-action", "continue", "--rollback-max-failure-ratio", "0.5", "--rollback-order",
                 "start-first", "--rollback-min-healthy", "3s", "--rollback-start-deadline", "4s",
                 "--rollback-progress-deadline", "5s"))
-                .isEqualTo(minimalSpec().setRollback(UpdateConfig.newBuilder().setParallelism(Share.newBuilder().setCount(0))
-                        .setDelay(SampleViews.seconds(1)).setMonitor(SampleViews.seconds(2))
-                        .setFailureAction(UpdateConfig.FailureAction.CONTINUE).setMaxFailureRatio(0.5f)
-                        .setOrder(UpdateConfig.Order.START_FIRST).setMinHealthy(SampleViews.seconds(3))
-                        .setStartDeadline(SampleViews.seconds(4)).setProgressDeadline(SampleViews.seconds(5))).build());
+                .isEqualTo(minimalSpec()
+                        .setRollback(UpdateConfig.newBuilder().setParallelism(Share.newBuilder().setCount(0))
+                                .setDelay(SampleViews.seconds(1)).setMonitor(SampleViews.seconds(2))
+                                .setFailureAction(UpdateConfig.FailureAction.CONTINUE).setMaxFailureRatio(0.5f)
+                                .setOrder(UpdateConfig.Order.START_FIRST).setMinHealthy(SampleViews.seconds(3))
+                                .setStartDeadline(SampleViews.seconds(4)).setProgressDeadline(SampleViews.seconds(5)))
+                        .build());
     }
 
     @Test

@@ -109,8 +109,9 @@ class ServiceHistoryTest extends TestWithManager {
 
     @Test
     void failsWhenARollbackFails() {
-        CliRun run = rollBack(rollbackProgress(RolloutState.ROLLOUT_STATE_ROLLBACK_PAUSED, "rollback paused due to x", 1,
-                PauseCause.PAUSE_CAUSE_FAILURE));
+        CliRun run =
+                rollBack(rollbackProgress(RolloutState.ROLLOUT_STATE_ROLLBACK_PAUSED, "rollback paused due to x", 1,
+                        PauseCause.PAUSE_CAUSE_FAILURE));
 
         assertThat(run.exitCode()).isEqualTo(ExitCode.ROLLBACK_FAILED);
         assertThat(run.err()).isEqualTo("service rollback paused: rollback paused due to x\n");

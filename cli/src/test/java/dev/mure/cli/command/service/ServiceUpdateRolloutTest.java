@@ -158,7 +158,7 @@ class ServiceUpdateRolloutTest extends ServiceUpdateFixture {
         assertThat(run.out()).isEqualTo("redis\n");
         assertThat(run.err())
                 .endsWith("mure: nothing was changed, and the rollout stays paused (paused after the canary):"
-                + " continue with 'mure rollout resume redis', roll back with 'mure rollout abort redis'\n");
+                        + " continue with 'mure rollout resume redis', roll back with 'mure rollout abort redis'\n");
         assertThat(manager.bodies("UpdateService")).isEmpty();
         assertThat(updatePaused(PauseCause.PAUSE_CAUSE_CANARY, (flags + " --plan").split(" +")).out())
                 .isEqualTo("Nothing would change.\n");

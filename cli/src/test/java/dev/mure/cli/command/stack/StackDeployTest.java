@@ -146,7 +146,8 @@ class StackDeployTest extends TestWithManager {
         manager.respond("DeployStack", DeployStackResponse.newBuilder().setRolloutIndex(7).addWarnings("one").build());
         stubStack(stack(RolloutState.ROLLOUT_STATE_UPDATING, Progress.WAITING, "").addWarnings("one"));
         stubStack(stack(RolloutState.ROLLOUT_STATE_UPDATING, Progress.WAITING, "").addWarnings("two"));
-        stubStack(stack(RolloutState.ROLLOUT_STATE_COMPLETED, Progress.DONE, "").addWarnings("two").addWarnings("three"));
+        stubStack(
+                stack(RolloutState.ROLLOUT_STATE_COMPLETED, Progress.DONE, "").addWarnings("two").addWarnings("three"));
 
         assertThat(mure("stack", "deploy", "-q", "-c", file))
                 .isEqualTo(new CliRun(ExitCode.OK, "", "mure: one\nmure: two\nmure: three\n"));

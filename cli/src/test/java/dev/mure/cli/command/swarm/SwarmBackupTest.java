@@ -39,7 +39,7 @@ class SwarmBackupTest extends TestWithManager {
                 "Saved the state at index 17: 3 nodes, 2 services, 5 tasks.\n",
                 "mure: " + file
                         + " contains the cluster's private key and join tokens unencrypted: protect it like a key,"
-                + " or encrypt it with --passphrase-file\n"));
+                        + " or encrypt it with --passphrase-file\n"));
         assertThat(content(file, Optional.empty())).isEqualTo("the state");
         assertThat(files()).containsExactly("b", "mure.sock");
     }
@@ -78,7 +78,7 @@ class SwarmBackupTest extends TestWithManager {
     void reportsARejectionOrLostQuorumWithoutRetrying() throws IOException {
         manager.respond("BackUpCluster", StubHttpManager.stream(List.of(),
                 "{\"error\":{\"code\":\"resource_exhausted\",\"message\":\"this manager is already serving 4"
-                + " backups\"}}"))
+                        + " backups\"}}"))
                 .respond("BackUpCluster", StubHttpManager.stream(List.of(),
                         "{\"error\":{\"code\":\"unavailable\",\"message\":\"2 of 3 managers are unreachable\",\"details\":"
                                 + "[{\"type\":\"mure.v1.QuorumLost\",\"value\":\"\"}]}}"));

@@ -64,8 +64,9 @@ class SwarmCaTest extends TestWithManager {
     @Test
     void printsTheRotationProgressWithTheRoot() {
         stubRoot(halfway());
-        assertThat(mure("swarm", "ca")).isEqualTo(new CliRun(ExitCode.OK, PEM, "mure: root rotation in progress: 1 of 3 nodes have new certificates, waiting for w1,"
-                + " w2 (down); waiting for down nodes for 1h0m0s at most\n"));
+        assertThat(mure("swarm", "ca")).isEqualTo(new CliRun(ExitCode.OK, PEM,
+                "mure: root rotation in progress: 1 of 3 nodes have new certificates, waiting for w1,"
+                        + " w2 (down); waiting for down nodes for 1h0m0s at most\n"));
     }
 
     @Test

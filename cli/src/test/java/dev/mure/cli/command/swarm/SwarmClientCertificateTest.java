@@ -189,7 +189,8 @@ class SwarmClientCertificateTest extends TestWithManager {
         assertThat(List.of(factory.generateCertificate(wholeFile), factory.generateCertificate(wholeFile)))
                 .extracting(SwarmClientCertificateTest::subject).containsExactly("CN=alice", "CN=root");
         String withoutKey = file.substring(0, file.indexOf("-----BEGIN PRIVATE KEY"));
-        assertThat(factory.generateCertificates(new ByteArrayInputStream(withoutKey.getBytes(StandardCharsets.US_ASCII))))
+        assertThat(
+                factory.generateCertificates(new ByteArrayInputStream(withoutKey.getBytes(StandardCharsets.US_ASCII))))
                 .extracting(SwarmClientCertificateTest::subject).containsExactly("CN=alice", "CN=root");
     }
 

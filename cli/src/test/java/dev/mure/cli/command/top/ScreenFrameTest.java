@@ -35,7 +35,8 @@ class ScreenFrameTest {
     }
 
     private static String screen(TopSnapshot snapshot, String keys, int rows, int columns) {
-        return text(new ScreenFrame(snapshot, stateAfter(snapshot, keys, rows, columns).orElseThrow(), rows, columns).lines());
+        return text(new ScreenFrame(snapshot, stateAfter(snapshot, keys, rows, columns).orElseThrow(), rows, columns)
+                .lines());
     }
 
     private static String text(List<StyledLine> lines) {
@@ -111,7 +112,8 @@ class ScreenFrameTest {
     @Test
     void serviceDetailsShowTasksWithTheirUsage() {
         TopSnapshot snapshot = SampleCluster.snapshot();
-        snapshot = snapshot.with(snapshot.details().withTasks(Optional.of(SampleCluster.parse(ListTasksResponse.newBuilder(), """
+        snapshot = snapshot
+                .with(snapshot.details().withTasks(Optional.of(SampleCluster.parse(ListTasksResponse.newBuilder(), """
                 tasks { task { id: "t10" slot: 10 } service_name: "web" node_name: "w1" cell: CELL_OLDER }
                 tasks { task { id: "t2" slot: 2 } service_name: "web" cell: CELL_WAITING }
                 tasks { task { id: "history" slot: 2 } service_name: "web" node_name: "w4" }
@@ -191,7 +193,8 @@ class ScreenFrameTest {
                 .snapshot(SampleCluster.update("services { id: 'importer' name: 'importer' group: GROUP_RUNS }"));
         TopSnapshot removed = SampleCluster.snapshot(SampleCluster.update("removed_service_ids: 'importer'"));
 
-        assertThat(selectedRow(text(new ScreenFrame(recovered, importerSelected, 10, 120).lines()))).isEqualTo("importer");
+        assertThat(selectedRow(text(new ScreenFrame(recovered, importerSelected, 10, 120).lines())))
+                .isEqualTo("importer");
         assertThat(selectedRow(text(new ScreenFrame(removed, importerSelected, 10, 120).lines()))).isEqualTo("w4");
         assertThat(text(new ScreenFrame(removed, importerOpened, 10, 120).lines())).startsWith("It was removed.");
     }

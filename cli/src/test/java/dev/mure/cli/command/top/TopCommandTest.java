@@ -44,7 +44,8 @@ class TopCommandTest extends TestWithManager {
     @ParameterizedTest
     @CsvSource({"NO_COLOR, 1, false", "TERM, dumb, false", "NO_COLOR, '', true"})
     void coloursCanBeTurnedOff(String variable, String value, boolean coloured) {
-        manager.respond("WatchCluster", StubHttpManager.openStream(List.of(SampleCluster.FULL_UPDATE))).respond("GetUsage",
+        manager.respond("WatchCluster", StubHttpManager.openStream(List.of(SampleCluster.FULL_UPDATE))).respond(
+                "GetUsage",
                 SampleCluster.USAGE);
 
         CliRun run = CliRun.onTerminal(Map.of("MURE_HOST", manager.address(), variable, value), 100, "top", "--once");

@@ -54,8 +54,9 @@ class UiServerTest extends TestWithManager {
     private Socket send(String requestLine, String headers, String body) throws IOException {
         Socket socket = new Socket(InetAddress.ofLiteral("127.0.0.1"), server.port());
         socket.setSoTimeout(30_000);
-        socket.getOutputStream().write((requestLine + " HTTP/1.1\r\n" + headers + "\r\nConnection: close\r\nContent-Length: "
-                + body.length() + "\r\n\r\n" + body).getBytes(ISO_8859_1));
+        socket.getOutputStream()
+                .write((requestLine + " HTTP/1.1\r\n" + headers + "\r\nConnection: close\r\nContent-Length: "
+                        + body.length() + "\r\n\r\n" + body).getBytes(ISO_8859_1));
         return socket;
     }
 
@@ -87,14 +88,17 @@ class UiServerTest extends TestWithManager {
         assertThat(exchange(LIST, headersFor(server.oneTimeAddress()), "{}")).startsWith("HTTP/1.1 401");
         assertThat(exchange("POST /shell/start?id=1&task=web&word=sh&rows=9&columns=9", "Host: 127.0.0.1", ""))
                 .startsWith("HTTP/1.1 401");
-        assertThat(exchange(LIST, headersWithKey.replace("127.0.0.1", "mure.example"), "{}")).startsWith("HTTP/1.1 403");
+        assertThat(exchange(LIST, headersWithKey.replace("127.0.0.1", "mure.example"), "{}"))
+                .startsWith("HTTP/1.1 403");
         assertThat(manager.requests()).isEmpty();
     }
 
     @Test
     void oneTimeAddressIsValidOnlyOnce() throws IOException {
         String oneTimeHeaders = headersFor(server.oneTimeAddress());
-        assertThat(exchange("POST /session", oneTimeHeaders, "")).endsWith("{\"context\":\"shop\",\"flags\":[\"--context\",\"shop\"],\"key\":\"" + server.address().replaceAll(".*=", "") + "\"}");
+        assertThat(exchange("POST /session", oneTimeHeaders, ""))
+                .endsWith("{\"context\":\"shop\",\"flags\":[\"--context\",\"shop\"],\"key\":\""
+                        + server.address().replaceAll(".*=", "") + "\"}");
         assertThat(exchange("POST /session", oneTimeHeaders, "")).startsWith("HTTP/1.1 401");
         assertThat(exchange("POST /session", headersWithKey, "")).startsWith("HTTP/1.1 200");
     }
@@ -103,7 +107,8 @@ class UiServerTest extends TestWithManager {
     void forwardsOnlyTheBodyToAReachableManager() throws IOException {
         manager.respond("ListServices",
                 rawResponse("HTTP/1.1 200 OK\r\nContent-Type: application/json\r\n\r\n{\"index\":\"7\"}"));
-        assertThat(exchange(LIST, headersWithKey + "\r\nOrigin: http://127.0.0.1\r\nCookie: a=b", "{\"names\":[\"web\"]}"))
+        assertThat(
+                exchange(LIST, headersWithKey + "\r\nOrigin: http://127.0.0.1\r\nCookie: a=b", "{\"names\":[\"web\"]}"))
                 .startsWith("HTTP/1.1 200").endsWith("{\"index\":\"7\"}");
         StubHttpManager.Request request = manager.requests().getFirst();
         assertThat(request.body().toStringUtf8()).isEqualTo("{\"names\":[\"web\"]}");
@@ -124,7 +129,8 @@ class UiServerTest extends TestWithManager {
     @Test
     void endsABrokenStreamWithAnError() throws IOException {
         manager.respond("WatchEvents", rawResponse(STREAM));
-        assertThat(exchange(WATCH, headersWithKey, MESSAGE)).containsSubsequence(MESSAGE, "{\"error\":{\"code\":\"unavailable\"");
+        assertThat(exchange(WATCH, headersWithKey, MESSAGE)).containsSubsequence(MESSAGE,
+                "{\"error\":{\"code\":\"unavailable\"");
     }
 
     @Test

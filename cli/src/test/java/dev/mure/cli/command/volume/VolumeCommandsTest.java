@@ -90,7 +90,8 @@ class VolumeCommandsTest {
         manager.respond("RemoveVolume", RemoveVolumeResponse.newBuilder().addAwaitedNodes("n2").build());
         assertThat(CliRun.of(manager, "volume", "rm", "dbdata"))
                 .isEqualTo(
-                        new CliRun(ExitCode.OK, "dbdata\n", "mure: dbdata remains on n2 (down), and will be deleted once the node is back\n"));
+                        new CliRun(ExitCode.OK, "dbdata\n",
+                                "mure: dbdata remains on n2 (down), and will be deleted once the node is back\n"));
     }
 
     @Test

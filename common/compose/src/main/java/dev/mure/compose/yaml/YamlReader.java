@@ -145,7 +145,8 @@ public final class YamlReader {
             YamlValue value = toValue(entry.getValueNode(), location.child(key.getValue(), line), depth);
             YamlValue duplicate = entries.put(key.getValue(), value);
             if (duplicate != null) {
-                throw value.error("is already defined in line " + duplicate.location().line() + ": keep one of the two");
+                throw value
+                        .error("is already defined in line " + duplicate.location().line() + ": keep one of the two");
             }
         }
         merged.forEach(mergeSource -> mergeSource.entries().forEach(entries::putIfAbsent));

@@ -127,6 +127,7 @@ record DockerConfig(Map<String, StoredLogin> auths, String store, Map<String, St
     /** Returns the error for an invalid login. It has no cause, because the cause would quote the credentials. */
     private static IOException invalidAuth(String registry) {
         return new IOException(
-                "\"auth\" of " + registry + " is not a valid login: run '" + RegistryName.loginCommand(registry) + "' again");
+                "\"auth\" of " + registry + " is not a valid login: run '" + RegistryName.loginCommand(registry)
+                        + "' again");
     }
 }

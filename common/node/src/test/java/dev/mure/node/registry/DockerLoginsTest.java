@@ -162,7 +162,8 @@ class DockerLoginsTest {
 
     @Test
     void authConfigVariableTakesPrecedence() throws Exception {
-        writeConfig("{'auths': {'127.0.0.1:5000': {'username': 'other', 'password': 'x'}, '127.0.0.1:5001': {'auth': '" + AUTH
+        writeConfig("{'auths': {'127.0.0.1:5000': {'username': 'other', 'password': 'x'}, '127.0.0.1:5001': {'auth': '"
+                + AUTH
                 + "'}}}");
         DockerLogins both =
                 createLogins("{\"auths\": {\"127.0.0.1:5000\": {\"auth\": \"" + AUTH + "\"}}}", Duration.ofSeconds(30));

@@ -165,7 +165,7 @@ record Constraint(Attribute attribute, boolean equal, String value) {
             return invalid(text, value.isEmpty()
                     ? "has no value: write one after the operator"
                     : "has a value that can't be compared: use letters, digits, spaces and : - _ . * ( ) ? + [ ] \\"
-                + " ^ $ | /");
+                            + " ^ $ | /");
         }
         Optional<LabelKey> label = LabelKey.parse(key);
         if (label.isPresent()) {

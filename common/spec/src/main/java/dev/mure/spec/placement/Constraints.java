@@ -32,7 +32,7 @@ public final class Constraints {
         for (String text : placement.getConstraintsList()) {
             switch (Constraint.parse(text)) {
                 case Constraint.ParseResult.Valid(Constraint constraint, _) -> parsed.add(constraint);
-                case Constraint.ParseResult.Invalid _, Constraint.ParseResult.Unsatisfiable _ -> {
+                case Constraint.ParseResult.Invalid _,Constraint.ParseResult.Unsatisfiable _ -> {
                     return new Constraints(Optional.empty(), placement.getConstraintsList());
                 }
             }
@@ -59,7 +59,7 @@ public final class Constraints {
     /** Returns a one-line error that quotes the constraint; empty if the constraint is valid. */
     public static Optional<String> findError(String text) {
         return switch (Constraint.parse(text)) {
-            case Constraint.ParseResult.Valid _, Constraint.ParseResult.Unsatisfiable _ -> Optional.empty();
+            case Constraint.ParseResult.Valid _,Constraint.ParseResult.Unsatisfiable _ -> Optional.empty();
             case Constraint.ParseResult.Invalid(String reason) -> Optional.of(reason);
         };
     }

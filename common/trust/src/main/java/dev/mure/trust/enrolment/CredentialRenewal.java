@@ -260,7 +260,7 @@ public final class CredentialRenewal {
             retryAt = now.plus(SLOW_RETRY_DELAY);
             log.warn(
                     "The new certificate is valid from {}, but the local time is {}: set the clocks of this node"
-                + " and of the managers",
+                            + " and of the managers",
                     tls.credentials().formatValidity(), now);
         }
     }

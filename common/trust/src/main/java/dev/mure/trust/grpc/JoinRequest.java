@@ -66,7 +66,8 @@ public record JoinRequest(DataDirectory directory, String nodeId, String nodeNam
         while (lock.isEmpty()) {
             if (deadline.isExpired()) {
                 throw new EnrolmentRejectedException(
-                        "another process on " + directory.path() + " has been requesting this node's certificate for " + timeout.toSeconds()
+                        "another process on " + directory.path() + " has been requesting this node's certificate for "
+                                + timeout.toSeconds()
                                 + " s: stop it, or wait until it finishes");
             }
             Thread.sleep(RETRY_DELAY);

@@ -299,7 +299,8 @@ class CredentialRenewalTest {
     @Test
     void rejectsACertificateFromAnUntrustedRoot() throws Exception {
         TestCa foreignCa = new TestCa();
-        new CredentialRenewal(directory, tls, foreignCa.signer(NODE, due), foreignCa.signer(NODE, due), reportedRoots::add,
+        new CredentialRenewal(directory, tls, foreignCa.signer(NODE, due), foreignCa.signer(NODE, due),
+                reportedRoots::add,
                 cluster.random).step(due);
         assertThat(tls.credentials()).isEqualTo(initial);
     }
@@ -307,7 +308,8 @@ class CredentialRenewalTest {
     @Test
     void rejectsACertificateOfAnotherNode() throws Exception {
         NodeIdentity other = new NodeIdentity("other", NodeRole.WORKER, TestCa.CLUSTER);
-        new CredentialRenewal(directory, tls, cluster.signer(other, due), cluster.signer(other, due), reportedRoots::add,
+        new CredentialRenewal(directory, tls, cluster.signer(other, due), cluster.signer(other, due),
+                reportedRoots::add,
                 cluster.random).step(due);
         assertThat(tls.credentials()).isEqualTo(initial);
         assertThat(file.read()).contains(initial);

@@ -73,7 +73,7 @@ public final class IdempotentRequest<R extends Message> implements Decision<R> {
                     "outcome unknown: this request was first tried at index "
                             + Long.toUnsignedString(id.getFirstIndex())
                             + " and responses that old are not retained: check whether it took effect before sending"
-                + " it as a new request");
+                            + " it as a new request");
         }
         DecisionResult<R> result = decision.decide(pending, nowMillis);
         RequestRecord record = RequestRecord.newBuilder()

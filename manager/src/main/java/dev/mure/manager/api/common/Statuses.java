@@ -110,7 +110,8 @@ public final class Statuses {
 
     public static StatusRuntimeException of(OutcomeUnknownException e) {
         Status status = Status.UNKNOWN
-                .withDescription("outcome unknown: " + e.getMessage() + "; retry with the same request id, or check whether it took effect");
+                .withDescription("outcome unknown: " + e.getMessage()
+                        + "; retry with the same request id, or check whether it took effect");
         return status.asRuntimeException(withDetail(status, OutcomeUnknown.getDefaultInstance(), new Metadata()));
     }
 

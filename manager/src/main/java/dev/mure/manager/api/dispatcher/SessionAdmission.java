@@ -87,7 +87,7 @@ final class SessionAdmission {
                 .map(other -> SessionRegistry.tryAnother("another agent with this data directory is running on "
                         + other.getHostname()
                         + ": if this directory is a copy of that agent's, stop this agent, empty the directory and"
-                + " join as a new node; else"));
+                        + " join as a new node; else"));
     }
 
     /**

@@ -14,7 +14,8 @@ final class SessionTiming {
     private static final long OPENING_TIMEOUT_NANOS = java.time.Duration.ofSeconds(10).toNanos();
 
     Duration heartbeatPeriod(ClusterState state) {
-        return state.cluster().map(Cluster::getHeartbeatPeriod).filter(Durations::isPositive).orElse(DEFAULT_HEARTBEAT_PERIOD);
+        return state.cluster().map(Cluster::getHeartbeatPeriod).filter(Durations::isPositive)
+                .orElse(DEFAULT_HEARTBEAT_PERIOD);
     }
 
     /** Returns how long an agent may be silent. */
@@ -27,7 +28,8 @@ final class SessionTiming {
 
     /** Returns how long this manager may be without a leader before it sends its agents to other managers. */
     long leaderlessTimeoutNanos(ClusterState state) {
-        Duration grace = state.cluster().map(Cluster::getNodeGrace).filter(Durations::isPositive).orElse(DEFAULT_NODE_GRACE);
+        Duration grace =
+                state.cluster().map(Cluster::getNodeGrace).filter(Durations::isPositive).orElse(DEFAULT_NODE_GRACE);
         return Durations.toNanos(grace) / 3;
     }
 }

@@ -54,7 +54,7 @@ record EnrolWithToken(IssueCertificateRequest request, CertificateRequest certif
         if (existing.isPresent() && !canReenrol(existing.get(), digest)) {
             throw new RejectedException(RejectedException.Kind.ALREADY_EXISTS, "node " + request.getNodeId()
                     + " is already in the cluster with a different key: restore its certificates, or join with an"
-                + " empty data directory");
+                    + " empty data directory");
         }
         NodeRole role =
                 existing.filter(EnrolWithToken::isManager).isPresent() ? NodeRole.MANAGER : requestedRole(allowed);

@@ -82,7 +82,7 @@ public record RotateRoot(Optional<CertificateAuthority> suppliedCa, Duration abs
             throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "node "
                     + unconfirmed.get().getName()
                     + " has not yet confirmed that it supports root rotation: if it has just joined, try again in a"
-                + " moment; otherwise update Mure there first, or remove the node if it is gone");
+                    + " moment; otherwise update Mure there first, or remove the node if it is gone");
         }
     }
 }

@@ -123,7 +123,8 @@ public final class LeaderForwarding implements ServerInterceptor {
                         return local;
                     }
                     lastFailure =
-                            Objects.requireNonNullElse(local.status.getDescription(), "this manager is no longer the leader");
+                            Objects.requireNonNullElse(local.status.getDescription(),
+                                    "this manager is no longer the leader");
                 } else if (forwarded) {
                     if (!leader.isSelfElected()) {
                         return notLeading("the request was forwarded to a manager that is not the leader");

@@ -150,7 +150,8 @@ public final class AccessControl implements ServerInterceptor {
      * done nothing wrong.
      */
     private static <Q, R> ServerCall.Listener<Q> rejectForwardedCall(ServerCall<Q, R> call) {
-        call.close(Status.UNAVAILABLE.withDescription("the request was forwarded by a node that is no longer a manager"),
+        call.close(
+                Status.UNAVAILABLE.withDescription("the request was forwarded by a node that is no longer a manager"),
                 Statuses.notLeadingTrailers());
         return new ServerCall.Listener<>() {};
     }

@@ -178,7 +178,7 @@ public final class ConnectBridge extends Handler.Abstract {
         if (codec.isEmpty() || !DuplexCall.isUpgradeRequest(request)) {
             JsonResponse.error(response, callback, 426, Status.INVALID_ARGUMENT.withDescription(
                     "this method is a bidirectional stream: call it over gRPC, or with Connection: Upgrade,"
-                + " Upgrade: "
+                            + " Upgrade: "
                             + DuplexCall.PROTOCOL + " and Content-Type: application/connect+proto"));
             return;
         }

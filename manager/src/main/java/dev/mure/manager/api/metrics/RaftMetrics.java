@@ -79,7 +79,7 @@ public final class RaftMetrics {
                 callback -> collectSummary(stats.logSync(), callback));
         metrics.summary("mure_raft_log_append_seconds",
                 "Time from appending a log entry until it is on this manager's disk: quantiles over the last few"
-                + " minutes.",
+                        + " minutes.",
                 callback -> collectSummary(stats.logAppend(), callback));
     }
 

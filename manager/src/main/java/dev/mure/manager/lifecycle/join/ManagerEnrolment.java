@@ -140,8 +140,9 @@ public final class ManagerEnrolment {
     }
 
     public static StartupException noClusterError(Path directory) {
-        return new StartupException(directory + " belongs to no cluster yet: add --init to create one, or --join HOST:PORT and --token"
-                + " TOKEN to join one");
+        return new StartupException(
+                directory + " belongs to no cluster yet: add --init to create one, or --join HOST:PORT and --token"
+                        + " TOKEN to join one");
     }
 
     private static StartupException workerDirectoryError(Path directory, NodeIdentity worker) {

@@ -40,7 +40,7 @@ public final class Reregistration {
                 registrar.register();
             } catch (StartupException e) {
                 log.warn("Re-registration failed; the cluster keeps this manager's previous details until its next"
-                + " start: {}",
+                        + " start: {}",
                         e.getMessage());
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();

@@ -57,7 +57,8 @@ public final class AdvertisedAddress {
     public static Optional<String> parseHost(String option, Optional<String> value) throws UsageException {
         if (value.isPresent() && NodeAddress.parseHost(value.get()).isEmpty()) {
             throw new UsageException(
-                    option + " " + value.get() + " is not a valid host: give a name or an address without a port, for example 10.0.0.1");
+                    option + " " + value.get()
+                            + " is not a valid host: give a name or an address without a port, for example 10.0.0.1");
         }
         return value.flatMap(NodeAddress::parseHost);
     }
@@ -83,7 +84,8 @@ public final class AdvertisedAddress {
         try {
             if (InetAddress.getByName(host).isAnyLocalAddress()) {
                 throw new UsageException(
-                        "--advertise " + host + " is a wildcard address: specify the address at which the other machines reach this one");
+                        "--advertise " + host
+                                + " is a wildcard address: specify the address at which the other machines reach this one");
             }
         } catch (UnknownHostException e) {
             throw new UsageException(

@@ -34,7 +34,8 @@ public final class ListeningPorts {
             channel.bind(address);
         } catch (IOException e) {
             throw new StartupException("can't listen on port " + port + " of " + host + " (" + e.getMessage()
-                    + "): stop the process that uses it, perhaps another manager, or choose another port with " + option);
+                    + "): stop the process that uses it, perhaps another manager, or choose another port with "
+                    + option);
         }
     }
 }

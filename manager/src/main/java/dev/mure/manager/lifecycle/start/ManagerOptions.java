@@ -113,18 +113,20 @@ public record ManagerOptions(Path dataDir, String name, Optional<String> listen,
         }
         if (socketGroup.isPresent() && socket.isEmpty()) {
             throw new UsageException(
-                    "--socket-group " + socketGroup.get() + " has no effect in the data directory, which only its owner can access: add --socket"
-                + " PATH, for example /run/mure.sock");
+                    "--socket-group " + socketGroup.get()
+                            + " has no effect in the data directory, which only its owner can access: add --socket"
+                            + " PATH, for example /run/mure.sock");
         }
         if (init && standby) {
-            throw new UsageException("--init creates a new cluster and --standby waits in an existing one: use only one");
+            throw new UsageException(
+                    "--init creates a new cluster and --standby waits in an existing one: use only one");
         }
         if (init && !join.isEmpty()) {
             throw new UsageException("--init creates a new cluster and --join joins an existing one: use only one");
         }
         if (autolock && !init) {
             throw new UsageException("--autolock is for a new cluster and requires --init: 'mure swarm update"
-                + " --autolock=true' enables it in an existing cluster");
+                    + " --autolock=true' enables it in an existing cluster");
         }
         if (certificateNames.size() > MAX_CERTIFICATE_NAMES) {
             throw new UsageException("--certificate-name is given " + certificateNames.size()
@@ -134,7 +136,7 @@ public record ManagerOptions(Path dataDir, String name, Optional<String> listen,
             if (!ServerNames.isValidHost(host)) {
                 throw new UsageException("--certificate-name " + host
                         + " is not a valid host: give a name or an address without a port, for example"
-                + " manager1.example.org");
+                        + " manager1.example.org");
             }
         }
         for (String address : join) {

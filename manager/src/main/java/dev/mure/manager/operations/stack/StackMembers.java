@@ -34,7 +34,8 @@ public final class StackMembers {
         Optional<NamedObject> stored = state.objectNamed(KindCase.STACK, name);
         String spelling = stored.map(NamedObject::getName).orElse(name);
         RequestChecks.require(spelling.equals(name),
-                "stack " + ObjectLookup.formatReference(name) + ": conflicts with existing stack " + spelling + ": use that spelling");
+                "stack " + ObjectLookup.formatReference(name) + ": conflicts with existing stack " + spelling
+                        + ": use that spelling");
         return stored;
     }
 

@@ -55,7 +55,7 @@ public record StackObjects(TransactionBuilder transaction, IdSource ids, StackRo
             if (differs(existing.get().getNetwork(), network.getNetwork())) {
                 response.addWarnings("network " + existing.get().getName()
                         + " has different settings than the file specifies, and keeps them: give it another name to"
-                + " get a new one");
+                        + " get a new one");
             }
             return Effect.UNCHANGED;
         }

@@ -35,7 +35,8 @@ final class FailureAdvice {
         Service service = state.service(failed.getServiceId()).orElseGet(Service::getDefaultInstance);
         return specificAdvice(problem, failed, service)
                 .orElseGet(
-                        () -> new Advice("wait for the next attempt; the agent's log on " + nodeName(failed) + " has details",
+                        () -> new Advice(
+                                "wait for the next attempt; the agent's log on " + nodeName(failed) + " has details",
                                 "journalctl -u mure-agent"));
     }
 
@@ -46,13 +47,14 @@ final class FailureAdvice {
         String registry = RegistryName.of(spec.getContainer().getImage());
         return Optional.ofNullable(switch (problem) {
             case REGISTRY_LOGIN_MISSING,
-                    REGISTRY_LOGIN_REFUSED -> new Advice("log in on this machine, and send the credentials to the swarm",
+                    REGISTRY_LOGIN_REFUSED ->
+                    new Advice("log in on this machine, and send the credentials to the swarm",
                             RegistryName.loginCommand(registry) + " && " + update
                                     + "--with-registry-auth " + name);
             case REGISTRY_BUSY ->
                     new Advice("wait: the pull is retried automatically, and running tasks are unaffected; some"
-                + " registries raise the limit if you log in and send the credentials with 'mure service"
-                + " update --with-registry-auth " + name
+                            + " registries raise the limit if you log in and send the credentials with 'mure service"
+                            + " update --with-registry-auth " + name
                             + "'", "");
             case REGISTRY_UNREACHABLE ->
                     new Advice("wait; if the registry is up, check on " + nodeName(failed) + " why it is unreachable",
@@ -63,14 +65,16 @@ final class FailureAdvice {
                     "systemctl reload docker");
             case REGISTRY_UNTRUSTED -> new Advice(
                     "on every node, install the registry's CA certificate; 'insecure-registries' in"
-                + " /etc/docker/daemon.json skips the check instead",
+                            + " /etc/docker/daemon.json skips the check instead",
                     "install -D -m 644 FILE " + ShellQuoting.quote("/etc/docker/certs.d/" + registry + "/ca.crt"));
             case SHM_FULL -> new Advice("its output says that /dev/shm is full: increase its size",
                     update + "--shm-size " + formatBytes(2 * SharedMemory.size(spec.getContainer())) + ' ' + name);
             case DISK_FULL -> hasEngine(failed)
                     ? new Advice("free disk space on " + nodeName(failed) + ", for example with this command",
                             "docker image prune --all")
-                    : new Advice("free disk space on " + nodeName(failed) + "; run this there to see which disk is full", "df -h");
+                    : new Advice(
+                            "free disk space on " + nodeName(failed) + "; run this there to see which disk is full",
+                            "df -h");
             case PORT_TAKEN_BY_OTHERS -> spec.getPortsList()
                     .stream()
                     .filter(port -> port.getPublishedPort() != 0)
@@ -104,7 +108,8 @@ final class FailureAdvice {
                             recreateFileCommand(failed, name));
             case OUT_OF_MEMORY -> memoryAdvice(spec, name);
             case PROGRAM_KILLED -> new Advice(
-                    "if the machine ran out of memory, the kernel log on " + nodeName(failed) + " shows the killed process",
+                    "if the machine ran out of memory, the kernel log on " + nodeName(failed)
+                            + " shows the killed process",
                     "journalctl -k | grep -i 'out of memory'");
             case IMAGE_MISSING, COMMAND_MISSING, EXEC_FORMAT_ERROR, UNHEALTHY, PROGRAM_ENDED ->
                     rollbackAdvice(service, failed).orElseGet(() -> switch (problem) {
@@ -124,10 +129,11 @@ final class FailureAdvice {
                         case UNHEALTHY -> new Advice(
                                 peerHint(service, spec)
                                         + "fix the cause of the failed health check; if the program is just slow to start,"
-                + " give it more time",
+                                        + " give it more time",
                                 update + "--health-start-period 1m " + name);
                         default -> failed.getStatus().getState() == TaskState.TASK_STATE_COMPLETE
-                                ? new Advice("if it is meant to exit, change the restart condition; otherwise fix what makes it exit",
+                                ? new Advice(
+                                        "if it is meant to exit, change the restart condition; otherwise fix what makes it exit",
                                         update + "--restart-condition on-failure " + name)
                                 : new Advice("fix the error in its last output, in the image or the service's options",
                                         update + "--image IMAGE " + name)

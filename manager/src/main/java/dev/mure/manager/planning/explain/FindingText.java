@@ -91,7 +91,7 @@ final class FindingText {
                             + (networks.isEmpty() ? "" : " in " + namesOf("network", networks));
             case Cause.OutdatedNetwork(Node _, String network, var _) -> "network " + network
                     + " has to be made anew, as soon as it is empty: its container engine blocks traffic from other"
-                + " nodes";
+                    + " nodes";
             case Cause.AvoidedNode(Node _, var service, Task _) ->
                     "avoided by " + service.getName() + " for a while: it fails there repeatedly";
             case Cause.Unschedulable(ProblemKind _, Task task, var _) -> task.getStatus().getError();
@@ -138,7 +138,8 @@ final class FindingText {
             case Cause.ClosedPort(var _, var port) -> port.nodes().size() == 1
                     ? List.of()
                     : port.nodes().stream().map(failure -> failure.node().getName() + ": " + failure.reason()).toList();
-            case Cause.RootNotValid _ -> List.of("nodes still trust each other; curl and other programs don't trust managers");
+            case Cause.RootNotValid _ ->
+                    List.of("nodes still trust each other; curl and other programs don't trust managers");
             case Cause.Draining(Node _, var tasks) -> tasks.stream()
                     .map(remaining -> SlotName.of(state, remaining.task()) + ": " + remaining.reason()
                             + remaining.blockedBy().map(blockedBy -> ": " + summary(blockedBy)).orElse(""))

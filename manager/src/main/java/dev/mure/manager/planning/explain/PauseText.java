@@ -31,7 +31,8 @@ final class PauseText {
         return switch (rollout.getPauseCause()) {
             case PAUSE_CAUSE_FAILURE -> "paused: " + describeFailure(rollout) + ": " + advice(rollout);
             case PAUSE_CAUSE_NO_PROGRESS -> "paused: no slot got good within the progress deadline of "
-                    + GoDuration.formatMillis(Durations.toMillis(rollout.getPolicy().getProgressDeadline())) + lastFailure(rollout) + ": "
+                    + GoDuration.formatMillis(Durations.toMillis(rollout.getPolicy().getProgressDeadline()))
+                    + lastFailure(rollout) + ": "
                     + advice(rollout);
             case PAUSE_CAUSE_REQUEST -> "paused by request: resume to continue";
             case PAUSE_CAUSE_CANARY -> "canary: the first slots are done: promote or resume to continue";

@@ -99,7 +99,8 @@ final class Remediation {
                             .withAction(Action.Kind.DRAIN_NODE, node);
             case Cause.AvoidedNode(Node node, Service service, Task failed) -> failureAdvice
                     .specificAdvice(FailureClassifier.classify(failed), failed, service)
-                    .orElseGet(() -> new Advice("find out what " + node.getName() + " lacks that other nodes have", ""));
+                    .orElseGet(
+                            () -> new Advice("find out what " + node.getName() + " lacks that other nodes have", ""));
             case Cause.Unschedulable unschedulable -> adviseOnPlacement(unschedulable);
             case Cause.DataUnavailable(Task task, Optional<Node> holder) -> holder
                     .filter(node -> !node.getLeaving() && meetsConstraints(task, node))
@@ -152,8 +153,9 @@ final class Remediation {
                     "mure node update --availability active " + ShellQuoting.quote(name))
                     .withAction(Action.Kind.ACTIVATE_NODE, node);
             case ENGINE -> new Advice(
-                    "on " + name + ", start the container engine; restarting a hung engine stops its containers unless it"
-                + " has live-restore",
+                    "on " + name
+                            + ", start the container engine; restarting a hung engine stops its containers unless it"
+                            + " has live-restore",
                     "systemctl start docker");
             case DOWN -> new Advice("on " + name + ", start the agent again; if the machine is gone for good,"
                     + " 'mure node rm " + ShellQuoting.quote(name) + "'", "systemctl start mure-agent");

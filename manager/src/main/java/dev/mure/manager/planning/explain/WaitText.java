@@ -115,7 +115,8 @@ final class WaitText {
         return slot.progress().filter(progress -> progress.getRetryClockMillis() > nowMillis).map(progress -> {
             String failed = "failed" + failureSuffix(progress);
             return new WaitCondition(Gate.RETRY, failed + "; until it is tried again", progress.getRetryClockMillis(),
-                    failed + "; tried again in " + GoDuration.formatRemaining(progress.getRetryClockMillis() - nowMillis));
+                    failed + "; tried again in "
+                            + GoDuration.formatRemaining(progress.getRetryClockMillis() - nowMillis));
         });
     }
 

@@ -107,7 +107,8 @@ public record NodeForecast(List<Departure> departures, OptionalLong durationMill
         Optional<String> error = firstError(successors);
         if (state.task(task.getId()).filter(TaskStates::isLive).isPresent()) {
             return new Departure(task, Fate.STAYS, "",
-                    error.orElse("it can't be stopped while its service's other tasks are not running or can't be moved"));
+                    error.orElse(
+                            "it can't be stopped while its service's other tasks are not running or can't be moved"));
         }
         if (!task.getOnlyNodeId().isEmpty() || successors.isEmpty()) {
             return new Departure(task, Fate.ENDS, "", "");

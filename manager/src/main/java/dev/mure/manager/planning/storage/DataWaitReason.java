@@ -49,7 +49,8 @@ public final class DataWaitReason {
                     .collect(Collectors.joining(", ")) + ")" + advice;
         }
         if (nodes.stream().noneMatch(node -> meetsConstraints(task, node))) {
-            return "its data (" + volumes + ") is on " + names(nodes) + ", but its constraints require another node" + release
+            return "its data (" + volumes + ") is on " + names(nodes) + ", but its constraints require another node"
+                    + release
                     + "there";
         }
         List<Optional<String>> problems = nodes.stream().map(node -> describeUnavailability(node)).toList();

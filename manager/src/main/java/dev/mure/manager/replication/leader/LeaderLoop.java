@@ -291,7 +291,8 @@ public final class LeaderLoop implements AutoCloseable {
         TransactionWithEvents withEvents = TransactionWithEvents.of(pending, transaction, author);
         ApplyResult applied = withEvents.applied();
         if (applied.results().getFirst() instanceof TransactionResult.Rejected rejected) {
-            throw new IllegalStateException("a decision does not apply to the state it was based on: " + rejected.reason());
+            throw new IllegalStateException(
+                    "a decision does not apply to the state it was based on: " + rejected.reason());
         }
         pending = applied.state();
         entry.add(withEvents.transaction(), pending.featureLevel());

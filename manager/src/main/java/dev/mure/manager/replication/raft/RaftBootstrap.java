@@ -148,7 +148,8 @@ public final class RaftBootstrap {
                     || cause instanceof CorruptedFileException) {
                 return new RaftStartException("the log in " + settings.raftDir() + " is damaged (" + message
                         + "): it was not truncated, because it may hold acknowledged entries; restore the file, or"
-                + " remove this node on another manager, empty " + settings.dataDir() + " and join as a new manager",
+                        + " remove this node on another manager, empty " + settings.dataDir()
+                        + " and join as a new manager",
                         failure);
             }
             if (cause instanceof SnapshotDamagedException) {

@@ -471,7 +471,7 @@ public final class RaftMember implements AutoCloseable {
                     removed
                             ? REMOVED_MESSAGE
                             : "Ratis has closed its server. If this happens again, check on another manager whether"
-                + " this one was removed");
+                                    + " this one was removed");
         }
     }
 }

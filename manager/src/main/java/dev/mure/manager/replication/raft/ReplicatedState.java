@@ -92,8 +92,9 @@ final class ReplicatedState extends BaseStateMachine {
         ApplyResult apply(ClusterState state, Batch batch, long entryTerm);
     }
 
-    private static final String REMEDY = "restore the data key file and the log, or remove this node on another manager, empty"
-                + " its data directory and join as a new manager";
+    private static final String REMEDY =
+            "restore the data key file and the log, or remove this node on another manager, empty"
+                    + " its data directory and join as a new manager";
 
     private static final Logger log = LoggerFactory.getLogger(ReplicatedState.class);
     /** Shorter than the leader's timeout for the response to a snapshot. */

@@ -146,7 +146,7 @@ public final class Applier {
                 if (mutation.getKindCase() == Mutation.KindCase.KIND_NOT_SET) {
                     throw new UnsupportedEntryException(
                             "the entry holds a mutation that this version does not know: install the version that"
-                + " the other managers run");
+                                    + " the other managers run");
                 }
             }
         }

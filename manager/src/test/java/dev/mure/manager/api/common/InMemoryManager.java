@@ -217,7 +217,8 @@ public final class InMemoryManager implements AutoCloseable {
             return state.current().index();
         };
         LeaderChangeSignal leaderChanges = new LeaderChangeSignal();
-        LeaderReads reads = new LeaderReads(decisions, readIndex, leaderClient, leaderChanges, state, quorum, leaderTimeout);
+        LeaderReads reads =
+                new LeaderReads(decisions, readIndex, leaderClient, leaderChanges, state, quorum, leaderTimeout);
         watches = new ServiceWatches(state, reads, quorum, 3);
         overview = new ClusterWatches(id, reads, leadership, quorum, Duration.ofMillis(20));
         events = new EventWatches(state, reads, InstantSource.system());
@@ -273,7 +274,8 @@ public final class InMemoryManager implements AutoCloseable {
                 new FileCalls(ids), new VolumeCalls(), new NetworkCalls(ids, state),
                 new UsageCalls(state, new UsageQuery(state, this::queryAgent, () -> state.nowMillis() * 1_000_000)),
                 new ImportCalls(ids, state::nowMillis),
-                new NodeCalls(decisions, forecaster, new NodeViews(id, leadership, leaderClient, quorum), leadership, membership,
+                new NodeCalls(decisions, forecaster, new NodeViews(id, leadership, leaderClient, quorum), leadership,
+                        membership,
                         leave),
                 new SwarmCalls(reads, leadership, leave, new DescribeSwarm(leaderClient,
                         () -> GetSwarmStatusResponse.newBuilder().setClusterId("seen by " + id).build())),
@@ -284,7 +286,8 @@ public final class InMemoryManager implements AutoCloseable {
                 new ExplainCalls(reads, state::nowMillis, quorum));
         PeerService peer = new PeerService(decisions, state, readIndex, membership,
                 () -> KEYS, this::queryAgent, routeAcks);
-        LeaderForwarding forwarding = new LeaderForwarding(decisions, leaderClient, leaderChanges, quorum, leaderTimeout);
+        LeaderForwarding forwarding =
+                new LeaderForwarding(decisions, leaderClient, leaderChanges, quorum, leaderTimeout);
         services = List.of(ServerInterceptors.intercept(control, forwarding, new RequestLimits()),
                 ServerInterceptors.intercept(peer, forwarding),
                 ServerInterceptors.intercept(

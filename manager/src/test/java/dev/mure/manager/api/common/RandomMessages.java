@@ -44,7 +44,8 @@ public final class RandomMessages {
                 continue;
             }
             for (int i = field.isRepeated() ? random.nextInt(4) : 1; i > 0; i--) {
-                Object value = isMessage ? generate(builder.newBuilderForField(field).build(), depth + 1) : value(field);
+                Object value =
+                        isMessage ? generate(builder.newBuilderForField(field).build(), depth + 1) : value(field);
                 if (field.isRepeated()) {
                     builder.addRepeatedField(field, value);
                 } else {

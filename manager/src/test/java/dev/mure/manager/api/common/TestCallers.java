@@ -24,7 +24,8 @@ public final class TestCallers {
             @Override
             public <Q, R> ServerCall.Listener<Q> interceptCall(ServerCall<Q, R> call, Metadata headers,
                     ServerCallHandler<Q, R> next) {
-                return Contexts.interceptCall(Context.current().withValue(Caller.CONTEXT_KEY, resolver.apply(headers)), call,
+                return Contexts.interceptCall(Context.current().withValue(Caller.CONTEXT_KEY, resolver.apply(headers)),
+                        call,
                         headers, next);
             }
         };

@@ -149,12 +149,14 @@ class DashboardCallsTest extends ControlApiFixture {
     void getCallerWorksWithoutALeader() {
         loseQuorum();
         ManagedChannel readOnlyChannel = NettyChannelBuilder.forTarget("dns:///" + manager.address())
-                .sslContext(InMemoryManager.TRUST.operator("ann", dev.mure.trust.OperatorRole.READ_ONLY).grpcSslContext())
+                .sslContext(
+                        InMemoryManager.TRUST.operator("ann", dev.mure.trust.OperatorRole.READ_ONLY).grpcSslContext())
                 .overrideAuthority(NodeRole.MANAGER.unit()).build();
         try {
-            assertThat(ControlGrpc.newBlockingStub(readOnlyChannel).getCaller(GetCallerRequest.getDefaultInstance())).isEqualTo(
-                    GetCallerResponse.newBuilder().setName("ann").setRole(OperatorRole.OPERATOR_ROLE_READ_ONLY)
-                            .build());
+            assertThat(ControlGrpc.newBlockingStub(readOnlyChannel).getCaller(GetCallerRequest.getDefaultInstance()))
+                    .isEqualTo(
+                            GetCallerResponse.newBuilder().setName("ann").setRole(OperatorRole.OPERATOR_ROLE_READ_ONLY)
+                                    .build());
         } finally {
             readOnlyChannel.shutdownNow();
         }

@@ -90,9 +90,12 @@ class ImageDetailsTest {
     @Test
     void everyRequestRejectsAnImageForAnotherArchitecture() {
         push(FIRST_DIGEST, image("arm64"));
-        assertRejected(() -> create(spec(REGISTRY_IMAGE)), REGISTRY_IMAGE + ARM_ON_AMD, "--platform linux/amd64", "--no-resolve-image");
-        assertRejected(() -> control.deployStack(stack(REGISTRY_IMAGE)), "shop_web", ARM_ON_AMD, "--resolve-image never");
-        assertRejected(() -> control.planStack(PlanStackRequest.newBuilder().setDeployment(stack(REGISTRY_IMAGE)).build()),
+        assertRejected(() -> create(spec(REGISTRY_IMAGE)), REGISTRY_IMAGE + ARM_ON_AMD, "--platform linux/amd64",
+                "--no-resolve-image");
+        assertRejected(() -> control.deployStack(stack(REGISTRY_IMAGE)), "shop_web", ARM_ON_AMD,
+                "--resolve-image never");
+        assertRejected(
+                () -> control.planStack(PlanStackRequest.newBuilder().setDeployment(stack(REGISTRY_IMAGE)).build()),
                 ARM_ON_AMD);
         assertThat(manager.state.current().services()).isEmpty();
 
@@ -100,8 +103,10 @@ class ImageDetailsTest {
         UpdateServiceRequest update = request(spec(REGISTRY_IMAGE), ImageChoice.IMAGE_CHOICE_LOOK_UP).build();
         assertRejected(() -> control.planUpdate(PlanUpdateRequest.newBuilder().setUpdate(update).build()), ARM_ON_AMD);
         assertRejected(() -> control.updateService(update), ARM_ON_AMD);
-        assertRejected(() -> control.updateService(update.toBuilder().setImageDigest(FIRST_DIGEST).build()), ARM_ON_AMD);
-        assertRejected(() -> update(spec(REGISTRY_IMAGE + '@' + FIRST_DIGEST), ImageChoice.IMAGE_CHOICE_LOOK_UP), ARM_ON_AMD);
+        assertRejected(() -> control.updateService(update.toBuilder().setImageDigest(FIRST_DIGEST).build()),
+                ARM_ON_AMD);
+        assertRejected(() -> update(spec(REGISTRY_IMAGE + '@' + FIRST_DIGEST), ImageChoice.IMAGE_CHOICE_LOOK_UP),
+                ARM_ON_AMD);
         assertThat(currentRevision().getNumber()).isOne();
 
         update(spec(REGISTRY_IMAGE), ImageChoice.IMAGE_CHOICE_UNSPECIFIED);
@@ -180,7 +185,8 @@ class ImageDetailsTest {
         push(SECOND_DIGEST, image("arm64"));
         queryCount.set(0);
         control.updateService(request(scaled(5), ImageChoice.IMAGE_CHOICE_KEEP).setRefreshImage(true).build());
-        control.updateService(request(scaled(6), ImageChoice.IMAGE_CHOICE_LOOK_UP).setImageDigest(FIRST_DIGEST).build());
+        control.updateService(
+                request(scaled(6), ImageChoice.IMAGE_CHOICE_LOOK_UP).setImageDigest(FIRST_DIGEST).build());
         assertThat(queryCount).hasValue(0);
         assertThat(currentRevision().getImageDigest()).isEqualTo(FIRST_DIGEST);
     }
@@ -267,7 +273,8 @@ class ImageDetailsTest {
     }
 
     private static ServiceSpec scaled(int replicas) {
-        return spec(REGISTRY_IMAGE).toBuilder().setReplicated(ReplicatedMode.newBuilder().setReplicas(replicas)).build();
+        return spec(REGISTRY_IMAGE).toBuilder().setReplicated(ReplicatedMode.newBuilder().setReplicas(replicas))
+                .build();
     }
 
     private static DeployStackRequest stack(String image) {

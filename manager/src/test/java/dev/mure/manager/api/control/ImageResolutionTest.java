@@ -293,7 +293,8 @@ class ImageResolutionTest {
                 .setSpec(constrained.setName("other"))
                 .setImageChoice(ImageChoice.IMAGE_CHOICE_LOOK_UP)
                 .build());
-        assertThat(created.getWarningsList()).singleElement().asString().contains("no eligible node is available to look it up");
+        assertThat(created.getWarningsList()).singleElement().asString()
+                .contains("no eligible node is available to look it up");
         assertThat(lookups).hasSize(1);
     }
 

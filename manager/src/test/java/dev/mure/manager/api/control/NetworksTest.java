@@ -152,7 +152,8 @@ class NetworksTest {
                 + "|network Host: Docker has a network of that name on every node: use another name",
         "a b||INVALID_ARGUMENT|network: \"a b\" is not a valid name: use 1 to 63 letters, digits and -_.,"
                 + " first and last a letter or digit"})
-    void rejectsInvalidInputInOneLineThatNamesTheConflict(String name, String subnet, Status.Code code, String message) {
+    void rejectsInvalidInputInOneLineThatNamesTheConflict(String name, String subnet, Status.Code code,
+            String message) {
         addNodeWithSubnet("h2", "eth0", "10.80.4.0/22");
         create("there", "10.90.0.0/16");
         assertThatExceptionOfType(StatusRuntimeException.class)
@@ -177,7 +178,7 @@ class NetworksTest {
                 .isThrownBy(() -> createWithOption("com.docker.network.driver.mtu", "1.4k"))
                 .withMessage(
                         "INVALID_ARGUMENT: network web: option com.docker.network.driver.mtu: \"1.4k\" is not a"
-                + " valid MTU: use a number from 576 to 65535");
+                                + " valid MTU: use a number from 576 to 65535");
     }
 
     private void remove(String network) {

@@ -180,7 +180,8 @@ class RemoveAndLeaveTest {
     void managerNeededForQuorumLeavesOnlyWithForce() throws IOException {
         try (InMemoryManager follower = startFollower("m2")) {
             leader.quorum.removalError = "can't remove member from the raft: this would result in a loss of quorum";
-            assertRejected(() -> leave(stub(follower), false), Status.Code.FAILED_PRECONDITION, leader.quorum.removalError);
+            assertRejected(() -> leave(stub(follower), false), Status.Code.FAILED_PRECONDITION,
+                    leader.quorum.removalError);
             assertThat(follower.leaveActions.calls).doesNotContain("end");
             leave(stub(follower), true);
             assertThat(follower.leaveActions.calls).endsWith("end");

@@ -180,7 +180,8 @@ class RoleChangesTest {
         addManager("m2");
         assertThat(connectAs("m2").getStanding(GetStandingRequest.getDefaultInstance()).getStanding().getRole())
                 .isEqualTo(CertificateRole.CERTIFICATE_ROLE_MANAGER);
-        assertRejected(() -> connectAs("m3").getStanding(GetStandingRequest.getDefaultInstance()), Status.Code.NOT_FOUND,
+        assertRejected(() -> connectAs("m3").getStanding(GetStandingRequest.getDefaultInstance()),
+                Status.Code.NOT_FOUND,
                 "node m3 is not in the cluster");
     }
 

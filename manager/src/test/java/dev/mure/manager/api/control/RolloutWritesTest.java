@@ -108,7 +108,7 @@ class RolloutWritesTest {
         update("redis:4");
         assertRejected(() -> rollback(request -> request), Status.Code.FAILED_PRECONDITION,
                 "service web has no stable revision to roll back to: specify a retained revision (1, 2) as"
-                + " to_revision (--to)");
+                        + " to_revision (--to)");
         assertRejected(() -> rollback(request -> request.setToRevision(9)), Status.Code.NOT_FOUND,
                 "service web has no revision 9: the retained revisions are 1, 2");
         assertRejected(() -> rollback(request -> request.setService("nope")), Status.Code.NOT_FOUND,
@@ -176,11 +176,13 @@ class RolloutWritesTest {
     void rejectsInvalidRolloutActions() {
         assertRejected(() -> controlRollout(request -> request), Status.Code.INVALID_ARGUMENT,
                 "action: specify pause, resume, step, promote, abort or set");
-        assertRejected(() -> controlRollout(request -> request.setStep(StepRollout.newBuilder())), Status.Code.INVALID_ARGUMENT,
+        assertRejected(() -> controlRollout(request -> request.setStep(StepRollout.newBuilder())),
+                Status.Code.INVALID_ARGUMENT,
                 "step: 0 slots is out of range: use 1 to 100000");
         assertRejected(() -> controlRollout(request -> request.setStep(StepRollout.newBuilder().setSlots(-1))),
                 Status.Code.INVALID_ARGUMENT, "step: 4294967295 slots is out of range");
-        assertRejected(() -> controlRollout(request -> request.setSet(SetRollout.newBuilder())), Status.Code.INVALID_ARGUMENT,
+        assertRejected(() -> controlRollout(request -> request.setSet(SetRollout.newBuilder())),
+                Status.Code.INVALID_ARGUMENT,
                 "set: specify what to change");
         assertRejected(
                 () -> controlRollout(request -> request
@@ -338,7 +340,8 @@ class RolloutWritesTest {
                 .containsExactlyInAnyOrderElementsOf(ControlGrpc.getServiceDescriptor()
                         .getMethods()
                         .stream()
-                        .filter(method -> !READ_METHOD_PREFIX.matcher(String.valueOf(method.getBareMethodName())).lookingAt())
+                        .filter(method -> !READ_METHOD_PREFIX.matcher(String.valueOf(method.getBareMethodName()))
+                                .lookingAt())
                         .map(MethodDescriptor::getFullMethodName)
                         .filter(name -> !LOCAL_METHODS.contains(name))
                         .toList());
@@ -372,9 +375,12 @@ class RolloutWritesTest {
         assertThat(updateNode(request -> request.setNode("xy"))).isEqualTo("xyz");
         assertRejected(() -> updateNode(request -> request.setNode("same")), Status.Code.INVALID_ARGUMENT,
                 "node same is ambiguous (2 matches found): use the id");
-        assertRejected(() -> updateNode(request -> request.setNode("ab")), Status.Code.INVALID_ARGUMENT, "is ambiguous");
-        assertRejected(() -> updateNode(request -> request.setNode("nope")), Status.Code.NOT_FOUND, "node nope not found");
-        assertRejected(() -> updateNode(request -> request.clearNode()), Status.Code.INVALID_ARGUMENT, "node: specify an id, name or id prefix");
+        assertRejected(() -> updateNode(request -> request.setNode("ab")), Status.Code.INVALID_ARGUMENT,
+                "is ambiguous");
+        assertRejected(() -> updateNode(request -> request.setNode("nope")), Status.Code.NOT_FOUND,
+                "node nope not found");
+        assertRejected(() -> updateNode(request -> request.clearNode()), Status.Code.INVALID_ARGUMENT,
+                "node: specify an id, name or id prefix");
     }
 
     @Test

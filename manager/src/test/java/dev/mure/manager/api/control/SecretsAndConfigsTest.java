@@ -144,10 +144,12 @@ class SecretsAndConfigsTest {
     @Test
     void enforcesDockersSizeLimits() {
         create(SECRET, "most", "x".repeat(SpecLimits.SECRET_BYTES));
-        assertRejected(() -> create(SECRET, "more", "x".repeat(SpecLimits.SECRET_BYTES + 1)), Status.Code.INVALID_ARGUMENT,
+        assertRejected(() -> create(SECRET, "more", "x".repeat(SpecLimits.SECRET_BYTES + 1)),
+                Status.Code.INVALID_ARGUMENT,
                 "secret more has 512001 bytes");
         create(CONFIG, "most", "x".repeat(SpecLimits.CONFIG_BYTES));
-        assertRejected(() -> create(CONFIG, "more", "x".repeat(SpecLimits.CONFIG_BYTES + 1)), Status.Code.INVALID_ARGUMENT,
+        assertRejected(() -> create(CONFIG, "more", "x".repeat(SpecLimits.CONFIG_BYTES + 1)),
+                Status.Code.INVALID_ARGUMENT,
                 "config more has 1024001 bytes");
     }
 
@@ -189,7 +191,8 @@ class SecretsAndConfigsTest {
                 "update out of sequence: secret db is at version " + changed.getVersion());
         labelUpdate.setVersion(changed.getVersion());
         assertThat(control.updateFile(labelUpdate.build()).getUnchanged()).isTrue();
-        assertRejected(() -> control.updateFile(labelUpdate.addRemoveLabels("none").build()), Status.Code.INVALID_ARGUMENT,
+        assertRejected(() -> control.updateFile(labelUpdate.addRemoveLabels("none").build()),
+                Status.Code.INVALID_ARGUMENT,
                 "label-rm: secret db has no label \"none\"");
         assertRejected(() -> control.updateFile(UpdateFileRequest.newBuilder().setKind(SECRET).setFile("db").build()),
                 Status.Code.INVALID_ARGUMENT, "secret db has 0 bytes");
@@ -235,7 +238,8 @@ class SecretsAndConfigsTest {
         update(CONFIG, "site", "{{.Task.ID}}");
         assertThat(container("web").getConfigs(1).getTemplateDriver()).isEqualTo("golang");
         assertThat(list(CONFIG, "site").getFirst().getTemplateDriver()).isEqualTo("golang");
-        assertRejected(() -> update(CONFIG, "site", "{{"), Status.Code.INVALID_ARGUMENT, "config site is not a valid template");
+        assertRejected(() -> update(CONFIG, "site", "{{"), Status.Code.INVALID_ARGUMENT,
+                "config site is not a valid template");
     }
 
     @Test
@@ -387,6 +391,7 @@ class SecretsAndConfigsTest {
         assertThat(control.planUpdate(PlanUpdateRequest.newBuilder().setUpdate(UpdateServiceRequest.newBuilder()
                 .setService("web").setSpecVersion(version).setSpec(withSecret("web", "db"))).build())
                 .getDifferencesList()).containsExactly(
-                        "task.container.secrets: (none) -> db@" + secretId.substring(0, Math.min(12, secretId.length())));
+                        "task.container.secrets: (none) -> db@"
+                                + secretId.substring(0, Math.min(12, secretId.length())));
     }
 }

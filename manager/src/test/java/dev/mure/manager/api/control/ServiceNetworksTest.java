@@ -105,7 +105,8 @@ class ServiceNetworksTest {
         NodeDescription.Builder agent = NodeDescription.newBuilder();
         assertThat(AgentCompatibility.check(agent.setFeatureLevel(9).build(), required)).isPresent();
         assertThat(AgentCompatibility.check(agent.setFeatureLevel(10).build(), required)).isEmpty();
-        assertThat(AgentCompatibility.check(agent.addUnsupported("networks.target=none").build(), required)).isPresent();
+        assertThat(AgentCompatibility.check(agent.addUnsupported("networks.target=none").build(), required))
+                .isPresent();
     }
 
     @Test
@@ -135,7 +136,8 @@ class ServiceNetworksTest {
         create(spec("other", "back,db"));
         assertRejected(new CreateService("id", spec("web", networks.split(" ", -1)), new RequestLogin(Optional.empty()),
                 ResolvedImage.NONE), message);
-        assertRejected(new CreateService("id", spec("new", "shop"), new RequestLogin(Optional.empty()), ResolvedImage.NONE),
+        assertRejected(
+                new CreateService("id", spec("new", "shop"), new RequestLogin(Optional.empty()), ResolvedImage.NONE),
                 "service new would be hidden in network shop, where service db has that alias: use another name");
     }
 
@@ -194,7 +196,8 @@ class ServiceNetworksTest {
         assertThat(Rollback.target(state.current(), service("web"))).isPresent();
         decide(new RemoveNetwork("back"));
         assertThat(Rollback.target(state.current(), service("web"))).isEmpty();
-        assertRejected(new RollbackService(RollbackServiceRequest.newBuilder().setService("web").setToRevision(1).build()),
+        assertRejected(
+                new RollbackService(RollbackServiceRequest.newBuilder().setService("web").setToRevision(1).build()),
                 "revision 1 of service web can't run any more: its network with id id-of-back was removed");
     }
 

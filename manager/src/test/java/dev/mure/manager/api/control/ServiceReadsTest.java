@@ -115,7 +115,8 @@ class ServiceReadsTest extends SampleServicesFixture {
         assertThat(taskIds(ListTasksRequest.newBuilder().addDesiredStates(TaskState.TASK_STATE_SHUTDOWN).build()))
                 .containsExactly("t2");
         assertThat(taskIds(ListTasksRequest.newBuilder().addNames("web.1").build())).containsExactly("t3", "t2");
-        assertThat(taskIds(ListTasksRequest.newBuilder().addIds("t1").addIds("t4").build())).containsExactly("t4", "t1");
+        assertThat(taskIds(ListTasksRequest.newBuilder().addIds("t1").addIds("t4").build())).containsExactly("t4",
+                "t1");
         ListTasksResponse single = control.listTasks(ListTasksRequest.newBuilder().addIds("t1").build());
         assertThat(single.getTasks(0).getServiceName()).isEqualTo("web");
         assertThat(single.getTasks(0).getImage()).isEqualTo("redis:3");

@@ -82,7 +82,8 @@ class ServiceVolumesTest {
     @Test
     void rejectsOptionsThatDifferFromTheExistingVolume() throws Exception {
         recordVolume("/a");
-        assertThatExceptionOfType(RejectedException.class).isThrownBy(() -> decide(create("/b"))).withMessage(REJECTION);
+        assertThatExceptionOfType(RejectedException.class).isThrownBy(() -> decide(create("/b")))
+                .withMessage(REJECTION);
         decide(create("/a"));
         assertThatExceptionOfType(RejectedException.class).isThrownBy(() -> update("redis:1", "/b"))
                 .withMessage(REJECTION);

@@ -139,7 +139,8 @@ class UsageTest extends SampleServicesFixture {
         overrides.put("late", (_, _, _) -> {
             throw Status.DEADLINE_EXCEEDED.asException();
         });
-        overrides.put("old", (_, _, _) -> AgentAnswer.newBuilder().setError("this agent is too old for the query").build());
+        overrides.put("old",
+                (_, _, _) -> AgentAnswer.newBuilder().setError("this agent is too old for the query").build());
         // This response also lists another node's tasks, which must be ignored.
         overrides.put("engine", (_, _, _) -> usageResponse("n1", "its engine hangs"));
 

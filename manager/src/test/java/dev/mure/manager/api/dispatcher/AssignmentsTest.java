@@ -83,7 +83,8 @@ class AssignmentsTest extends DispatcherFixture {
             createTask("t0", "n1");
             List<String> changed = new ArrayList<>();
             while (changed.size() < 6) {
-                agent.next().getAssignments().getChangedList().forEach(assignment -> changed.add(assignment.getTaskId()));
+                agent.next().getAssignments().getChangedList()
+                        .forEach(assignment -> changed.add(assignment.getTaskId()));
             }
             assertThat(changed).containsExactly("t5", "t4", "t3", "t2", "t1", "t0");
         }

@@ -81,7 +81,8 @@ class DispatcherTest extends DispatcherFixture {
             old.cancel();
             await().until(() -> session("old").getLostClockMillis() != 0);
             try (FakeAgent early = new FakeAgent(channel).hello(hello)) {
-                assertThat(early.awaitClosed().getDescription()).contains("containers of node old, which has just disconnected");
+                assertThat(early.awaitClosed().getDescription())
+                        .contains("containers of node old, which has just disconnected");
             }
             state.apply(Mutation.newBuilder()
                     .setSetNodeState(SetNodeState.newBuilder().setNodeId("old").setState(NodeState.NODE_STATE_DOWN))
@@ -277,7 +278,8 @@ class DispatcherTest extends DispatcherFixture {
                     .setAppliedIndex(assignments.getAppliedIndex())
                     .addHeldTaskIds("t1");
             try (FakeAgent after = new FakeAgent(secondChannel).hello(hello)) {
-                assertThat(after.awaitWelcome().getChangedList()).extracting(Assignment::getTaskId).containsExactly("t1");
+                assertThat(after.awaitWelcome().getChangedList()).extracting(Assignment::getTaskId)
+                        .containsExactly("t1");
                 assertThat(before.awaitClosed().getCode()).isEqualTo(Status.Code.UNAVAILABLE);
                 await().until(() -> dispatcher.sessionCount() == 0);
                 assertThat(session("n1").getManagerId()).isEqualTo("m2");

@@ -114,7 +114,8 @@ class RootRotationTest {
 
     /** Runs the leader's periodic check once. Returns true if it completed the rotation. */
     private boolean tryCompleteRotation() {
-        Optional<Mutation> completion = RootRotationRule.tryComplete(state.current(), state.nowMillis(), Set.of("m1-1"));
+        Optional<Mutation> completion =
+                RootRotationRule.tryComplete(state.current(), state.nowMillis(), Set.of("m1-1"));
         completion.ifPresent(state::apply);
         return completion.isPresent();
     }
@@ -233,7 +234,8 @@ class RootRotationTest {
         state.apply(Mutation.newBuilder().setEnrolNode(EnrolNode.newBuilder().setNodeId("w1").setName("w1")
                 .setEnrolment(NodeEnrolment.newBuilder().setRole(CertificateRole.CERTIFICATE_ROLE_WORKER))).build());
         assertThatThrownBy(this::rotate)
-                .hasMessageContaining("FAILED_PRECONDITION: node w1 has not yet confirmed that it supports root rotation");
+                .hasMessageContaining(
+                        "FAILED_PRECONDITION: node w1 has not yet confirmed that it supports root rotation");
         assertThat(trust().hasRotation()).isFalse();
     }
 

@@ -237,7 +237,8 @@ class LeaderForwardingTest {
             leader.state.apply(Mutation.newBuilder()
                     .setSetManagerRole(SetManagerRole.newBuilder()
                             .setNodeId("m1")
-                            .setRole(ManagerRole.newBuilder().setGrpcAddress("127.0.0.1:" + unresponsive.getLocalPort())))
+                            .setRole(ManagerRole.newBuilder()
+                                    .setGrpcAddress("127.0.0.1:" + unresponsive.getLocalPort())))
                     .build());
             replicate();
             long startNanos = System.nanoTime();
@@ -305,7 +306,7 @@ class LeaderForwardingTest {
                 .build();
         assertThatThrownBy(() -> peer.admitManager(late))
                 .hasMessage("FAILED_PRECONDITION: the manager has the data keys up to 1, the cluster is at 2: it"
-                + " must fetch the missing keys first");
+                        + " must fetch the missing keys first");
         assertThatThrownBy(() -> peer.getDataKeys(GetDataKeysRequest.newBuilder().setClusterId("other").build()))
                 .hasMessageStartingWith("FAILED_PRECONDITION: the manager wants to join cluster \"other\"");
         assertThat(peer.getDataKeys(GetDataKeysRequest.newBuilder().setClusterId(InMemoryManager.CLUSTER_ID).build())

@@ -74,7 +74,8 @@ class AccessMatrixTest {
 
     private static final Path DOCUMENT = Path.of("../docs/developers/access.md");
     private static final String REMOVED = "gone";
-    private static final Set<Status.Code> DENIED_CODES = EnumSet.of(Status.Code.UNAUTHENTICATED, Status.Code.PERMISSION_DENIED);
+    private static final Set<Status.Code> DENIED_CODES =
+            EnumSet.of(Status.Code.UNAUTHENTICATED, Status.Code.PERMISSION_DENIED);
     private static final String CLUSTER = "0cluster00000000000000000";
     private static final List<ServiceDescriptor> MURE_SERVICES =
             List.of(ControlGrpc.getServiceDescriptor(), DispatchGrpc.getServiceDescriptor(),
@@ -100,7 +101,8 @@ class AccessMatrixTest {
         }
         state.apply(Mutation.newBuilder().setRemoveNode(REMOVED).build());
         server = new GrpcServer(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), GrpcTls.server(tls("m1")),
-                new AccessControl(state, InstantSource.system(), System::nanoTime), Optional::empty, stubServices(MURE_SERVICES));
+                new AccessControl(state, InstantSource.system(), System::nanoTime), Optional::empty,
+                stubServices(MURE_SERVICES));
         server.start();
     }
 
@@ -133,7 +135,8 @@ class AccessMatrixTest {
             }
         }
         assertThat(rows).isEqualTo(accessTable.keySet());
-        assertThat(accessRow(callers, HealthGrpc.getCheckMethod())).isEqualTo(accessTable.get(Callers.CALLERS_ALL.name()));
+        assertThat(accessRow(callers, HealthGrpc.getCheckMethod()))
+                .isEqualTo(accessTable.get(Callers.CALLERS_ALL.name()));
         assertThat(accessRow(callers, HealthGrpc.getWatchMethod()))
                 .isEqualTo("no | yes | yes | yes | no | no | yes | yes");
         for (MethodDescriptor<?, ?> reflection : List.of(ServerReflectionGrpc.getServerReflectionInfoMethod(),

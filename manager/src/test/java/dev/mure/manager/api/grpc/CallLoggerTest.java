@@ -62,10 +62,12 @@ class CallLoggerTest {
         logger.addAppender(appender);
         logger.setAdditive(false);
         logger.setLevel(Level.INFO);
-        CallLogger callLogger = new CallLogger((method, code, elapsed) -> completedCalls.add(method + ' ' + code), System::nanoTime);
+        CallLogger callLogger =
+                new CallLogger((method, code, elapsed) -> completedCalls.add(method + ' ' + code), System::nanoTime);
         String name = InProcessServerBuilder.generateName();
         server = InProcessServerBuilder.forName(name)
-                .addService(ServerInterceptors.interceptForward(new FakeControlService(), AccessControl.callerFromHeader(), callLogger))
+                .addService(ServerInterceptors.interceptForward(new FakeControlService(),
+                        AccessControl.callerFromHeader(), callLogger))
                 .build()
                 .start();
         channel = InProcessChannelBuilder.forName(name)
@@ -114,7 +116,7 @@ class CallLoggerTest {
         assertThat(appender.list.getFirst().getFormattedMessage())
                 .startsWith(
                         "Control/UpdateNode of an operator on a manager's machine, forwarded by another manager: OK"
-                + " in ");
+                                + " in ");
     }
 
     @Test

@@ -104,7 +104,8 @@ class DockerApiHandlerTest extends HttpServerFixture {
 
         RawHttp.FullResponse staleUpdate = send("POST", "/services/web/update?version=" + version, spec.toString());
         assertThat(staleUpdate.status()).isEqualTo(500);
-        assertThat(staleUpdate.text()).startsWith("{\"message\":\"rpc error: code = Unknown desc = update out of sequence");
+        assertThat(staleUpdate.text())
+                .startsWith("{\"message\":\"rpc error: code = Unknown desc = update out of sequence");
 
         assertThat(send("DELETE", "/services/" + id, "").status()).isEqualTo(200);
         assertThat(get("/services").getAsJsonArray()).isEmpty();
@@ -381,7 +382,8 @@ class DockerApiHandlerTest extends HttpServerFixture {
     void streamsEventsAsJsonLines() throws IOException {
         String web = createService("web");
         String services = "&filters=%7B%22type%22%3A%7B%22service%22%3Atrue%7D%7D";
-        assertThat(readEvents("/v1.41/events?since=0&until=1700000099.5" + services, 1)).containsExactly(eventLine(web, "web"));
+        assertThat(readEvents("/v1.41/events?since=0&until=1700000099.5" + services, 1))
+                .containsExactly(eventLine(web, "web"));
         assertThat(readEvents("/events?until=1600000000" + services, 0)).isEmpty();
         assertThat(readEvents("/events?since=1700000000" + services, 2)).as("the second event arrives while streaming")
                 .containsExactly(eventLine(web, "web"), eventLine("0000000000000000000000002", "next"));

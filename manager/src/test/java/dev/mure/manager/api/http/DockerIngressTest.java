@@ -24,7 +24,8 @@ class DockerIngressTest extends HttpServerFixture {
         try (RawHttp client = new RawHttp(unixAddress())) {
             client.send(method, path, body.isEmpty() ? "" : "application/json", utf8(body));
             RawHttp.Head head = client.readHead();
-            RawHttp.FullResponse response = new RawHttp.FullResponse(head.status(), head.headers(), client.readBody(head));
+            RawHttp.FullResponse response =
+                    new RawHttp.FullResponse(head.status(), head.headers(), client.readBody(head));
             assertThat(response.status()).as(response.text()).isBetween(200, 201);
             return JsonParser.parseString(response.text());
         }
@@ -42,7 +43,9 @@ class DockerIngressTest extends HttpServerFixture {
         for (JsonElement service : List.of(call("GET", "/services/web", ""),
                 call("GET", "/services", "").getAsJsonArray().get(0))) {
             assertThat(String.valueOf(service.getAsJsonObject().getAsJsonObject("Endpoint").get("VirtualIPs")))
-                    .isEqualTo(expectedAddress.isEmpty() ? "null" : "[{\"NetworkID\":\"ingress\",\"Addr\":\"" + expectedAddress + "\"}]");
+                    .isEqualTo(expectedAddress.isEmpty()
+                            ? "null"
+                            : "[{\"NetworkID\":\"ingress\",\"Addr\":\"" + expectedAddress + "\"}]");
         }
     }
 }

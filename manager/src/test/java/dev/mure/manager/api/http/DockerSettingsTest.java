@@ -66,10 +66,12 @@ class DockerSettingsTest extends HttpServerFixture {
             7000000000}   | "7s"}              | Dispatcher.HeartbeatPeriod: expected a number
             "NodeCert     | "SigningCACert":"x","SigningCAKey":"y","NodeCert | mure swarm ca --rotate --ca-cert
             """)
-    void changesNothingIfAnyPartOfASwarmUpdateIsRejected(String validFragment, String invalidFragment, String message) throws IOException {
+    void changesNothingIfAnyPartOfASwarmUpdateIsRejected(String validFragment, String invalidFragment, String message)
+            throws IOException {
         Cluster before = cluster();
 
-        assertThat(send("POST", ROTATE_TOKENS_PATH + "&rotateManagerUnlockKey=true", SETTINGS.replace(validFragment, invalidFragment)).text())
+        assertThat(send("POST", ROTATE_TOKENS_PATH + "&rotateManagerUnlockKey=true",
+                SETTINGS.replace(validFragment, invalidFragment)).text())
                 .contains(message);
 
         assertThat(cluster()).isEqualTo(before);

@@ -218,7 +218,8 @@ class DockerSpecsTest extends HttpServerFixture {
     @ParameterizedTest
     @ValueSource(strings = {"\"OpenStdin\":\"yes\"", "\"Privileges\":{\"Seccomp\":{\"Profile\":\"{}\"}}"})
     void rejectsIgnoredFieldsThatClientsCouldNotReadBack(String field) throws IOException {
-        RawHttp.FullResponse response = send("POST", "/services/create", MINIMAL.replace("\"Image\"", field + ",\"Image\""));
+        RawHttp.FullResponse response =
+                send("POST", "/services/create", MINIMAL.replace("\"Image\"", field + ",\"Image\""));
 
         assertThat(response.status()).isEqualTo(400);
         assertThat(response.text()).contains("invalid JSON: TaskTemplate.ContainerSpec.");

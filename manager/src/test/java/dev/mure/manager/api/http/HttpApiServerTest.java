@@ -171,10 +171,13 @@ class HttpApiServerTest extends HttpServerFixture {
     @Test
     void requiresAClusterCertificateOverTcp() throws Exception {
         SSLContext withoutCertificate = SSLContext.getInstance("TLSv1.3");
-        withoutCertificate.init(null, new TrustManager[]{new NodeTls(InMemoryManager.TRUST.credentials("m2", NodeRole.MANAGER))
-                .trustManager(Set.of(NodeRole.MANAGER))}, null);
+        withoutCertificate.init(null,
+                new TrustManager[]{new NodeTls(InMemoryManager.TRUST.credentials("m2", NodeRole.MANAGER))
+                        .trustManager(Set.of(NodeRole.MANAGER))},
+                null);
         TestOperator foreignOperator = new TestTrust(InMemoryManager.CLUSTER_ID).operator("eve", OperatorRole.ADMIN);
-        SSLContext withForeignCertificate = new TestOperator(foreignOperator.keys(), foreignOperator.certificate(), ADMIN.root()).jdkSslContext();
+        SSLContext withForeignCertificate =
+                new TestOperator(foreignOperator.keys(), foreignOperator.certificate(), ADMIN.root()).jdkSslContext();
         for (SSLContext context : List.of(withoutCertificate, withForeignCertificate)) {
             assertThatThrownBy(() -> {
                 try (RawHttp client = new RawHttp(tcpAddress(), context)) {

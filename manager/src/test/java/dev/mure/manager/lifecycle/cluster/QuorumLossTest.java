@@ -19,7 +19,7 @@ class QuorumLossTest {
 
     private static final String ADVICE =
             "more than half must be online: start them again, or, only if they are gone for good, recover the"
-                + " cluster from a remaining one with 'mure manager recover'";
+                    + " cluster from a remaining one with 'mure manager recover'";
 
     @Test
     void listsTheUnreachableManagersWithTimestamps() {

@@ -42,7 +42,8 @@ class JoinableClusterTest {
                 .sslContext(GrpcTls.server(new NodeTls(trust.credentials("m1", NodeRole.MANAGER))))
                 .addService(new PeerGrpc.PeerImplBase() {
                     @Override
-                    public void admitManager(AdmitManagerRequest request, StreamObserver<AdmitManagerResponse> responseObserver) {
+                    public void admitManager(AdmitManagerRequest request,
+                            StreamObserver<AdmitManagerResponse> responseObserver) {
                         admitted.add(request);
                         responseObserver.onNext(AdmitManagerResponse.getDefaultInstance());
                         responseObserver.onCompleted();

@@ -44,7 +44,8 @@ class PostRecoveryTest {
         ClusterState after = apply(before, PostRecovery.decision("left-1", true).decide(before, 1_000).mutations());
 
         assertThat(after.cluster().orElseThrow().getAgentsAwaitedUntilClockMillis()).isEqualTo(301_000);
-        assertThat(after.node("agent").orElseThrow().getSession().getManagerId()).as("a node that is no longer a manager")
+        assertThat(after.node("agent").orElseThrow().getSession().getManagerId())
+                .as("a node that is no longer a manager")
                 .isEmpty();
         assertThat(PostRecovery.decision("left-1", false).decide(before, 1_000).mutations()).hasSize(1);
     }

@@ -31,7 +31,8 @@ class AdvertisedAddressTest {
 
     @Test
     void rejectsAnAmbiguousChoiceAndListsTheAddresses() {
-        assertThatThrownBy(() -> AdvertisedAddress.fromLinks(parseLinks("eth1=HARDWARE:192.168.1.1 eth0=HARDWARE:10.0.0.1")))
+        assertThatThrownBy(
+                () -> AdvertisedAddress.fromLinks(parseLinks("eth1=HARDWARE:192.168.1.1 eth0=HARDWARE:10.0.0.1")))
                 .isInstanceOf(UsageException.class)
                 .hasMessage(
                         "this machine has several addresses, 10.0.0.1 (eth0), 192.168.1.1 (eth1): add --advertise with"
@@ -45,7 +46,8 @@ class AdvertisedAddressTest {
     }
 
     private static List<NetworkLink> parseLinks(String interfaces) {
-        return Arrays.stream(interfaces.split(" ")).filter(link -> !link.isEmpty()).map(AdvertisedAddressTest::parseLink)
+        return Arrays.stream(interfaces.split(" ")).filter(link -> !link.isEmpty())
+                .map(AdvertisedAddressTest::parseLink)
                 .toList();
     }
 

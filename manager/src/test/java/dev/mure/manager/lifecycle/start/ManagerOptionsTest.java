@@ -19,7 +19,8 @@ class ManagerOptionsTest {
         "10.0.0.1, 10.0.0.1, 10.0.0.1",
         "0.0.0.0, 127.0.0.1, 0.0.0.0"
     })
-    void derivesTheBindAddressFromListenAndAdvertise(String listen, String advertise, String expectedBindHost) throws Exception {
+    void derivesTheBindAddressFromListenAndAdvertise(String listen, String advertise, String expectedBindHost)
+            throws Exception {
         ManagerOptions options = options(Optional.ofNullable(listen), advertise);
         options.validate();
         assertThat(options.bindHost()).isEqualTo(expectedBindHost);

@@ -97,7 +97,8 @@ class IngressPortsTest {
         assertThat(update("a", "0:80", "30001:81").getEffect()).isEqualTo(Effect.UNCHANGED);
         decide(new RemoveService("a"));
         assertThat(update("b", "0:90", "0:80", "0:80", "30003:90h").getEffect()).isEqualTo(Effect.SPEC_CHANGED);
-        assertThat(publishedPorts("b")).as("the new port is free because a was removed").containsExactly(30_000, 30_002, 30_004);
+        assertThat(publishedPorts("b")).as("the new port is free because a was removed").containsExactly(30_000, 30_002,
+                30_004);
     }
 
     @Test
@@ -150,7 +151,7 @@ class IngressPortsTest {
         assertThat(response.getEffect()).isEqualTo(Effect.NEW_REVISION);
         assertThat(response.getWarningsList()).containsExactly(
                 "publish: the service's tasks will be replaced, because the running tasks on n2 can't publish a new"
-                + " port without a restart");
+                        + " port without a restart");
     }
 
     private void runTaskOn(String node, NodeDescription.Builder description) {

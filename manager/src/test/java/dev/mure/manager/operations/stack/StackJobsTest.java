@@ -73,7 +73,8 @@ class StackJobsTest {
             throws Exception {
         shop.service("migrate", "crash:2", restartingJob(condition), "db").service("web", "web:2", "migrate").deploy();
         assertThat(shop.runToEnd()).isEqualTo(ROLLOUT_STATE_ROLLBACK_COMPLETED);
-        List<Task> tasksAfterRollback = shop.advance(1).state().tasksOfService(shop.storedService("migrate").getId()).stream().toList();
+        List<Task> tasksAfterRollback =
+                shop.advance(1).state().tasksOfService(shop.storedService("migrate").getId()).stream().toList();
 
         assertThat(shop.advance(900).view().getWarningsList()).singleElement().asString()
                 .contains("'mure service logs shop_migrate'");
@@ -82,7 +83,8 @@ class StackJobsTest {
         assertThat(new Explanations(shop.state(), shop.cluster.now(), ManagerObservations.HEALTHY).all())
                 .singleElement().returns("shop_migrate.1", Explanation::getName)
                 .returns("not-restarted", Explanation::getCause)
-                .matches(explanation -> explanation.getDetailsList().contains("full log: mure service logs shop_migrate"));
+                .matches(explanation -> explanation.getDetailsList()
+                        .contains("full log: mure service logs shop_migrate"));
 
         DeployStackResponse redeployment = shop.deploy();
         assertThat(redeployment.getWarningsList()).isEmpty();
@@ -195,11 +197,13 @@ class StackJobsTest {
 
     @ParameterizedTest
     @CsvSource({"0, 600", "60, 60"})
-    void aSecondDeploymentFailsAtTheDeadlineAndLeavesTheJobRunning(int progressDeadlineSeconds, int expectedWaitSeconds) throws Exception {
+    void aSecondDeploymentFailsAtTheDeadlineAndLeavesTheJobRunning(int progressDeadlineSeconds, int expectedWaitSeconds)
+            throws Exception {
         defineRelease(2).deploy();
         shop.advance(10);
         defineRelease(3).service("web", "web:3", spec -> spec.setUpdate(UpdateConfig.newBuilder()
-                .setStartDeadline(SpecSamples.seconds(30)).setProgressDeadline(SpecSamples.seconds(progressDeadlineSeconds))),
+                .setStartDeadline(SpecSamples.seconds(30))
+                .setProgressDeadline(SpecSamples.seconds(progressDeadlineSeconds))),
                 "migrate").deploy();
 
         assertThat(shop.advance(expectedWaitSeconds - 5).view().getState()).isEqualTo(ROLLOUT_STATE_UPDATING);

@@ -32,7 +32,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Tests deployments over services that were scaled or changed manually. */
 class StackManualChangesTest {
 
-    private static final String OVERWRITE_WARNING = "service shop_web: the deployment overwrites what was changed by hand: ";
+    private static final String OVERWRITE_WARNING =
+            "service shop_web: the deployment overwrites what was changed by hand: ";
 
     private final StackScenario shop = new StackScenario();
 
@@ -64,9 +65,11 @@ class StackManualChangesTest {
         "1, 5,  , 1, true",
         "3, 3,  , 1, false",
         "3, 3, 4, 4, false"})
-    void keepsManuallyScaledReplicasUnlessAFileDeclaredThem(@Nullable Integer previous, int scaled, @Nullable Integer current,
+    void keepsManuallyScaledReplicasUnlessAFileDeclaredThem(@Nullable Integer previous, int scaled,
+            @Nullable Integer current,
             int expectedReplicas, boolean expectWarning) throws Exception {
-        shop.service("web", "web:1", declaredReplicas(previous)).deploySuccessfully().updateManually("web", replicas(scaled)).advance(1);
+        shop.service("web", "web:1", declaredReplicas(previous)).deploySuccessfully()
+                .updateManually("web", replicas(scaled)).advance(1);
 
         List<String> warnings = shop.service("web", "web:2", declaredReplicas(current)).deploy().getWarningsList();
 
@@ -74,7 +77,10 @@ class StackManualChangesTest {
         assertThat(replicaCount()).isEqualTo(expectedReplicas);
         assertThat(warnings)
                 .isEqualTo(
-                        expectWarning ? List.of(OVERWRITE_WARNING + "replicated.replicas: " + scaled + " -> " + expectedReplicas) : List.of());
+                        expectWarning
+                                ? List.of(OVERWRITE_WARNING + "replicated.replicas: " + scaled + " -> "
+                                        + expectedReplicas)
+                                : List.of());
     }
 
     @Test
@@ -143,7 +149,8 @@ class StackManualChangesTest {
 
     @ParameterizedTest
     @MethodSource("manualChanges")
-    void warnsOfExactlyTheManualChangesThatAreOverwritten(UnaryOperator<ServiceSpec.Builder> change, String expectedChange)
+    void warnsOfExactlyTheManualChangesThatAreOverwritten(UnaryOperator<ServiceSpec.Builder> change,
+            String expectedChange)
             throws Exception {
         shop.service("web", "web:1", env("A=1")).deploySuccessfully().updateManually("web", change).advance(10);
 

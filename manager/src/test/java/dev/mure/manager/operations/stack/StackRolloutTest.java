@@ -58,7 +58,8 @@ class StackRolloutTest {
 
     @Test
     void dependencyOrderIsTransitiveThroughUnchangedServices() throws Exception {
-        shop.service("db", "db:1").service("web", "web:1", "db").service("proxy", "proxy:1", "web").deploySuccessfully();
+        shop.service("db", "db:1").service("web", "web:1", "db").service("proxy", "proxy:1", "web")
+                .deploySuccessfully();
 
         shop.service("db", "db:2").service("proxy", "proxy:2", "web").deploy();
 
@@ -115,7 +116,8 @@ class StackRolloutTest {
 
         shop.runToEnd();
         shop.rollBack();
-        assertThat(shop.state().currentRevision(shop.storedService("web"))).map(Revision::getImageDigest).contains("sha256:1");
+        assertThat(shop.state().currentRevision(shop.storedService("web"))).map(Revision::getImageDigest)
+                .contains("sha256:1");
     }
 
     @Test
@@ -162,7 +164,8 @@ class StackRolloutTest {
     private void deployUntilCanaryPause() throws RejectedException {
         UnaryOperator<ServiceSpec.Builder> canary = spec -> replicas(2).apply(spec)
                 .setUpdate(UpdateConfig.newBuilder().setCanary(Share.newBuilder().setCount(1)));
-        shop.service("db", "db:1").service("web", "web:1", canary, "db").service("proxy", "proxy:1", "web").deploySuccessfully();
+        shop.service("db", "db:1").service("web", "web:1", canary, "db").service("proxy", "proxy:1", "web")
+                .deploySuccessfully();
         shop.service("db", "db:2").service("web", "web:2", canary, "db").service("proxy", "proxy:2", "web").deploy();
         assertThat(shop.runToEnd()).isEqualTo(ROLLOUT_STATE_PAUSED);
     }
@@ -211,7 +214,8 @@ class StackRolloutTest {
 
     @Test
     void deployingAnExportedStackIsANoOp() throws Exception {
-        shop.service("db", "db:1").service("web", "web:1", port(0), "db").config("site", "one", "web").deploySuccessfully();
+        shop.service("db", "db:1").service("web", "web:1", port(0), "db").config("site", "one", "web")
+                .deploySuccessfully();
         long index = shop.state().index();
 
         StackSpec exported = new ExportedStack(shop.state(), "shop").export().getStack();

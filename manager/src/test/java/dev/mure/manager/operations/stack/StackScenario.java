@@ -53,7 +53,8 @@ import java.util.stream.Collectors;
 final class StackScenario {
 
     final Scenario cluster =
-            Scenario.nodes(2).agentFeatureLevel("n1", FeatureLevel.CURRENT).agentFeatureLevel("n2", FeatureLevel.CURRENT);
+            Scenario.nodes(2).agentFeatureLevel("n1", FeatureLevel.CURRENT).agentFeatureLevel("n2",
+                    FeatureLevel.CURRENT);
     private final Map<String, StackService.Builder> services = new TreeMap<>();
     private final Map<String, String> configs = new TreeMap<>();
     private final Map<String, ResolvedImage> resolvedImages = new TreeMap<>();
@@ -95,7 +96,8 @@ final class StackScenario {
     }
 
     /** Creates a service that belongs to no stack. */
-    StackScenario createStandalone(String name, String image, UnaryOperator<ServiceSpec.Builder> change) throws RejectedException {
+    StackScenario createStandalone(String name, String image, UnaryOperator<ServiceSpec.Builder> change)
+            throws RejectedException {
         decide(new CreateService(nextId(), change.apply(SpecSamples.redis("shop_" + name, image).toBuilder()).build(),
                 new RequestLogin(Optional.empty()), ResolvedImage.NONE));
         return this;

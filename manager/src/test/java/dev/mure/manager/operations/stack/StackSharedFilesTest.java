@@ -51,9 +51,11 @@ class StackSharedFilesTest {
     void updatesAndRollsBackEveryConsumerOfTheConfig(String kind) throws Exception {
         switch (kind) {
             case "plain" -> shop.createStandalone("user", "app:1", StackSharedFilesTest::withSiteConfig);
-            case "omitted" -> shop.service("user", "app:1", StackSharedFilesTest::withSiteConfig).deploySuccessfully().without("user");
+            case "omitted" -> shop.service("user", "app:1", StackSharedFilesTest::withSiteConfig).deploySuccessfully()
+                    .without("user");
             case "inactive" ->
-                    shop.service("user", "app:1", StackSharedFilesTest::withSiteConfig).deploySuccessfully().deactivate("user");
+                    shop.service("user", "app:1", StackSharedFilesTest::withSiteConfig).deploySuccessfully()
+                            .deactivate("user");
             default -> {
                 StackSpec.Builder other = StackSpec.newBuilder().setName("other");
                 other.addServicesBuilder().setSpec(withSiteConfig(SpecSamples.redis("shop_user", "app:1").toBuilder()));
@@ -78,8 +80,10 @@ class StackSharedFilesTest {
 
     @Test
     void aFailingConsumerRollsBackTheStack() throws Exception {
-        shop.createStandalone("user", "app:1", StackSharedFilesTest::withSiteConfig).advance(10).config("site", "two", "web").deploy();
-        shop.advance(1).state().tasksOfService(shop.storedService("user").getId()).stream().filter(TaskStates::isRunning)
+        shop.createStandalone("user", "app:1", StackSharedFilesTest::withSiteConfig).advance(10)
+                .config("site", "two", "web").deploy();
+        shop.advance(1).state().tasksOfService(shop.storedService("user").getId()).stream()
+                .filter(TaskStates::isRunning)
                 .forEach(task -> shop.cluster.observe(task, TaskState.TASK_STATE_FAILED));
 
         assertThat(shop.runToEnd()).isEqualTo(ROLLOUT_STATE_ROLLBACK_COMPLETED);
@@ -90,7 +94,8 @@ class StackSharedFilesTest {
     @Test
     void aRollbackChangesOnlyTheConfigAndIncludesLaterConsumers() throws Exception {
         shop.createStandalone("user", "app:1", StackSharedFilesTest::withSiteConfig)
-                .createStandalone("gone", "app:1", StackSharedFilesTest::withSiteConfig).config("site", "two", "web").deploySuccessfully();
+                .createStandalone("gone", "app:1", StackSharedFilesTest::withSiteConfig).config("site", "two", "web")
+                .deploySuccessfully();
         shop.decide(new RemoveService("shop_gone"));
         shop.createStandalone("late", "app:1", StackSharedFilesTest::withSiteConfig).updateManually("user", spec -> {
             spec.getTaskBuilder().getContainerBuilder().setImage("app:2");
@@ -120,7 +125,8 @@ class StackSharedFilesTest {
 
     @Test
     void aJobOutsideTheFilesGetsTheContentWithoutRunningAgain() throws Exception {
-        shop.createStandalone("restore", "job:1", spec -> job().apply(withSiteConfig(spec))).advance(2).completeJob("restore");
+        shop.createStandalone("restore", "job:1", spec -> job().apply(withSiteConfig(spec))).advance(2)
+                .completeJob("restore");
 
         assertThat(shop.config("site", "two", "web").deploy().getChangesList()).extracting(StackChange::getReason)
                 .contains("it uses config shop_site; the job is not run again");
@@ -144,7 +150,8 @@ class StackSharedFilesTest {
     }
 
     private String contentOfNextRun(String job) {
-        String id = shop.state().currentRevision(shop.storedService(job)).orElseThrow().getTask().getContainer().getConfigs(0)
+        String id = shop.state().currentRevision(shop.storedService(job)).orElseThrow().getTask().getContainer()
+                .getConfigs(0)
                 .getConfigId();
         return shop.state().object(id).orElseThrow().getConfig().getData().toStringUtf8();
     }

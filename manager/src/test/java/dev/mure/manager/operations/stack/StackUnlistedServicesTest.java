@@ -34,7 +34,8 @@ class StackUnlistedServicesTest {
     @ParameterizedTest
     @ValueSource(strings = {"db:1", "db:2", "library/db"})
     void rejectsARenamedDatabaseWithoutPrune(String image) throws Exception {
-        shop.service("db", "db:1", volume("data")).deploySuccessfully().without("db").service("store", image, volume("data"));
+        shop.service("db", "db:1", volume("data")).deploySuccessfully().without("db").service("store", image,
+                volume("data"));
         long index = shop.state().index();
 
         assertThatThrownBy(shop::deploy).hasMessage("service shop_store: would write to volume data at the same time as"
@@ -52,7 +53,8 @@ class StackUnlistedServicesTest {
         "data,              db:1,     other,             false",
         "{{.Service.Name}}, db:1,     {{.Service.Name}}, false"})
     void warnsOnceOfASharedVolume(String oldMount, String image, String mount, boolean expectWarning) throws Exception {
-        shop.service("db", "db:1", volume(oldMount)).deploySuccessfully().without("db").service("new", image, volume(mount));
+        shop.service("db", "db:1", volume(oldMount)).deploySuccessfully().without("db").service("new", image,
+                volume(mount));
 
         assertThat(shop.deploy().getWarningsList()).isEqualTo(expectWarning
                 ? List.of("service shop_new: shares volume data with service shop_db, which is in no file:"
@@ -70,7 +72,8 @@ class StackUnlistedServicesTest {
 
     @Test
     void advisesPruneForThePortOfARenamedService() throws Exception {
-        shop.service("front", "web:1", port(80)).deploySuccessfully().without("front").service("gate", "other:1", port(80));
+        shop.service("front", "web:1", port(80)).deploySuccessfully().without("front").service("gate", "other:1",
+                port(80));
 
         assertThatThrownBy(shop::deploy).hasMessage("service shop_gate: publish: port 80 is already in use by service"
                 + " shop_front, which is in no file: deploy with --prune to remove it");
@@ -80,7 +83,8 @@ class StackUnlistedServicesTest {
     @CsvSource({"port, false", "volume, false", "port, true"})
     void restoresTheOldServiceOnTheFirstFailure(String shared, boolean deployedTwice) throws Exception {
         UnaryOperator<ServiceSpec.Builder> sharedResource = shared.equals("port") ? port(80) : volume("data");
-        shop.service("old", "web:1", sharedResource).deploySuccessfully().without("old").service("new", "crash:2", sharedResource).deploy(true);
+        shop.service("old", "web:1", sharedResource).deploySuccessfully().without("old")
+                .service("new", "crash:2", sharedResource).deploy(true);
         if (deployedTwice) {
             shop.reconcile();
             shop.cluster.settle();
@@ -109,7 +113,8 @@ class StackUnlistedServicesTest {
 
     @Test
     void doesNotAdvisePruneForAServiceOfAnInactiveProfile() throws Exception {
-        shop.service("debug", "web:1", port(80)).deploySuccessfully().deactivate("debug").service("web", "web:1", port(80));
+        shop.service("debug", "web:1", port(80)).deploySuccessfully().deactivate("debug").service("web", "web:1",
+                port(80));
 
         assertThatThrownBy(() -> shop.deploy(true))
                 .hasMessageEndingWith("whose profile is not active: 'mure service rm shop_debug' removes it");

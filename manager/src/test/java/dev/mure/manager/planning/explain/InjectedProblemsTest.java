@@ -62,7 +62,8 @@ class InjectedProblemsTest {
      * @param summary text that the summary line must contain
      * @param detail text that the detail lines must contain; empty if none is required
      */
-    private record ProblemCase(String description, Scenario scenario, ProblemKind cause, String name, String summary, String detail,
+    private record ProblemCase(String description, Scenario scenario, ProblemKind cause, String name, String summary,
+            String detail,
             String command) {}
 
     @TestFactory
@@ -98,11 +99,14 @@ class InjectedProblemsTest {
                                 .scale(1),
                         ProblemKind.PORT_TAKEN, "web.1", "no suitable node (host-mode port already in use on 1 node)",
                         "n1: port 8080 is held by db.1",
-                        SERVICE_UPDATE + "--publish-rm 80/tcp --publish-add mode=host,target=80,published=8081,protocol=tcp web"),
-                new ProblemCase("host port taken by the service itself", withSizedNodes(1).update(publishing(8080)).scale(3),
+                        SERVICE_UPDATE
+                                + "--publish-rm 80/tcp --publish-add mode=host,target=80,published=8081,protocol=tcp web"),
+                new ProblemCase("host port taken by the service itself",
+                        withSizedNodes(1).update(publishing(8080)).scale(3),
                         ProblemKind.PORT_TAKEN, "web.2", "no suitable node", "port 8080 is held by web.1",
                         "mure service scale web=1"),
-                new ProblemCase("constraint that no node meets", withSizedNodes(2).update(constrainedTo("node.labels.disk==ssd")).scale(1),
+                new ProblemCase("constraint that no node meets",
+                        withSizedNodes(2).update(constrainedTo("node.labels.disk==ssd")).scale(1),
                         ProblemKind.CONSTRAINT_NOT_MET, "web.1",
                         "no suitable node (scheduling constraints not satisfied on 2 nodes)",
                         "n1: not met: node.labels.disk==ssd", "mure node update --label-add disk=ssd n1"),
@@ -112,16 +116,23 @@ class InjectedProblemsTest {
                             return spec;
                         }).scale(1), ProblemKind.PLATFORM_NOT_MET, "web.1",
                         "no suitable node (unsupported platform on 1 node)",
-                        "n1: the service is for linux/arm64, the node is linux/amd64", SERVICE_UPDATE + "--image IMAGE web"),
-                new ProblemCase("global service for a platform that no node runs", updateDescription(Scenario.nodes(1), "n1",
-                        agent -> agent.setOs("linux").setArchitecture("x86_64")).createGlobal("v1").update(spec -> {
-                            spec.getPlacementBuilder().addPlatformsBuilder().setOs("linux").setArchitecture("arm64");
-                            return spec;
-                        }).settleFor(30_000), ProblemKind.PLATFORM_NOT_MET, "web",
+                        "n1: the service is for linux/arm64, the node is linux/amd64",
+                        SERVICE_UPDATE + "--image IMAGE web"),
+                new ProblemCase("global service for a platform that no node runs",
+                        updateDescription(Scenario.nodes(1), "n1",
+                                agent -> agent.setOs("linux").setArchitecture("x86_64")).createGlobal("v1")
+                                .update(spec -> {
+                                    spec.getPlacementBuilder().addPlatformsBuilder().setOs("linux")
+                                            .setArchitecture("arm64");
+                                    return spec;
+                                }).settleFor(30_000),
+                        ProblemKind.PLATFORM_NOT_MET, "web",
                         "no task: the service is for linux/arm64, the nodes are linux/amd64", "",
                         SERVICE_UPDATE + "--image IMAGE web"),
-                new ProblemCase("all nodes drained or paused", withSizedNodes(2).availability("n1", Node.Availability.DRAIN)
-                        .availability("n2", Node.Availability.PAUSE).scale(1), ProblemKind.NODES_NOT_IN_USE, "web.1",
+                new ProblemCase("all nodes drained or paused",
+                        withSizedNodes(2).availability("n1", Node.Availability.DRAIN)
+                                .availability("n2", Node.Availability.PAUSE).scale(1),
+                        ProblemKind.NODES_NOT_IN_USE, "web.1",
                         "no suitable node (2 nodes not available for new tasks): n1 is drained; n2 is paused",
                         "n1: drained",
                         "mure node update --availability active n2"),
@@ -129,17 +140,23 @@ class InjectedProblemsTest {
                         agent -> agent.addUnsupported("resources.limits.nano_cpus")).update(limited(CPU, 0)).scale(1),
                         ProblemKind.NOT_SUPPORTED, "web.1", "no suitable node (not supported by the runtime of 1 node)",
                         "n1: not supported: resources.limits.nano_cpus", SERVICE_UPDATE + "--limit-cpu 0 web"),
-                new ProblemCase("agent too old for the spec", updateDescription(withSizedNodes(1), "n1", agent -> agent.setFeatureLevel(1)
-                        .setMureVersion("0.9")).update(spec -> {
-                            spec.getContainerBuilder().setReadOnly(true);
-                            return spec;
-                        }).scale(1), ProblemKind.OLDER_AGENT, "web.1", "no suitable node (1 node runs an older agent)",
+                new ProblemCase("agent too old for the spec",
+                        updateDescription(withSizedNodes(1), "n1", agent -> agent.setFeatureLevel(1)
+                                .setMureVersion("0.9")).update(spec -> {
+                                    spec.getContainerBuilder().setReadOnly(true);
+                                    return spec;
+                                }).scale(1),
+                        ProblemKind.OLDER_AGENT, "web.1", "no suitable node (1 node runs an older agent)",
                         "n1: its agent is older: Mure 0.9", "systemctl restart mure-agent"),
-                new ProblemCase("no node has networks", Scenario.nodes(2).reportMembership("n1", NetworkMembership.newBuilder()
-                        .setTrouble("the agent does not run as root")).createNetwork("shop", "10.80.0.0/18").create("v1", 0)
-                        .attachNetworks("shop").scale(1), ProblemKind.NO_NETWORKS, "web.1",
+                new ProblemCase("no node has networks",
+                        Scenario.nodes(2).reportMembership("n1", NetworkMembership.newBuilder()
+                                .setTrouble("the agent does not run as root")).createNetwork("shop", "10.80.0.0/18")
+                                .create("v1", 0)
+                                .attachNetworks("shop").scale(1),
+                        ProblemKind.NO_NETWORKS, "web.1",
                         "no suitable node (2 nodes take no part in its networks): n1: no networks: the agent does not",
-                        "n2: no networks: its agent is too old or reports no network support", "systemctl restart mure-agent"),
+                        "n2: no networks: its agent is too old or reports no network support",
+                        "systemctl restart mure-agent"),
                 new ProblemCase("a network hides what the machine reaches",
                         Scenario.nodes(1).reportMembership("n1", NetworkMembership.newBuilder()
                                 .setPublicKey(ByteString.copyFromUtf8("key"))
@@ -177,24 +194,28 @@ class InjectedProblemsTest {
                         "web.1", "its data (data) is on n1, but its constraints require another node", "",
                         "mure volume release data"),
                 new ProblemCase("its data is on a node that has the name of another",
-                        withVolume().commit(Mutation.newBuilder().setPutNode(PutNode.newBuilder().setId("n2").setName("n1")
-                                .setAvailability(Node.Availability.ACTIVE)))
+                        withVolume()
+                                .commit(Mutation.newBuilder().setPutNode(PutNode.newBuilder().setId("n2").setName("n1")
+                                        .setAvailability(Node.Availability.ACTIVE)))
                                 .commit(Mutation.newBuilder().setPutNode(PutNode.newBuilder().setId("n1").setName("n1")
                                         .setAvailability(Node.Availability.DRAIN)))
                                 .settleFor(10_000),
                         ProblemKind.DATA_ELSEWHERE, "web.1", "its data (data) is on n1, which is drained", "",
                         "mure node update --availability active n1"),
                 // ---- preparation and startup
-                new ProblemCase("no such image", withFailedTask(TaskState.TASK_STATE_REJECTED, FailureKind.FAILURE_KIND_IMAGE,
-                        "No such image: web:9 (pull failed: manifest unknown)"), ProblemKind.IMAGE_MISSING, "web.1",
+                new ProblemCase("no such image",
+                        withFailedTask(TaskState.TASK_STATE_REJECTED, FailureKind.FAILURE_KIND_IMAGE,
+                                "No such image: web:9 (pull failed: manifest unknown)"),
+                        ProblemKind.IMAGE_MISSING, "web.1",
                         "No such image: web:9", "tried on n1", SERVICE_UPDATE + "--image IMAGE web"),
                 new ProblemCase("no login for the registry", withFailedTask(TaskState.TASK_STATE_REJECTED,
                         FailureKind.FAILURE_KIND_IMAGE,
                         "no login for registry r.example:5000, which requires one for r.example:5000/web:1: run"
-                + " 'docker login …'"),
+                                + " 'docker login …'"),
                         ProblemKind.REGISTRY_LOGIN_MISSING, "web.1", "no login for registry r.example:5000", "",
                         "docker login r.example:5000 && " + SERVICE_UPDATE + "--with-registry-auth web"),
-                new ProblemCase("wrong password", withFailedTask(TaskState.TASK_STATE_REJECTED, FailureKind.FAILURE_KIND_IMAGE,
+                new ProblemCase("wrong password", withFailedTask(TaskState.TASK_STATE_REJECTED,
+                        FailureKind.FAILURE_KIND_IMAGE,
                         "registry r.example:5000 refuses r.example:5000/web:1 to the user ann (unauthorized): run …"),
                         ProblemKind.REGISTRY_LOGIN_REFUSED, "web.1", "registry r.example:5000 refuses", "",
                         "docker login r.example:5000 && " + SERVICE_UPDATE + "--with-registry-auth web"),
@@ -221,7 +242,8 @@ class InjectedProblemsTest {
                         "install -D -m 644 FILE /etc/docker/certs.d/r.example:5000/ca.crt"),
                 new ProblemCase("/dev/shm is full", crashRepeatedly(withSizedNodes(1).scale(1), 1,
                         exited().addLastOutput("dd: error writing '/dev/shm/x': No space left on device")),
-                        ProblemKind.SHM_FULL, "web.1", "non-zero exit (1)", "", SERVICE_UPDATE + "--shm-size 128MiB web"),
+                        ProblemKind.SHM_FULL, "web.1", "non-zero exit (1)", "",
+                        SERVICE_UPDATE + "--shm-size 128MiB web"),
                 new ProblemCase("a larger /dev/shm is full", crashRepeatedly(withSizedNodes(1).update(spec -> {
                     SharedMemory.resize(spec.getContainerBuilder(), GIB);
                     return spec;
@@ -248,15 +270,19 @@ class InjectedProblemsTest {
                                 "secret db was removed"),
                         ProblemKind.FILE_MISSING, "web.1", "secret db was removed", "",
                         "mure secret create db FILE && " + SERVICE_UPDATE + "--secret-rm db --secret-add db web"),
-                new ProblemCase("disk full", withFailedTask(TaskState.TASK_STATE_REJECTED, FailureKind.FAILURE_KIND_INFRASTRUCTURE,
-                        "write /var/lib/docker/x: no space left on device"), ProblemKind.DISK_FULL, "web.1",
+                new ProblemCase("disk full",
+                        withFailedTask(TaskState.TASK_STATE_REJECTED, FailureKind.FAILURE_KIND_INFRASTRUCTURE,
+                                "write /var/lib/docker/x: no space left on device"),
+                        ProblemKind.DISK_FULL, "web.1",
                         "write /var/lib/docker/x: no space left", "", "docker image prune --all"),
-                new ProblemCase("a program outside of the cluster has the port", withFailedTask(TaskState.TASK_STATE_FAILED,
-                        FailureKind.FAILURE_KIND_INFRASTRUCTURE,
-                        "driver failed: Bind for 0.0.0.0:80 failed: port is already"
-                                + " allocated"),
+                new ProblemCase(
+                        "a program outside of the cluster has the port", withFailedTask(TaskState.TASK_STATE_FAILED,
+                                FailureKind.FAILURE_KIND_INFRASTRUCTURE,
+                                "driver failed: Bind for 0.0.0.0:80 failed: port is already"
+                                        + " allocated"),
                         ProblemKind.PORT_TAKEN_BY_OTHERS, "web.1", "driver failed", "",
-                        SERVICE_UPDATE + "--publish-rm 80/tcp --publish-add mode=host,target=80,published=8001,protocol=tcp web"),
+                        SERVICE_UPDATE
+                                + "--publish-rm 80/tcp --publish-add mode=host,target=80,published=8001,protocol=tcp web"),
                 new ProblemCase("a program outside of the cluster has a port of every node", updateDescription(
                         withSizedNodes(2).publish(8080).scale(2).settle(), "n2",
                         agent -> agent.addClosedPorts(ClosedPort.newBuilder().setProtocol(PortConfig.Protocol.TCP)
@@ -274,7 +300,8 @@ class InjectedProblemsTest {
                         withFailedTask(TaskState.TASK_STATE_FAILED, FailureKind.FAILURE_KIND_APPLICATION,
                                 "task: unhealthy container: connection refused"),
                         ProblemKind.UNHEALTHY, "web.1",
-                        "task: unhealthy container: connection refused", "", SERVICE_UPDATE + "--health-start-period 1m web"),
+                        "task: unhealthy container: connection refused", "",
+                        SERVICE_UPDATE + "--health-start-period 1m web"),
                 new ProblemCase("killed for want of memory",
                         withFailedTask(TaskState.TASK_STATE_FAILED, FailureKind.FAILURE_KIND_APPLICATION,
                                 "task: non-zero exit (137): out of memory"),
@@ -339,7 +366,8 @@ class InjectedProblemsTest {
                         ProblemKind.NETWORK_OUTDATED, "n1", "network shop has to be made anew", "in it: web.1",
                         "mure node update --availability drain n1"),
                 // ---- updates
-                new ProblemCase("paused canary", afterUpdate(policy -> policy.setCanary(Share.newBuilder().setCount(1)), "v2"),
+                new ProblemCase("paused canary",
+                        afterUpdate(policy -> policy.setCanary(Share.newBuilder().setCount(1)), "v2"),
                         ProblemKind.CANARY_WAITS, "web", "canary: the first slots are done", "",
                         "mure rollout promote web"),
                 new ProblemCase("stage waiting",
@@ -365,7 +393,8 @@ class InjectedProblemsTest {
     private static void assertExplained(ProblemCase problem) {
         List<Explanation> explanations = explainAll(problem.scenario, ManagerObservations.HEALTHY);
         Explanation found = explanations.stream()
-                .filter(explanation -> explanation.getCause().equals(problem.cause.code()) && explanation.getName().equals(problem.name))
+                .filter(explanation -> explanation.getCause().equals(problem.cause.code())
+                        && explanation.getName().equals(problem.name))
                 .findFirst()
                 .orElseThrow(() -> new AssertionError("not explained; got: " + explanations));
         assertThat(found.getSummary()).contains(problem.summary);
@@ -382,7 +411,8 @@ class InjectedProblemsTest {
 
     /** Builds a scenario with a task in a network, on a node whose agent then reports a changed network membership. */
     private static Scenario withMembership(UnaryOperator<NetworkMembership.Builder> change) {
-        return Scenario.nodes(1).joinMesh("n1").createNetwork("shop", "10.80.0.0/18").create("v1", 0).attachNetworks("shop")
+        return Scenario.nodes(1).joinMesh("n1").createNetwork("shop", "10.80.0.0/18").create("v1", 0)
+                .attachNetworks("shop")
                 .scale(1).settle().reportMembership("n1", change.apply(
                         NetworkMembership.newBuilder().setPublicKey(ByteString.copyFromUtf8("n1"))));
     }
@@ -396,7 +426,8 @@ class InjectedProblemsTest {
         return scenario.create("v1", 0);
     }
 
-    private static Scenario updateDescription(Scenario scenario, String node, UnaryOperator<NodeDescription.Builder> change) {
+    private static Scenario updateDescription(Scenario scenario, String node,
+            UnaryOperator<NodeDescription.Builder> change) {
         Node existing = scenario.state().node(node).orElseThrow();
         return scenario.commit(Mutation.newBuilder()
                 .setOpenSession(OpenSession.newBuilder()
@@ -478,7 +509,8 @@ class InjectedProblemsTest {
 
     private static Scenario fail(Scenario web, Task task, TaskState taskState, FailureKind kind, String error) {
         return fail(web, task,
-                TaskStatus.newBuilder().setState(taskState).setFailure(kind).setError(error).addLastOutput("last words"));
+                TaskStatus.newBuilder().setState(taskState).setFailure(kind).setError(error)
+                        .addLastOutput("last words"));
     }
 
     private static Scenario fail(Scenario web, Task task, TaskStatus.Builder status) {
@@ -510,7 +542,8 @@ class InjectedProblemsTest {
 
     /** Fails the task in the lowest slot that is not on n1. */
     private static Scenario failTaskNotOnN1(Scenario web) {
-        Task task = web.state().tasksOfService("web").stream().filter(explanation -> !explanation.getNodeId().equals("n1")).findFirst()
+        Task task = web.state().tasksOfService("web").stream()
+                .filter(explanation -> !explanation.getNodeId().equals("n1")).findFirst()
                 .orElseThrow();
         return fail(web, task, TaskState.TASK_STATE_FAILED, FailureKind.FAILURE_KIND_APPLICATION,
                 "task: non-zero exit (1)");
@@ -524,7 +557,8 @@ class InjectedProblemsTest {
 
     @Test
     void suggestsPerSlotDnsNamesForUnhealthyTasksInANetwork() {
-        Scenario web = withSizedNodes(1).joinMesh("n1").createNetwork("shop", "10.80.0.0/18").attachNetworks("shop").scale(2);
+        Scenario web =
+                withSizedNodes(1).joinMesh("n1").createNetwork("shop", "10.80.0.0/18").attachNetworks("shop").scale(2);
         Scenario failed = fail(web, web.newest(1), TaskState.TASK_STATE_FAILED, FailureKind.FAILURE_KIND_APPLICATION,
                 "task: unhealthy container: no peers");
 
@@ -534,9 +568,12 @@ class InjectedProblemsTest {
 
     @Test
     void aHealthyClusterHasNoExplanations() {
-        assertThat(explainAll(Scenario.nodes(2).create("v1", 3).settleFor(6_000), ManagerObservations.HEALTHY)).isEmpty();
-        assertThat(explainAll(Scenario.nodes(2).create("v1", 3).settleFor(6_000).availability("n1", Node.Availability.DRAIN)
-                .settleFor(30_000), ManagerObservations.HEALTHY)).as("an empty drained node is not a problem")
+        assertThat(explainAll(Scenario.nodes(2).create("v1", 3).settleFor(6_000), ManagerObservations.HEALTHY))
+                .isEmpty();
+        assertThat(explainAll(
+                Scenario.nodes(2).create("v1", 3).settleFor(6_000).availability("n1", Node.Availability.DRAIN)
+                        .settleFor(30_000),
+                ManagerObservations.HEALTHY)).as("an empty drained node is not a problem")
                 .isEmpty();
     }
 
@@ -575,8 +612,9 @@ class InjectedProblemsTest {
 
     @Test
     void advisesRotatingARootOutsideItsValidityPeriod() {
-        Explanation root = explainAll(Scenario.nodes(1).create("v1", 1).settle(), new ManagerObservations(Optional.empty(),
-                Optional.empty(), Map.of(), Optional.of("1970-01-02 to 1989-12-27"))).getFirst();
+        Explanation root =
+                explainAll(Scenario.nodes(1).create("v1", 1).settle(), new ManagerObservations(Optional.empty(),
+                        Optional.empty(), Map.of(), Optional.of("1970-01-02 to 1989-12-27"))).getFirst();
         assertThat(root.getCause()).isEqualTo("root-out-of-time");
         assertThat(root.getSummary()).contains("is good from 1970-01-02 to 1989-12-27 and not now");
         assertThat(root.getCommand()).isEqualTo("mure swarm ca --rotate");

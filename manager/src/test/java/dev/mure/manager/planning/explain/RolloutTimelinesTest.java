@@ -58,7 +58,8 @@ class RolloutTimelinesTest {
     void upcomingSlotsRunAsPredicted() {
         Scenario web = startUpdate(5, policy -> policy).settleFor(4_000);
         List<String> predicted = slots(web);
-        assertThat(predicted).containsExactly("1 IN_WORK lane 1, 0-10", "2 IN_WORK lane 2, 0-10", "3 AHEAD lane 1, 30-40",
+        assertThat(predicted).containsExactly("1 IN_WORK lane 1, 0-10", "2 IN_WORK lane 2, 0-10",
+                "3 AHEAD lane 1, 30-40",
                 "4 AHEAD lane 2, 30-40", "5 AHEAD lane 1, 60-70");
         assertThat(timeline(web).getSlots(0).getGoodClockMillis()).isEqualTo(web.now() + 6_000);
 
@@ -111,7 +112,8 @@ class RolloutTimelinesTest {
         List<Integer> predicted = timeline(web).getSlotsList().stream().map(CourseSlot::getSlot).toList();
         assertThat(predicted).isNotEqualTo(List.of(1, 2, 3, 4, 5, 6));
 
-        assertThat(timeline(web.settleFor(200_000)).getSlotsList()).extracting(CourseSlot::getSlot).isEqualTo(predicted);
+        assertThat(timeline(web.settleFor(200_000)).getSlotsList()).extracting(CourseSlot::getSlot)
+                .isEqualTo(predicted);
     }
 
     @Test

@@ -133,8 +133,9 @@ class RolloutViewsTest {
         mutations.add(Mutation.newBuilder().setPutCluster(Cluster.newBuilder()
                 .setSettledRoutes(SettledRoutes.newBuilder().setIndex(6).addAwaitedNodeIds("n1"))).build());
         started(1).task(1, NEW, TaskState.TASK_STATE_READY, task -> {});
-        assertThat(waitReasons()).containsExactly("web.1 is prepared on alpha, waits for the end of the old task on alpha,"
-                + " which stops when alpha sends it no more connections");
+        assertThat(waitReasons())
+                .containsExactly("web.1 is prepared on alpha, waits for the end of the old task on alpha,"
+                        + " which stops when alpha sends it no more connections");
     }
 
     @Test
@@ -175,8 +176,9 @@ class RolloutViewsTest {
     void showsACrashLoop() {
         task(1, NEW, TaskState.TASK_STATE_READY, task -> task.setRestart(
                 Restart.newBuilder().setInARow(4).setNotBeforeClockMillis(NOW + 35_000)));
-        assertThat(waitReasons()).containsExactly("web.1 crash loop: 4 restarts in a row, next in 35s (its exit reason is no longer"
-                + " known: the task history limit is 1)");
+        assertThat(waitReasons())
+                .containsExactly("web.1 crash loop: 4 restarts in a row, next in 35s (its exit reason is no longer"
+                        + " known: the task history limit is 1)");
     }
 
     @Test
@@ -203,7 +205,8 @@ class RolloutViewsTest {
         service.setMaxUnavailable(Share.newBuilder().setCount(1));
         running(1, OLD);
         task(2, OLD, TaskState.TASK_STATE_STARTING, task -> {});
-        assertThat(waitReasons()).containsExactly("max-unavailable: too many slots are out of service to begin another");
+        assertThat(waitReasons())
+                .containsExactly("max-unavailable: too many slots are out of service to begin another");
     }
 
     @Test
@@ -218,7 +221,8 @@ class RolloutViewsTest {
     void showsAnApproachingProgressDeadline() {
         started(1).task(1, NEW, TaskState.TASK_STATE_STARTING, task -> {});
         assertThat(view(rollout -> rollout.setProgressDeadlineClockMillis(NOW + 20_000)).getWaitingForList())
-                .containsExactly("web.1 is starting on alpha", "progress-deadline: 20s left for a slot to become healthy");
+                .containsExactly("web.1 is starting on alpha",
+                        "progress-deadline: 20s left for a slot to become healthy");
     }
 
     @Test
@@ -230,18 +234,19 @@ class RolloutViewsTest {
                 .build();
         assertThat(pauseMessage(PauseCause.PAUSE_CAUSE_FAILURE, rollout -> rollout.setFailure(failure))).isEqualTo(
                 "paused: web.2 failed on node alpha: task: non-zero exit (1): update to a fixed image, resume or"
-                + " roll back");
+                        + " roll back");
         assertThat(pauseMessage(PauseCause.PAUSE_CAUSE_FAILURE,
                 rollout -> rollout.setFailure(RolloutFailure.newBuilder().setSlot(1))))
                 .isEqualTo("paused: web.1 failed: update to a fixed image, resume or roll back");
         assertThat(pauseMessage(PauseCause.PAUSE_CAUSE_NO_PROGRESS, rollout -> rollout.setFailure(failure)))
                 .isEqualTo("paused: no slot got good within the progress deadline of 10m0s (last: web.2 failed on"
-                + " node alpha: task: non-zero exit (1)): update to a fixed image, resume or roll back");
+                        + " node alpha: task: non-zero exit (1)): update to a fixed image, resume or roll back");
         assertThat(pauseMessage(PauseCause.PAUSE_CAUSE_REQUEST, rollout -> rollout))
                 .isEqualTo("paused by request: resume to continue");
         assertThat(pauseMessage(PauseCause.PAUSE_CAUSE_CANARY, rollout -> rollout))
                 .isEqualTo("canary: the first slots are done: promote or resume to continue");
-        assertThat(pauseMessage(PauseCause.PAUSE_CAUSE_CANARY, rollout -> rollout.setCanaryUntilClockMillis(NOW + 8_000)))
+        assertThat(
+                pauseMessage(PauseCause.PAUSE_CAUSE_CANARY, rollout -> rollout.setCanaryUntilClockMillis(NOW + 8_000)))
                 .isEqualTo("canary: promoted in 8s if all its tasks stay healthy");
         assertThat(pauseMessage(PauseCause.PAUSE_CAUSE_STAGE,
                 rollout -> rollout.addSlots(SlotProgress.newBuilder().setSlot(1).setGood(true))))

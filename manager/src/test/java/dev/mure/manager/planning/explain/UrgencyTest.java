@@ -50,7 +50,8 @@ class UrgencyTest {
     @Test
     void aPauseKeepsItsStartTime() {
         Scenario cluster = Scenario.nodes(1).create("v1", 3).settleFor(10_000)
-                .updatePolicy(policy -> policy.setCanary(Share.newBuilder().setCount(1))).update("v2").settle().advance(5_000);
+                .updatePolicy(policy -> policy.setCanary(Share.newBuilder().setCount(1))).update("v2").settle()
+                .advance(5_000);
         long pausedAt = wallTimeSeconds(cluster);
 
         Explanation canary = explainAll(cluster.advance(60_000).scale(4).settle()).getFirst();
@@ -77,7 +78,8 @@ class UrgencyTest {
     void aNodeIsDownSinceItsSessionWasLost() {
         Scenario cluster = Scenario.nodes(2).advance(7_000);
         long lostAt = wallTimeSeconds(cluster);
-        assertThat(explainAll(cluster.nodeDown("n1").advance(60_000)).getFirst().getSince().getSeconds()).isEqualTo(lostAt);
+        assertThat(explainAll(cluster.nodeDown("n1").advance(60_000)).getFirst().getSince().getSeconds())
+                .isEqualTo(lostAt);
     }
 
     @Test

@@ -38,7 +38,8 @@ class ForecastTest {
     void waveSizeFollowsTheParallelism() {
         assertThat(waves(forecastUpdate(running(5).updatePolicy(policy -> policy.setParallelism(count(2))))))
                 .isEqualTo("1+2, 3+4, 5");
-        assertThat(waves(forecastUpdate(running(5).updatePolicy(policy -> policy.setParallelism(count(0)))))).isEqualTo("1+2+3+4+5");
+        assertThat(waves(forecastUpdate(running(5).updatePolicy(policy -> policy.setParallelism(count(0))))))
+                .isEqualTo("1+2+3+4+5");
     }
 
     @Test
@@ -79,14 +80,16 @@ class ForecastTest {
 
     @Test
     void startFirstNeedsCapacityForOneExtraTask() {
-        Forecast forecast = forecastUpdate(running(3).updatePolicy(policy -> policy.setOrder(UpdateConfig.Order.START_FIRST)));
+        Forecast forecast =
+                forecastUpdate(running(3).updatePolicy(policy -> policy.setOrder(UpdateConfig.Order.START_FIRST)));
         assertThat(forecast.peakExtraTasks()).isEqualTo(1);
         assertThat(forecast.waves().getFirst().moves().getFirst().order()).isEqualTo(UpdateConfig.Order.START_FIRST);
     }
 
     @Test
     void includesTheDelaysAndTheMonitorPeriod() {
-        Forecast forecast = forecastUpdate(running(3).updatePolicy(policy -> policy.setDelay(Durations.fromSeconds(10))));
+        Forecast forecast =
+                forecastUpdate(running(3).updatePolicy(policy -> policy.setDelay(Durations.fromSeconds(10))));
         // Two delays between three slots, then a monitor period of the delay plus one second.
         assertThat(forecast.durationMillis()).hasValue(2 * 10_000 + 11_000);
     }
@@ -128,7 +131,8 @@ class ForecastTest {
     @Test
     void scalingReplacesNoSlots() {
         Scenario cluster = running(2);
-        Service scaledUp = cluster.service().toBuilder().setReplicated(ReplicatedMode.newBuilder().setReplicas(4)).build();
+        Service scaledUp =
+                cluster.service().toBuilder().setReplicated(ReplicatedMode.newBuilder().setReplicas(4)).build();
         Forecast forecast = forecast(cluster, List.of(Mutation.newBuilder().setPutService(scaledUp).build()));
         assertThat(forecast.waves()).isEmpty();
         assertThat(forecast.blockers()).isEmpty();
@@ -140,7 +144,8 @@ class ForecastTest {
                 .availability("n2", Node.Availability.DRAIN)
                 .availability("n3", Node.Availability.PAUSE)
                 .settle();
-        Service scaledUp = cluster.service().toBuilder().setReplicated(ReplicatedMode.newBuilder().setReplicas(2)).build();
+        Service scaledUp =
+                cluster.service().toBuilder().setReplicated(ReplicatedMode.newBuilder().setReplicas(2)).build();
         assertThat(forecast(cluster, List.of(Mutation.newBuilder().setPutService(scaledUp).build())).blockers())
                 .contains(
                         "web.2: no suitable node (3 nodes not available for new tasks): n1 is drained; n2 is drained; n3 is paused");
@@ -178,7 +183,8 @@ class ForecastTest {
     void aTaskOnADownNodeIsNotAnExtraTask() {
         Scenario cluster = running(3).nodeDown("n1").settleFor(6_000);
         assertThat(forecastUpdate(cluster).peakExtraTasks()).isZero();
-        assertThat(forecastUpdate(cluster.updatePolicy(policy -> policy.setOrder(UpdateConfig.Order.START_FIRST))).peakExtraTasks())
+        assertThat(forecastUpdate(cluster.updatePolicy(policy -> policy.setOrder(UpdateConfig.Order.START_FIRST)))
+                .peakExtraTasks())
                 .isEqualTo(1);
     }
 

@@ -21,7 +21,8 @@ class NodeForecastTest {
 
     private static List<String> outcomes(Scenario cluster) {
         return forecastDrain(cluster, true).departures().stream()
-                .map(departure -> (departure.task().getSlot() + " " + departure.fate() + ' ' + departure.toNodeId() + departure.reason()).strip())
+                .map(departure -> (departure.task().getSlot() + " " + departure.fate() + ' ' + departure.toNodeId()
+                        + departure.reason()).strip())
                 .sorted()
                 .toList();
     }

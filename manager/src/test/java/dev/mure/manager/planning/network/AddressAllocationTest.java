@@ -117,7 +117,8 @@ class AddressAllocationTest {
         List<NetworkAddress> before = web.service().getVirtualIpsList();
         assertThat(networksWithVirtualIp(web)).containsExactly("id-of-shop");
         web.attachNetworks("back");
-        assertThat(networksWithVirtualIp(web)).as("old tasks still receive traffic").containsExactly("id-of-back", "id-of-shop");
+        assertThat(networksWithVirtualIp(web)).as("old tasks still receive traffic").containsExactly("id-of-back",
+                "id-of-shop");
         assertThat(web.service().getVirtualIpsList()).containsAll(before);
         long version = web.service().getSpecVersion();
         web.settleFor(30_000);

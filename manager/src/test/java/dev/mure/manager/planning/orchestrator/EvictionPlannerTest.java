@@ -40,7 +40,8 @@ class EvictionPlannerTest {
 
     @Test
     void aDrainDisruptsNoMoreSlotsThanAnUpdateMay() {
-        Scenario web = drain(onOneNode(5).updatePolicy(update -> update.setParallelism(Share.newBuilder().setCount(2))));
+        Scenario web =
+                drain(onOneNode(5).updatePolicy(update -> update.setParallelism(Share.newBuilder().setCount(2))));
         long maxUnavailable = 0;
         do {
             maxUnavailable = Math.max(maxUnavailable, 5 - web.countRunning("v1"));

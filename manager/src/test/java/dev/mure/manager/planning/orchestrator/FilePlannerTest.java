@@ -38,7 +38,8 @@ class FilePlannerTest {
 
     @Test
     void retainsOnlyTheNewestVersionOnceNoServiceUsesIt() {
-        Scenario web = Scenario.nodes(1).create("v1", 1).settle().rotateSecret("db-a").settleFor(6_000).rotateSecret("db-b");
+        Scenario web =
+                Scenario.nodes(1).create("v1", 1).settle().rotateSecret("db-a").settleFor(6_000).rotateSecret("db-b");
         web.settleFor(6_000).remove().settle();
         assertThat(web.state().services()).isEmpty();
         assertThat(versions(web)).containsExactly("db-b");

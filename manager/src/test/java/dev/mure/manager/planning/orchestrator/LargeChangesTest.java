@@ -75,7 +75,8 @@ class LargeChangesTest {
                         modifyService(web -> web.setGlobal(GlobalMode.getDefaultInstance())), "3/3 6/6 8/8"),
                 arguments("none of the nodes has one any more", Scenario.nodes(8).createGlobal("v1").settle(),
                         setAllNodes(Node.Availability.DRAIN), "5/5 2/2 0/0"),
-                arguments("a node for those that wait", pending(8), setAllNodes(Node.Availability.ACTIVE), "8/3 8/6 8/8"),
+                arguments("a node for those that wait", pending(8), setAllNodes(Node.Availability.ACTIVE),
+                        "8/3 8/6 8/8"),
                 arguments("a node for those whose own was lost",
                         Scenario.nodes(2).availability("n2", Node.Availability.PAUSE).create("v1", 8).settle()
                                 .nodeDown("n1"),
@@ -86,7 +87,8 @@ class LargeChangesTest {
 
     @ParameterizedTest(name = "{0}")
     @MethodSource("changes")
-    void areAppliedInBatches(String name, Scenario before, Function<ClusterState, List<Mutation>> change, String expectedCounts) {
+    void areAppliedInBatches(String name, Scenario before, Function<ClusterState, List<Mutation>> change,
+            String expectedCounts) {
         AtomicInteger ids = new AtomicInteger();
         PlanningRound round = new PlanningRound(Planners.inOrder(() -> "new" + ids.incrementAndGet(), BATCH_SIZE));
         ApplyResult applied = apply(before.state(), change.apply(before.state()));
@@ -102,7 +104,8 @@ class LargeChangesTest {
                     .map(Map.Entry::getKey).toList());
         }
         assertThat(counts).containsExactly(expectedCounts.split(" ", -1));
-        assertThat(round.run(state, Changes.everything(state), state.clockMillis()).mutations()).as("remaining mutations")
+        assertThat(round.run(state, Changes.everything(state), state.clockMillis()).mutations())
+                .as("remaining mutations")
                 .isEmpty();
     }
 

@@ -48,13 +48,15 @@ class LivenessPlannerTest {
         assertThat(stateOf(cluster)).isEqualTo(NodeState.NODE_STATE_READY);
         cluster.advance(1);
         assertThat(stateOf(cluster)).isEqualTo(NodeState.NODE_STATE_DOWN);
-        assertThat(cluster.state().node("n1").orElseThrow().getMessage()).endsWith("longer than the grace period of 15s");
+        assertThat(cluster.state().node("n1").orElseThrow().getMessage())
+                .endsWith("longer than the grace period of 15s");
     }
 
     @Test
     void reconnectingWithinTheGracePeriodChangesNothing() {
         Scenario web =
-                Scenario.nodes(1).create("v1", 1).settle().sessionLost("n1").advance(4_000).nodeUp("n1").advance(60_000);
+                Scenario.nodes(1).create("v1", 1).settle().sessionLost("n1").advance(4_000).nodeUp("n1")
+                        .advance(60_000);
         assertThat(stateOf(web)).isEqualTo(NodeState.NODE_STATE_READY);
         assertThat(web.slot(1)).isEqualTo("v1 running/running");
     }
@@ -76,7 +78,8 @@ class LivenessPlannerTest {
     /** The agent could not reconnect while there was no leader. */
     @Test
     void aNewLeaderRestartsTheGracePeriod() {
-        Scenario cluster = Scenario.nodes(1).sessionLost("n1").advanceWithoutLeader(60_000).leaderChange().advance(4_999);
+        Scenario cluster =
+                Scenario.nodes(1).sessionLost("n1").advanceWithoutLeader(60_000).leaderChange().advance(4_999);
         assertThat(stateOf(cluster)).isEqualTo(NodeState.NODE_STATE_READY);
         cluster.advance(1);
         assertThat(stateOf(cluster)).isEqualTo(NodeState.NODE_STATE_DOWN);

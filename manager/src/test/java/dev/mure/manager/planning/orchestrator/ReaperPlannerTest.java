@@ -58,7 +58,8 @@ class ReaperPlannerTest {
 
     @Test
     void neverPrunesATaskThatIsStillStopping() {
-        Scenario web = Scenario.nodes(1).updateCluster(settings -> settings.setTaskHistoryLimit(1)).create("v1", 1).settle();
+        Scenario web =
+                Scenario.nodes(1).updateCluster(settings -> settings.setTaskHistoryLimit(1)).create("v1", 1).settle();
         web.update("v2").observe(1, TaskState.TASK_STATE_READY);
         assertThat(web.slot(1)).isEqualTo("v1 shutdown/running, v2 running/ready");
     }

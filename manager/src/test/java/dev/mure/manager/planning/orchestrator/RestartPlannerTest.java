@@ -61,7 +61,8 @@ class RestartPlannerTest {
 
     @Test
     void theDelayCountsFromTheOldTasksExitAcrossALeaderChange() {
-        Scenario web = singleReplica(policy -> policy).observe(1, FAILED).settle().advance(3_000).leaderChange().advance(1_999);
+        Scenario web = singleReplica(policy -> policy).observe(1, FAILED).settle().advance(3_000).leaderChange()
+                .advance(1_999);
         assertThat(web.slot(1)).isEqualTo("v1 shutdown/failed, v1 ready/ready");
         web.advance(1);
         assertThat(web.slot(1)).isEqualTo("v1 shutdown/failed, v1 running/ready");
@@ -77,7 +78,8 @@ class RestartPlannerTest {
 
     @Test
     void theSlotStaysDownOnceAttemptsAreExhausted() {
-        Scenario web = failRepeatedly(singleReplica(policy -> policy.setMaxAttempts(2)), 2).observe(1, FAILED).settleFor(20_000);
+        Scenario web = failRepeatedly(singleReplica(policy -> policy.setMaxAttempts(2)), 2).observe(1, FAILED)
+                .settleFor(20_000);
         assertThat(web.slot(1)).isEqualTo("v1 shutdown/failed, v1 shutdown/failed, v1 shutdown/failed");
         web.update("v2").settle();
         assertThat(web.desiredTasks()).as("until an update touches it").isEqualTo("1 v2 running/running");
@@ -85,7 +87,8 @@ class RestartPlannerTest {
 
     @Test
     void onlyRestartsWithinTheWindowCount() {
-        Scenario web = failRepeatedly(singleReplica(policy -> policy.setMaxAttempts(2).setWindow(Durations.fromSeconds(60))), 2);
+        Scenario web = failRepeatedly(
+                singleReplica(policy -> policy.setMaxAttempts(2).setWindow(Durations.fromSeconds(60))), 2);
         assertThat(web.newest(1).getRestart().getRecentClockMillisList()).hasSize(2);
         web.advance(60_000).observe(1, FAILED);
         assertThat(web.newest(1).getRestart().getRecentClockMillisList()).as("old restarts are outside the window")
@@ -95,7 +98,8 @@ class RestartPlannerTest {
 
     @Test
     void tooManyRestartsInTheWindowStopTheSlot() {
-        Scenario web = failRepeatedly(singleReplica(policy -> policy.setMaxAttempts(2).setWindow(Durations.fromSeconds(60))), 2);
+        Scenario web = failRepeatedly(
+                singleReplica(policy -> policy.setMaxAttempts(2).setWindow(Durations.fromSeconds(60))), 2);
         web.observe(1, FAILED);
         assertThat(web.desiredTasks()).isEqualTo("1 ");
     }

@@ -132,7 +132,8 @@ class RollbackTest {
                     .updatePolicy(update -> update.setFailureAction(FailureAction.ROLLBACK))
                     .update("crash")
                     .settleFor(20_000);
-            assertThat(withFailover.update()).as(failover.toString()).isEqualTo("rollback_completed: rollback completed");
+            assertThat(withFailover.update()).as(failover.toString())
+                    .isEqualTo("rollback_completed: rollback completed");
             assertThat(withFailover.countRunning("v1")).as(failover.toString()).isEqualTo(3);
         }
     }
@@ -163,7 +164,8 @@ class RollbackTest {
             }
             web.rollback().settleFor(15_000);
             assertThat(web.update()).as("after step " + step).isEqualTo("rollback_completed: rollback completed");
-            assertThat(web.desiredTasks()).isEqualTo("1 v1 running/running, 2 v1 running/running, 3 v1 running/running");
+            assertThat(web.desiredTasks())
+                    .isEqualTo("1 v1 running/running, 2 v1 running/running, 3 v1 running/running");
         }
     }
 
@@ -189,10 +191,12 @@ class RollbackTest {
     void aFinishedUpdateOrARollbackCannotBeAborted() {
         Scenario web = stable(2).update("v2").settleFor(10_000);
         assertThat(RolloutControl.abort(web.state(), web.service(), web.now()))
-                .isEqualTo(new RolloutControl.Outcome.Rejected("service web has no update in progress: to roll back a finished one, use `service rollback`"));
+                .isEqualTo(new RolloutControl.Outcome.Rejected(
+                        "service web has no update in progress: to roll back a finished one, use `service rollback`"));
         web.rollback();
         assertThat(RolloutControl.abort(web.state(), web.service(), web.now()))
-                .isEqualTo(new RolloutControl.Outcome.Rejected("service web is already rolling back to revision 1: pause it, or update the service"));
+                .isEqualTo(new RolloutControl.Outcome.Rejected(
+                        "service web is already rolling back to revision 1: pause it, or update the service"));
     }
 
     @Test

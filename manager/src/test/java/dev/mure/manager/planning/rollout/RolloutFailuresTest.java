@@ -46,7 +46,8 @@ class RolloutFailuresTest {
 
     @Test
     void fiveReplicasWithAFailureRatioOfAQuarterReplaceExactlyTwoSlots() {
-        Scenario web = running(5).updatePolicy(update -> update.setMaxFailureRatio(0.25f)).update("crash").settleFor(60_000);
+        Scenario web =
+                running(5).updatePolicy(update -> update.setMaxFailureRatio(0.25f)).update("crash").settleFor(60_000);
         assertThat(web.update()).startsWith("paused: update paused due to failure or early termination of task ");
         assertThat(web.countRunning("v1")).isEqualTo(3);
         assertThat(web.rollout().getSlotsList()).extracting(SlotProgress::getSlot).containsExactly(1, 2);
@@ -54,7 +55,8 @@ class RolloutFailuresTest {
 
     @Test
     void aMissingImageWithAFailureRatioOfAQuarterTriesTwoSlotsAndStopsNone() {
-        Scenario web = running(5).updatePolicy(update -> update.setMaxFailureRatio(0.25f)).update("bad").settleFor(60_000);
+        Scenario web =
+                running(5).updatePolicy(update -> update.setMaxFailureRatio(0.25f)).update("bad").settleFor(60_000);
         assertThat(web.update()).startsWith("paused: ");
         assertThat(web.rollout().getSlotsList()).extracting(SlotProgress::getSlot).containsExactly(1, 2);
         assertThat(web.countRunning("v1")).isEqualTo(5);
@@ -103,10 +105,12 @@ class RolloutFailuresTest {
 
     @Test
     void aFailureOfARestartedTaskAlsoCounts() {
-        Scenario web = running(2).updatePolicy(update -> update.setDelay(Durations.fromSeconds(60))).update("v2").settle();
+        Scenario web =
+                running(2).updatePolicy(update -> update.setDelay(Durations.fromSeconds(60))).update("v2").settle();
         String firstNode = web.newest(1).getNodeId();
         web.nodeDown(firstNode).settle();
-        assertThat(web.update()).as("losing a node does not count as a failure").isEqualTo("updating: update in progress");
+        assertThat(web.update()).as("losing a node does not count as a failure")
+                .isEqualTo("updating: update in progress");
         web.observe(1, FAILED);
         assertThat(web.update()).startsWith("paused: ");
     }
@@ -144,7 +148,8 @@ class RolloutFailuresTest {
     @Test
     void aMissingImageIsRetriedAfterTheRestartDelayWithoutHoldingTheLane() {
         Scenario web =
-                running(2).updatePolicy(update -> update.setFailureAction(UpdateConfig.FailureAction.CONTINUE)).update("bad");
+                running(2).updatePolicy(update -> update.setFailureAction(UpdateConfig.FailureAction.CONTINUE))
+                        .update("bad");
         web.observe(1, REJECTED);
         assertThat(web.rollout().getSlots(0).getRetryClockMillis()).isEqualTo(web.now() + 5_000);
         assertThat(web.rollout().getSlotsList()).as("the lane advanced").hasSize(2);
@@ -167,9 +172,10 @@ class RolloutFailuresTest {
 
     @Test
     void aPauseStartsNoMoreSlotsButFinishesSwapsInProgress() {
-        Scenario web = running(4).updatePolicy(update -> update.setParallelism(Share.newBuilder().setCount(2))).update("v2")
-                .observe(2, READY)
-                .observe(1, REJECTED);
+        Scenario web =
+                running(4).updatePolicy(update -> update.setParallelism(Share.newBuilder().setCount(2))).update("v2")
+                        .observe(2, READY)
+                        .observe(1, REJECTED);
         assertThat(web.update()).startsWith("paused: ");
         web.settleFor(60_000);
         assertThat(web.desiredTasks()).isEqualTo(
@@ -178,8 +184,9 @@ class RolloutFailuresTest {
 
     @Test
     void aPauseCancelsTasksThatWereOnlyPrepared() {
-        Scenario web = running(4).updatePolicy(update -> update.setParallelism(Share.newBuilder().setCount(2))).update("v2")
-                .observe(1, REJECTED);
+        Scenario web =
+                running(4).updatePolicy(update -> update.setParallelism(Share.newBuilder().setCount(2))).update("v2")
+                        .observe(1, REJECTED);
         assertThat(web.update()).startsWith("paused: ");
         web.settleFor(60_000);
         assertThat(web.countRunning("v1")).isEqualTo(4);

@@ -40,9 +40,10 @@ class RolloutOrderTest {
 
     @Test
     void aNewTaskThatExitsEarlyNeverStopsTheOldOne() {
-        Scenario web = startFirst(1).updatePolicy(update -> update.setFailureAction(UpdateConfig.FailureAction.ROLLBACK))
-                .update("v2")
-                .settle();
+        Scenario web =
+                startFirst(1).updatePolicy(update -> update.setFailureAction(UpdateConfig.FailureAction.ROLLBACK))
+                        .update("v2")
+                        .settle();
         web.advance(4_999);
         assertThat(web.slot(1)).isEqualTo("v1 running/running, v2 running/running");
         web.observe(1, FAILED).settleFor(10_000);

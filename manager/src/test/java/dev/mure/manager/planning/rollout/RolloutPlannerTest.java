@@ -102,7 +102,8 @@ class RolloutPlannerTest {
         web.observe(1, READY);
         assertThat(web.slot(1)).isEqualTo("v1 shutdown/running, v2 ready/ready");
         web.advance(120_000);
-        assertThat(web.slot(1)).as("no timeout lets two tasks run concurrently").isEqualTo("v1 shutdown/running, v2 ready/ready");
+        assertThat(web.slot(1)).as("no timeout lets two tasks run concurrently")
+                .isEqualTo("v1 shutdown/running, v2 ready/ready");
         web.observe(web.oldest(1), SHUTDOWN);
         assertThat(web.slot(1)).isEqualTo("v1 shutdown/shutdown, v2 running/ready");
         assertThat(web.newest(1).getDesired().getStartAfterStopOf()).isEmpty();
@@ -129,19 +130,22 @@ class RolloutPlannerTest {
 
     @Test
     void parallelismLimitsTheSlotsInProgress() {
-        Scenario web = running(5).updatePolicy(update -> update.setParallelism(Share.newBuilder().setCount(2))).update("v2");
+        Scenario web =
+                running(5).updatePolicy(update -> update.setParallelism(Share.newBuilder().setCount(2))).update("v2");
         assertThat(web.rollout().getSlotsList()).extracting(SlotProgress::getSlot).containsExactly(1, 2);
     }
 
     @Test
     void parallelismZeroUpdatesAllSlotsConcurrently() {
-        Scenario web = running(5).updatePolicy(update -> update.setParallelism(Share.newBuilder().setCount(0))).update("v2");
+        Scenario web =
+                running(5).updatePolicy(update -> update.setParallelism(Share.newBuilder().setCount(0))).update("v2");
         assertThat(web.rollout().getSlotsList()).hasSize(5);
     }
 
     @Test
     void aLaneIsReleasedOneDelayAfterItsSlotSettles() {
-        Scenario web = running(3).updatePolicy(update -> update.setDelay(Durations.fromSeconds(10))).update("v2").settle();
+        Scenario web =
+                running(3).updatePolicy(update -> update.setDelay(Durations.fromSeconds(10))).update("v2").settle();
         assertThat(web.countRunning("v2")).isEqualTo(1);
         web.advance(9_999).settle();
         assertThat(web.countRunning("v2")).isEqualTo(1);
@@ -197,7 +201,8 @@ class RolloutPlannerTest {
         Scenario web = Scenario.nodes(2).create("v1", 1, restart -> restart.setCondition(RestartPolicy.Condition.NONE))
                 .settle();
         String firstNode = web.newest(1).getNodeId();
-        web.availability(firstNode, dev.mure.v1.Node.Availability.PAUSE).update("v2").observe(1, READY).nodeDown(firstNode);
+        web.availability(firstNode, dev.mure.v1.Node.Availability.PAUSE).update("v2").observe(1, READY)
+                .nodeDown(firstNode);
         String secondNode = web.newest(1).getNodeId();
         web.nodeDown(secondNode).settleFor(5_000);
         assertThat(web.update()).isEqualTo("completed: update completed");
@@ -282,7 +287,8 @@ class RolloutPlannerTest {
     @Test
     void aSlotThatFailsBeforeItServesKeepsItsLane() {
         Scenario web =
-                running(2).updatePolicy(update -> update.setFailureAction(UpdateConfig.FailureAction.CONTINUE)).update("v2");
+                running(2).updatePolicy(update -> update.setFailureAction(UpdateConfig.FailureAction.CONTINUE))
+                        .update("v2");
         web.observe(1, READY).update("bad").observe(1, REJECTED);
         assertThat(web.slot(1)).isEqualTo("v1 shutdown/running, v2 running/ready, bad shutdown/rejected");
         assertThat(web.rollout().getSlotsList()).as("nothing runs in slot 1").extracting(SlotProgress::getSlot)
@@ -310,17 +316,11 @@ class RolloutPlannerTest {
 
     @Test
     void aSlotReusedDuringAnUpdateCountsAsNotStarted() {
-        Scenario web = running(3).updatePolicy(update -> update.setParallelism(Share.newBuilder().setCount(0))).update("v2")
-                .scale(1).scale(3);
+        Scenario web =
+                running(3).updatePolicy(update -> update.setParallelism(Share.newBuilder().setCount(0))).update("v2")
+                        .scale(1).scale(3);
         assertThat(web.rollout().getSlotsList()).extracting(SlotProgress::getSlot).containsExactly(1);
     }
-
-
-
-
-
-
-
 
     @Test
     void aServiceCanBeRemovedDuringAnUpdate() {
@@ -341,7 +341,8 @@ class RolloutPlannerTest {
 
     @Test
     void aLeaderChangeDuringAnUpdateDoesNotAffectItsTiming() {
-        Scenario web = running(3).updatePolicy(update -> update.setDelay(Durations.fromSeconds(10))).update("v2").settle();
+        Scenario web =
+                running(3).updatePolicy(update -> update.setDelay(Durations.fromSeconds(10))).update("v2").settle();
         web.advance(6_000).leaderChange().advance(3_999).settle();
         assertThat(web.countRunning("v2")).isEqualTo(1);
         web.advance(1).leaderChange().settle();

@@ -49,7 +49,8 @@ class RolloutRegressionTest {
     void aPauseStopsNoOldTaskThatIsStillStarting() {
         Scenario web = Scenario.nodes(3)
                 .create("v1", 2)
-                .updatePolicy(update -> update.setOrder(Order.START_FIRST).setParallelism(Share.newBuilder().setCount(2)));
+                .updatePolicy(
+                        update -> update.setOrder(Order.START_FIRST).setParallelism(Share.newBuilder().setCount(2)));
         web.update("v2").control(RolloutControl.pause(web.state(), web.service(), web.now())).settle();
         assertThat(web.desiredTasks()).isEqualTo("1 v1 running/running, 2 v1 running/running");
     }
@@ -186,7 +187,8 @@ class RolloutRegressionTest {
      */
     @Test
     void aDrainWaitsForAStoppingTaskInTheSlotRegardlessOfCapacity() {
-        Scenario web = Scenario.nodes(2).create("v1", 1).updatePolicy(update -> update.setOrder(Order.AUTO)).settleFor(5_000);
+        Scenario web =
+                Scenario.nodes(2).create("v1", 1).updatePolicy(update -> update.setOrder(Order.AUTO)).settleFor(5_000);
         web.update("v2").observe(1, READY).observe(1, RUNNING).advance(6_000);
         web.availability("n1", Node.Availability.DRAIN).nodeDown("n2");
         assertThat(web.slot(1)).isEqualTo("v1 shutdown/running, v2 running/running");

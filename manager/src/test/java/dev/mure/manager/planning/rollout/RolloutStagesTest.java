@@ -71,7 +71,8 @@ class RolloutStagesTest {
     @Test
     void aCanaryThatFailsWithinTheMonitorPeriodNeverCountsAsDone() {
         Scenario web = updating(3, update -> update.setCanary(count(1))).settle().advance(4_999);
-        assertThat(web.update()).as("the task is monitored for the monitor period").isEqualTo("updating: update in progress");
+        assertThat(web.update()).as("the task is monitored for the monitor period")
+                .isEqualTo("updating: update in progress");
         web.observe(1, TaskState.TASK_STATE_FAILED);
         assertThat(web.update()).startsWith("paused: update paused due to failure");
     }

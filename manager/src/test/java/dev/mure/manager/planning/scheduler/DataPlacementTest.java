@@ -69,8 +69,9 @@ class DataPlacementTest {
     void staysPendingWhileItsDataNodeIsDown() {
         PlacementScenario scenario = db("n2:db.1").nodeDown("n2").tasks("db", 1);
         assertThat(scenario.placement("db")).isEqualTo("-");
-        assertThat(scenario.pendingReason("db.1")).isEqualTo("its data (data) is on n2, down since 1970-01-01T00:00:00Z;"
-                + " 'mure volume release data' lets it start empty elsewhere");
+        assertThat(scenario.pendingReason("db.1"))
+                .isEqualTo("its data (data) is on n2, down since 1970-01-01T00:00:00Z;"
+                        + " 'mure volume release data' lets it start empty elsewhere");
         assertThat(scenario.volumeHolders("data", "n2:").placement("db")).as("released").isEqualTo("n1");
     }
 
@@ -97,8 +98,10 @@ class DataPlacementTest {
 
     @Test
     void skipsANodeThatIsDeletingTheVolume() {
-        PlacementScenario scenario = nodes("n1").service("db", volume("data")).volumeHolders("data", "-n1:").tasks("db", 1);
-        assertThat(scenario.pendingReason("db.1")).isEqualTo("no suitable node (its volume is being removed from 1 node)");
+        PlacementScenario scenario =
+                nodes("n1").service("db", volume("data")).volumeHolders("data", "-n1:").tasks("db", 1);
+        assertThat(scenario.pendingReason("db.1"))
+                .isEqualTo("no suitable node (its volume is being removed from 1 node)");
         assertThat(scenario.volumeHolders("data", "n1:").placement("db")).isEqualTo("n1");
     }
 

@@ -1,9 +1,9 @@
 package dev.mure.manager.planning.scheduler;
 
 import static dev.mure.manager.planning.scheduler.PlacementScenario.CPU;
+import static dev.mure.manager.planning.scheduler.PlacementScenario.constraint;
 import static dev.mure.manager.planning.scheduler.PlacementScenario.cpus;
 import static dev.mure.manager.planning.scheduler.PlacementScenario.nodes;
-import static dev.mure.manager.planning.scheduler.PlacementScenario.constraint;
 import static dev.mure.manager.planning.scheduler.PlacementScenario.port;
 import static org.assertj.core.api.Assertions.assertThat;
 

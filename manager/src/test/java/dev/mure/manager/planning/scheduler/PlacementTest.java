@@ -1,10 +1,10 @@
 package dev.mure.manager.planning.scheduler;
 
 import static dev.mure.manager.planning.scheduler.PlacementScenario.GIB;
+import static dev.mure.manager.planning.scheduler.PlacementScenario.constraint;
 import static dev.mure.manager.planning.scheduler.PlacementScenario.cpus;
 import static dev.mure.manager.planning.scheduler.PlacementScenario.memory;
 import static dev.mure.manager.planning.scheduler.PlacementScenario.nodes;
-import static dev.mure.manager.planning.scheduler.PlacementScenario.constraint;
 import static dev.mure.manager.planning.scheduler.PlacementScenario.port;
 import static dev.mure.v1.TaskState.TASK_STATE_FAILED;
 import static dev.mure.v1.TaskState.TASK_STATE_READY;
@@ -77,8 +77,9 @@ class PlacementTest {
         void aHostPortIsExclusiveAcrossServices() {
             PlacementScenario web = nodes("n1", "n2").service("web", port(8080)).tasks("web", 1);
             assertThat(web.service("other", port(8080)).tasks("other", 2).placement("other")).isEqualTo("n2 -");
-            assertThat(web.pendingReason("other.2")).isEqualTo("no suitable node (host-mode port already in use on 2 nodes):"
-                    + " port 8080 is held by other.1; port 8080 is held by web.1");
+            assertThat(web.pendingReason("other.2"))
+                    .isEqualTo("no suitable node (host-mode port already in use on 2 nodes):"
+                            + " port 8080 is held by other.1; port 8080 is held by web.1");
         }
 
         @Test
@@ -186,7 +187,8 @@ class PlacementTest {
         @Test
         void constraintsOverrideThePredecessorsNode() {
             PlacementScenario web = nodes("n1", "n2").service("web").task("web", 1);
-            assertThat(web.service("web", constraint("node.id!=n1")).successor("web", 1).nodeOf("web.1.2")).isEqualTo("n2");
+            assertThat(web.service("web", constraint("node.id!=n1")).successor("web", 1).nodeOf("web.1.2"))
+                    .isEqualTo("n2");
         }
     }
 
@@ -328,7 +330,8 @@ class PlacementTest {
             PlacementScenario web = nodes("n1").service("web", memory(16)).tasks("web", 2);
             assertThat(web.describe("n1", description -> description.setMemoryBytes(16 * GIB)).placement("web"))
                     .isEqualTo("n1 -");
-            assertThat(web.node("n2", description -> description.setMemoryBytes(32 * GIB)).placement("web")).isEqualTo("n1 n2");
+            assertThat(web.node("n2", description -> description.setMemoryBytes(32 * GIB)).placement("web"))
+                    .isEqualTo("n1 n2");
         }
 
         @Test
@@ -356,10 +359,12 @@ class PlacementTest {
         void theReasonIsUpdatedWhenOtherTasksAreScheduled() {
             PlacementScenario web = nodes("n1").service("db", port(80)).task("db", 1);
             web.service("web", cpus(3), port(80)).task("web", 1);
-            assertThat(web.pendingReason("web.1")).isEqualTo("no suitable node (host-mode port already in use on 1 node):"
-                    + " port 80 is held by db.1");
+            assertThat(web.pendingReason("web.1"))
+                    .isEqualTo("no suitable node (host-mode port already in use on 1 node):"
+                            + " port 80 is held by db.1");
             web.service("large", cpus(2)).task("large", 1);
-            assertThat(web.pendingReason("web.1")).isEqualTo("no suitable node (insufficient resources on 1 node): needs 3 CPUs");
+            assertThat(web.pendingReason("web.1"))
+                    .isEqualTo("no suitable node (insufficient resources on 1 node): needs 3 CPUs");
         }
 
         @Test

@@ -31,7 +31,8 @@ class PlatformPlacementTest {
         setImagePlatforms(web.create("v1", 0), platforms).scale(4).settle();
         assertThat(String.join(" ", nodesInUse(web))).isEqualTo(nodes);
 
-        Scenario constrained = setArchitecture(setArchitecture(Scenario.nodes(2), "n1", "x86_64"), "n2", "aarch64").create("v1", 0);
+        Scenario constrained =
+                setArchitecture(setArchitecture(Scenario.nodes(2), "n1", "x86_64"), "n2", "aarch64").create("v1", 0);
         setPlacementPlatforms(constrained, platforms).scale(4).settle();
         assertThat(String.join(" ", nodesInUse(constrained))).isEqualTo(nodes);
     }

@@ -77,7 +77,8 @@ class SchedulerTest {
     void anUnschedulableTaskReportsTheReason() {
         Scenario web = Scenario.nodes(1).availability("n1", Availability.PAUSE).create("v1", 1);
         assertThat(web.slot(1)).isEqualTo("v1 running/pending");
-        assertThat(pendingReason(web, 1)).isEqualTo("no suitable node (1 node not available for new tasks): n1 is paused");
+        assertThat(pendingReason(web, 1))
+                .isEqualTo("no suitable node (1 node not available for new tasks): n1 is paused");
     }
 
     @Test

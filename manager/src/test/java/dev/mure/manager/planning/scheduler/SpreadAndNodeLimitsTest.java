@@ -67,7 +67,8 @@ class SpreadAndNodeLimitsTest {
 
     @Test
     void nodesWithoutTheLabelFormAGroup() {
-        Scenario web = Scenario.nodes(3).zone("n1", "a").zone("n2", "a").create("v1", 0).update(spreadOver("zone")).scale(2);
+        Scenario web =
+                Scenario.nodes(3).zone("n1", "a").zone("n2", "a").create("v1", 0).update(spreadOver("zone")).scale(2);
         assertThat(web.placement()).contains("@n3");
     }
 
@@ -83,15 +84,17 @@ class SpreadAndNodeLimitsTest {
 
     @Test
     void autoOrderStopsFirstWhenMaxReplicasPreventsOverlap() {
-        Scenario web = scheduled(1, maxPerNode(1), 1).updatePolicy(update -> update.setOrder(Order.AUTO)).settleFor(6_000);
+        Scenario web =
+                scheduled(1, maxPerNode(1), 1).updatePolicy(update -> update.setOrder(Order.AUTO)).settleFor(6_000);
         web.update("v2").settleFor(20_000);
         assertThat(web.countRunning("v2")).isEqualTo(1);
     }
 
     @Test
     void assignsDistinctNamedResourcesAndExportsThemAsEnv() {
-        Scenario web = Scenario.nodes(1).declareResources("n1", gpu("A"), gpu("B")).create("v1", 0).update(gpus(1)).scale(3)
-                .settleFor(6_000);
+        Scenario web =
+                Scenario.nodes(1).declareResources("n1", gpu("A"), gpu("B")).create("v1", 0).update(gpus(1)).scale(3)
+                        .settleFor(6_000);
         assertThat(List.of(web.newest(1), web.newest(2))).flatExtracting(Task::getGenericResourcesList)
                 .containsExactlyInAnyOrder(gpu("A"), gpu("B"));
         assertThat(ExpandedSpec.of(web.state(), web.newest(1)).getContainer().getEnvList())

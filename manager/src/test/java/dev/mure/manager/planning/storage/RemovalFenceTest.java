@@ -38,7 +38,8 @@ class RemovalFenceTest {
     private static final TaskState READY = TaskState.TASK_STATE_READY;
     private static final TaskState RUNNING = TaskState.TASK_STATE_RUNNING;
     private static final TaskState SHUTDOWN = TaskState.TASK_STATE_SHUTDOWN;
-    private static final String WAIT_REASON = "waits for its data: old.1 of a removed service is still stopping on volume pg";
+    private static final String WAIT_REASON =
+            "waits for its data: old.1 of a removed service is still stopping on volume pg";
 
     /**
      * Parses {@code name}, {@code /path}, {@code /path:ro}, or {@code name=/device} for a volume that is backed by a
@@ -104,8 +105,9 @@ class RemovalFenceTest {
     @ParameterizedTest
     @ValueSource(strings = {"replicated", "global", "replicated-job", "global-job"})
     void theNewTaskIsPreparedAndStartsWhenTheOldOneTerminates(String mode) {
-        Scenario cluster = create(removeOldService(withOldService(1, "pg")), "web", "pg", mode).observe(1, READY).advance(600_000)
-                .leaderChange();
+        Scenario cluster =
+                create(removeOldService(withOldService(1, "pg")), "web", "pg", mode).observe(1, READY).advance(600_000)
+                        .leaderChange();
         assertThat(cluster.slot(1)).isEqualTo("v1 ready/ready");
         assertThat(explanation(cluster).getCause()).isEqualTo("data-in-use");
         assertThat(explanation(cluster).getSummary()).isEqualTo(WAIT_REASON);
@@ -124,7 +126,8 @@ class RemovalFenceTest {
     @ParameterizedTest
     @ValueSource(strings = {"pg", "/srv"})
     void theFenceStillAppliesWhenADownNodeReturns(String data) {
-        Scenario cluster = create(removeOldService(withOldService(1, data).nodeDown("n1")), "web", data, "replicated").advance(60_000);
+        Scenario cluster = create(removeOldService(withOldService(1, data).nodeDown("n1")), "web", data, "replicated")
+                .advance(60_000);
         assertThat(cluster.nodeUp("n1").slot(1)).isEqualTo("v1 ready/assigned");
         assertThat(cluster.observe(oldTask(cluster), SHUTDOWN).slot(1)).isEqualTo("v1 running/assigned");
     }

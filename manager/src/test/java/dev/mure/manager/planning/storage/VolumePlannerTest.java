@@ -82,10 +82,11 @@ class VolumePlannerTest {
                 .addVolumes(NeighbourVolume.newBuilder().setName("data").setUser(
                         SlotKey.newBuilder().setServiceId(web.service().getId()).setSlot(1)))
                 .build();
-        return web.commit(PredecessorNodes.takeOver(web.state(), newNode, List.of(predecessor), List.of("data", "unknown"))
-                .stream()
-                .map(Mutation::toBuilder)
-                .toArray(Mutation.Builder[]::new));
+        return web.commit(
+                PredecessorNodes.takeOver(web.state(), newNode, List.of(predecessor), List.of("data", "unknown"))
+                        .stream()
+                        .map(Mutation::toBuilder)
+                        .toArray(Mutation.Builder[]::new));
     }
 
     @ParameterizedTest
@@ -137,9 +138,11 @@ class VolumePlannerTest {
                 .contains("volume files is there with device=/a, not device=/b: give the new one another name");
         assertThat(VolumeOptionConflicts.conflict(web.state(), emptySpec, other)).isPresent();
         assertThat(VolumeOptionConflicts.conflict(web.state(), other, other)).as("the options are unchanged").isEmpty();
-        assertThat(VolumeOptionConflicts.conflict(web.state(), emptySpec, mounting("files", "device=/a", "type=" + type)))
+        assertThat(
+                VolumeOptionConflicts.conflict(web.state(), emptySpec, mounting("files", "device=/a", "type=" + type)))
                 .isEmpty();
-        assertThat(VolumeOptionConflicts.conflict(web.state(), emptySpec, mounting("files"))).as("uses the existing volume")
+        assertThat(VolumeOptionConflicts.conflict(web.state(), emptySpec, mounting("files")))
+                .as("uses the existing volume")
                 .isEmpty();
         assertThat(VolumeOptionConflicts.conflict(web.state(), emptySpec, mounting("files-2", "device=/b"))).isEmpty();
     }
@@ -327,8 +330,9 @@ class VolumePlannerTest {
         Scenario web = release(database(3, 1).nodeDown("n1").settleFor(10_000)).settleFor(10_000).nodeUp("n1");
         pinTo(web, "n1");
         assertThat(web.placement()).as("the old task keeps serving").isEqualTo("1@n2 1@");
-        assertThat(web.newest(1).getStatus().getError()).isEqualTo("its data (data) is on n2, but its constraints require another node; 'mure volume"
-                + " release data' lets it start there");
+        assertThat(web.newest(1).getStatus().getError())
+                .isEqualTo("its data (data) is on n2, but its constraints require another node; 'mure volume"
+                        + " release data' lets it start there");
         release(web).leaderChange().settleFor(10_000);
         assertThat(web.placement()).isEqualTo("1@n1");
         assertThat(holders(web)).isEqualTo("n1:1 n2:");

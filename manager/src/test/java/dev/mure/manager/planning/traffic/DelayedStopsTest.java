@@ -50,7 +50,8 @@ class DelayedStopsTest {
     }
 
     private static Scenario setOrder(Scenario web, Order order, int parallelism) {
-        return web.updatePolicy(update -> update.setOrder(order).setParallelism(Share.newBuilder().setCount(parallelism)));
+        return web.updatePolicy(
+                update -> update.setOrder(order).setParallelism(Share.newBuilder().setCount(parallelism)));
     }
 
     private static List<Task> leavingTasks(Scenario web) {

@@ -102,7 +102,8 @@ class RouteConvergenceTest {
         assertThat(effectiveDesiredState("t1")).isEqualTo(TaskState.TASK_STATE_SHUTDOWN);
         assertThat(state.current().index()).as("no held stops, so no writes").isEqualTo(index);
         desire("t1", TaskState.TASK_STATE_REMOVE);
-        assertThat(effectiveDesiredState("t1")).as("a released stop is not revoked").isEqualTo(TaskState.TASK_STATE_REMOVE);
+        assertThat(effectiveDesiredState("t1")).as("a released stop is not revoked")
+                .isEqualTo(TaskState.TASK_STATE_REMOVE);
     }
 
     @Test

@@ -18,7 +18,8 @@ import org.junit.jupiter.api.Test;
 
 class BackupContentTest {
 
-    private static final ClusterState STATE = Scenario.nodes(3).create("v1", 3).settle().update("v2").advance(100).state();
+    private static final ClusterState STATE =
+            Scenario.nodes(3).create("v1", 3).settle().update("v2").advance(100).state();
     private static final BackupHeader HEADER = BackupContent.header(STATE, Instant.ofEpochSecond(1_700_000_000), "9");
 
     @Test

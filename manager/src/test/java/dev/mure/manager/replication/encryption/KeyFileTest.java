@@ -59,7 +59,8 @@ class KeyFileTest {
         assertThat(file.isLocked()).isTrue();
         assertThat(fileNames()).containsExactly("data-keys");
         assertThatThrownBy(() -> file.open(CLUSTER, Optional.empty())).isInstanceOf(LockedException.class);
-        assertThatThrownBy(() -> file.open(CLUSTER, Optional.of(otherUnlockKey))).isInstanceOf(WrongUnlockKeyException.class)
+        assertThatThrownBy(() -> file.open(CLUSTER, Optional.of(otherUnlockKey)))
+                .isInstanceOf(WrongUnlockKeyException.class)
                 .hasMessageContaining("invalid key provided");
         assertThat(file.open(CLUSTER, Optional.of(unlockKey)).ring()).isEqualTo(ring);
     }
@@ -69,7 +70,8 @@ class KeyFileTest {
         DataKeys keys = file.create(ring);
         keys.lockWith(new KeyLock(Optional.of(unlockKey), 5));
         file.open(CLUSTER, Optional.of(unlockKey)).lockWith(new KeyLock(Optional.of(otherUnlockKey), 6));
-        assertThatThrownBy(() -> file.open(CLUSTER, Optional.of(unlockKey))).isInstanceOf(WrongUnlockKeyException.class);
+        assertThatThrownBy(() -> file.open(CLUSTER, Optional.of(unlockKey)))
+                .isInstanceOf(WrongUnlockKeyException.class);
         file.open(CLUSTER, Optional.of(otherUnlockKey)).lockWith(new KeyLock(Optional.empty(), 7));
         assertThat(file.open(CLUSTER, Optional.empty()).ring()).isEqualTo(ring);
     }
@@ -169,7 +171,8 @@ class KeyFileTest {
         assertThat(unlockKey.format()).matches("MUREKEY-1-[A-Za-z0-9+/]{43}");
         assertThat(UnlockKey.parse(" " + unlockKey.format() + "\n")).isEqualTo(unlockKey);
         assertThat(unlockKey.toString()).doesNotContain(unlockKey.format().substring(10));
-        for (String malformed : List.of("", "MUREKEY-1-", unlockKey.format() + "A", unlockKey.format().substring(1), "MUREKEY-2-x")) {
+        for (String malformed : List.of("", "MUREKEY-1-", unlockKey.format() + "A", unlockKey.format().substring(1),
+                "MUREKEY-2-x")) {
             assertThatThrownBy(() -> UnlockKey.parse(malformed)).isInstanceOf(IllegalArgumentException.class)
                     .hasMessageContaining("mure swarm unlock-key");
         }

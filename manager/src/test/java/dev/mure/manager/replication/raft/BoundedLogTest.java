@@ -22,7 +22,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(120)
 public class BoundedLogTest {
 
-    private static final SnapshotPolicy FREQUENT_SNAPSHOTS = new SnapshotPolicy(25, 1 << 20, Duration.ofHours(1), 10, 2);
+    private static final SnapshotPolicy FREQUENT_SNAPSHOTS =
+            new SnapshotPolicy(25, 1 << 20, Duration.ofHours(1), 10, 2);
 
     @TempDir
     Path dir;

@@ -139,7 +139,8 @@ class PoisonEntryTest {
     @Test
     void reportsTheCauseOfAnEarlierLogFailure() {
         IOException diskFull = new IOException("No space left on device");
-        stateMachine(Applier::apply).notifyLogFailed(new RaftLogIOException("Log already failed at index 5578", diskFull), null);
+        stateMachine(Applier::apply)
+                .notifyLogFailed(new RaftLogIOException("Log already failed at index 5578", diskFull), null);
 
         assertThat(fatalSignal.reason()).hasValueSatisfying(reason -> {
             assertThat(reason.kind()).isEqualTo(FatalReason.Kind.LOG_FAILED);

@@ -48,7 +48,8 @@ class RaftBootstrapTest {
 
     @Test
     void restartFailsOnAnEmptyDirectory() {
-        assertThatThrownBy(() -> RaftBootstrap.restart(TestCluster.settings(dir, 1), TestCluster.plaintextEnvironment()))
+        assertThatThrownBy(
+                () -> RaftBootstrap.restart(TestCluster.settings(dir, 1), TestCluster.plaintextEnvironment()))
                 .isInstanceOf(RaftStartException.class)
                 .hasMessageContaining("no cluster");
     }

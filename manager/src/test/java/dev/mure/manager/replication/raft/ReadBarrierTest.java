@@ -54,7 +54,8 @@ class ReadBarrierTest {
         peerTerms.put("b", 5L);
         assertThat(barrier().readIndex(TIMEOUT)).isEqualTo(42);
         peerTerms.put("b", 3L);
-        assertThat(barrier().readIndex(TIMEOUT)).as("a lagging voter has not voted for another candidate").isEqualTo(42);
+        assertThat(barrier().readIndex(TIMEOUT)).as("a lagging voter has not voted for another candidate")
+                .isEqualTo(42);
     }
 
     @Test

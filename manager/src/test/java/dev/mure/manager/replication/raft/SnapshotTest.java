@@ -38,10 +38,11 @@ class SnapshotTest {
         CountDownLatch started = new CountDownLatch(1);
         CountDownLatch release = new CountDownLatch(1);
         SnapshotPolicy everyTwo = new SnapshotPolicy(2, Long.MAX_VALUE, Duration.ofHours(1), 0, 3);
-        try (SnapshotWriter writer = new SnapshotWriter(everyTwo, SnapshotFilesTest.initDirectory(directory, dir), timeout -> {
-            started.countDown();
-            release.await();
-        }, () -> 0, System::nanoTime)) {
+        try (SnapshotWriter writer =
+                new SnapshotWriter(everyTwo, SnapshotFilesTest.initDirectory(directory, dir), timeout -> {
+                    started.countDown();
+                    release.await();
+                }, () -> 0, System::nanoTime)) {
             writer.start();
             ClusterState state = SnapshotFilesTest.state(5);
             TestCluster.awaitTrue("the writer accepts a state", () -> {
@@ -66,8 +67,9 @@ class SnapshotTest {
         SnapshotDirectory directory = new SnapshotDirectory(3, TestKeys.fresh());
         SnapshotPolicy always = new SnapshotPolicy(1, Long.MAX_VALUE, Duration.ofHours(1), 0, 3);
         AtomicLong now = new AtomicLong();
-        try (SnapshotWriter writer = new SnapshotWriter(always, SnapshotFilesTest.initDirectory(directory, dir), timeout -> {},
-                () -> 1_000, now::get)) {
+        try (SnapshotWriter writer =
+                new SnapshotWriter(always, SnapshotFilesTest.initDirectory(directory, dir), timeout -> {},
+                        () -> 1_000, now::get)) {
             writer.start();
             ClusterState state = SnapshotFilesTest.state(5);
             for (int i = 1; i <= 1_000; i++) {

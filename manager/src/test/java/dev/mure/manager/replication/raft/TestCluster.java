@@ -170,7 +170,8 @@ public final class TestCluster implements AutoCloseable {
         remove(member);
         Directories.deleteTree(oldSettings.dataDir());
         RaftMember started =
-                RaftBootstrap.join(oldSettings, CLUSTER_ID, members.getFirst().identity().groupId(), nodeId, environment());
+                RaftBootstrap.join(oldSettings, CLUSTER_ID, members.getFirst().identity().groupId(), nodeId,
+                        environment());
         add(started, oldSettings);
         return started;
     }
@@ -185,7 +186,8 @@ public final class TestCluster implements AutoCloseable {
     /** Restarts a stopped member from its data directory. */
     public RaftMember restart(RaftMember member) throws Exception {
         int position = members.indexOf(member);
-        RaftMember started = RaftBootstrap.restart(memberSettings.get(position), environment(memberSettings.get(position)));
+        RaftMember started =
+                RaftBootstrap.restart(memberSettings.get(position), environment(memberSettings.get(position)));
         network.reconnect(started.peerId());
         members.set(position, started);
         stopped.remove(member);

@@ -39,7 +39,8 @@ class WipedMemberTest {
                     () -> RaftBootstrap.join(settings, TestCluster.CLUSTER_ID, wiped.identity().groupId(), "n",
                             TestCluster.plaintextEnvironment()))
                     .isInstanceOf(RaftStartException.class);
-            assertThatThrownBy(() -> RaftBootstrap.initialise(settings, "another", "n", TestCluster.plaintextEnvironment()))
+            assertThatThrownBy(
+                    () -> RaftBootstrap.initialise(settings, "another", "n", TestCluster.plaintextEnvironment()))
                     .isInstanceOf(RaftStartException.class);
             assertThat(settings.raftDir()).doesNotExist();
 

@@ -97,7 +97,8 @@ class TransactionWithEventsTest {
         assertThat(eventsOf("admin bob", service(5, 2, true)))
                 .containsExactly("service remove s1 (by=admin bob, name=web)");
         assertThat(events(rollout(RolloutState.ROLLOUT_STATE_UPDATING, "", ""),
-                Mutation.newBuilder().setRemoveService("s1").build())).as("already removed from the user's view").isEmpty();
+                Mutation.newBuilder().setRemoveService("s1").build())).as("already removed from the user's view")
+                .isEmpty();
     }
 
     @Test

@@ -90,7 +90,8 @@ class ExpandedSpecTest {
         assertThat(ExpandedSpec.hostnameIsNodeName(Optional.empty(), plain)).as("needs no newer managers").isFalse();
         assertThat(ExpandedSpec.hostnameIsNodeName(Optional.empty(), withHostname)).isTrue();
         assertThat(ExpandedSpec.hostnameIsNodeName(Optional.of(legacy), withHostname)).isFalse();
-        assertThat(ExpandedSpec.hostnameIsNodeName(Optional.of(legacy.toBuilder().setTask(plain).build()), withHostname))
+        assertThat(
+                ExpandedSpec.hostnameIsNodeName(Optional.of(legacy.toBuilder().setTask(plain).build()), withHostname))
                 .isTrue();
         assertThat(ExpandedSpec.hostnameIsNodeName(
                 Optional.of(legacy.toBuilder().setHostnameIsNodeName(true).build()), withHostname)).isTrue();

@@ -40,6 +40,7 @@ class ShutdownDelayTest {
         }
         ServiceSpec stored = SpecDefaults.complete(spec.build());
         assertThat(stored.getEndpoint().hasShutdownDelay()).isEqualTo(explicitSeconds != null);
-        assertThat(ShutdownDelay.millis(stored.getEndpoint(), stored.getLabelsList())).isEqualTo(expectedSeconds * 1_000);
+        assertThat(ShutdownDelay.millis(stored.getEndpoint(), stored.getLabelsList()))
+                .isEqualTo(expectedSeconds * 1_000);
     }
 }

@@ -142,7 +142,8 @@ class SpecValidationTest {
                         "network none: tasks without a network can't join other networks"),
                 spec("networks { target: 'none' } ports { target_port: 80 mode: HOST }",
                         "network none: tasks without a network cannot be reached"),
-                spec("networks { target: 'bridge' aliases: 'db' }", "network bridge: names are not resolved in that network"),
+                spec("networks { target: 'bridge' aliases: 'db' }",
+                        "network bridge: names are not resolved in that network"),
                 spec("container { hosts: 'db' }", "host: \"db\" is not an address and a name"),
                 spec("container { dns { nameservers: 'dns.test' } }", "dns: \"dns.test\" is not an IP address"),
                 spec("container { dns { search: 'a b' } }", "dns-search: \"a b\" is not a domain"),
@@ -202,7 +203,8 @@ class SpecValidationTest {
     private static Arguments onlyAt(String bindTarget) {
         return Arguments.argumentSet(bindTarget, redis().setEndpoint(EndpointSpec.newBuilder()
                 .addPorts(IngressPort.newBuilder().setTargetPort(80).setOnlyAt(bindTarget))).build(),
-                new String[]{"publish: \"" + bindTarget + "\" is neither an IP address nor the name of a node's interface"});
+                new String[]{
+                    "publish: \"" + bindTarget + "\" is neither an IP address nor the name of a node's interface"});
     }
 
     private static Arguments onlyAtLabel(String key, String bindTarget, String message) {

@@ -21,6 +21,7 @@ class ApiVersionTest {
             99999999999.1, -
             """)
     void negotiatesTheNewestCommonVersion(String engineVersion, String common) {
-        assertThat(ApiVersion.negotiate(engineVersion).map(ApiVersion::toString)).isEqualTo(Optional.ofNullable(common));
+        assertThat(ApiVersion.negotiate(engineVersion).map(ApiVersion::toString))
+                .isEqualTo(Optional.ofNullable(common));
     }
 }

@@ -75,8 +75,10 @@ class RegistryClientTest {
 
     @Test
     void exchangesAnIdentityToken() throws Exception {
-        assertThat(fetchDetails(new StoredLogin("", "", "identity")).getPlatforms(0).getArchitecture()).isEqualTo("arm64");
-        assertThat(lastRequests.get("/token")).contains("scope=repository%3Ateam%2Fweb%3Apull", "refresh_token=identity");
+        assertThat(fetchDetails(new StoredLogin("", "", "identity")).getPlatforms(0).getArchitecture())
+                .isEqualTo("arm64");
+        assertThat(lastRequests.get("/token")).contains("scope=repository%3Ateam%2Fweb%3Apull",
+                "refresh_token=identity");
     }
 
     @Test

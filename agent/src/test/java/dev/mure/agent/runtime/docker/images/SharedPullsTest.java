@@ -36,7 +36,8 @@ class SharedPullsTest {
     private final AtomicInteger attempts = new AtomicInteger();
     /** Each permit lets one pull attempt finish. */
     private final Semaphore permits = new Semaphore(0);
-    private final AtomicReference<Optional<ContainerRuntimeException>> failure = new AtomicReference<>(Optional.empty());
+    private final AtomicReference<Optional<ContainerRuntimeException>> failure =
+            new AtomicReference<>(Optional.empty());
     private final List<String> progressMessages = new CopyOnWriteArrayList<>();
 
     @AfterEach

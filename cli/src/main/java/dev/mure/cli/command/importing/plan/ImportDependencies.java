@@ -69,7 +69,7 @@ public final class ImportDependencies {
         if (network.network().getAttachable()) {
             findings.addNote(subject
                     + ": manually attached containers stay in the swarm's network, and can no longer reach its"
-                + " services");
+                    + " services");
         }
     }
 

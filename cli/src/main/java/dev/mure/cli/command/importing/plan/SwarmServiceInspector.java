@@ -47,15 +47,17 @@ final class SwarmServiceInspector {
         }
         if (finished) {
             findings.addNote(
-                    withServiceName("has completed, and is imported with 0 replicas; to run it again: mure service scale "
-                            + service.name() + "=1"));
+                    withServiceName(
+                            "has completed, and is imported with 0 replicas; to run it again: mure service scale "
+                                    + service.name() + "=1"));
         } else {
             checkTasks();
         }
         List<String> nodes = running.stream().map(SwarmTask::nodeId).toList();
         service.unknownFields()
                 .forEach(field -> findings
-                        .addRisk(withServiceName("Mure does not support " + field + ", and would run the service without it")));
+                        .addRisk(withServiceName(
+                                "Mure does not support " + field + ", and would run the service without it")));
         spec.getTask().getContainer().getMountsList().forEach(mount -> checkMount(mount, nodes));
         return Optional.of(new ServiceMove(service, nodes, nodeMapping.names(nodes), finished));
     }
@@ -104,7 +106,8 @@ final class SwarmServiceInspector {
         String source = mount.getSource();
         if (mount.getType() == Mount.Type.VOLUME && source.isEmpty()) {
             findings.addRisk(withServiceName(
-                    "its volume at " + mount.getTarget() + " is anonymous, so its data is removed with the swarm's task"));
+                    "its volume at " + mount.getTarget()
+                            + " is anonymous, so its data is removed with the swarm's task"));
         } else if (mount.getType() == Mount.Type.VOLUME && nodes.isEmpty() && swarm.nodes().size() > 1) {
             String line = withServiceName("has no running task, so it is unknown which node has volume " + source);
             if (spec.getTask().getPlacement().getConstraintsCount() == 0) {

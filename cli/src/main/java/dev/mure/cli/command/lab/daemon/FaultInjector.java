@@ -64,7 +64,7 @@ final class FaultInjector {
             } catch (LabFailure e) {
                 throw rejection(
                         "disk-full needs root to mount a small disk for each manager: run 'mure lab start' and this"
-                + " command with sudo");
+                                + " command with sudo");
             }
         }
     }

@@ -89,7 +89,8 @@ public final class LabDaemon {
                     "the lab '" + setup.name() + "' is already running: stop it with 'mure lab stop --name "
                             + setup.name() + "', or give this one another --name");
         }
-        LabDaemon daemon = new LabDaemon(Lab.startHarness(setup.managers(), setup.agents(), setup.distribution(), directory));
+        LabDaemon daemon =
+                new LabDaemon(Lab.startHarness(setup.managers(), setup.agents(), setup.distribution(), directory));
         Thread.ofVirtual().start(() -> daemon.serve(listener));
         return daemon;
     }

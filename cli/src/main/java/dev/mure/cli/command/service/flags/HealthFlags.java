@@ -15,7 +15,7 @@ final class HealthFlags {
     static final List<FieldFlag> FIELDS = List.of(
             new FieldFlag("", "--health-cmd", "COMMAND",
                     "Health check command, run by the image's shell; exit code 0 = healthy. Empty: the image's own"
-                + " check.",
+                            + " check.",
                     "task.container.health.test", HealthFlags::shellCommand),
             FieldFlag.of("--health-interval", "DURATION", "Time between two checks. Default 30s.",
                     "task.container.health.interval"),

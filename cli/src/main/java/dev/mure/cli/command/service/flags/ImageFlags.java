@@ -26,7 +26,8 @@ public final class ImageFlags {
         return specs
                 .flag(WITH_REGISTRY_AUTH,
                         "Send your registry credentials from 'docker login' to the nodes.")
-                .flag(NO_RESOLVE_IMAGE, "Do not query the registry to resolve the image digest and supported platforms.");
+                .flag(NO_RESOLVE_IMAGE,
+                        "Do not query the registry to resolve the image digest and supported platforms.");
     }
 
     /** Returns the resolution mode for an image that this command sets. */

@@ -18,8 +18,8 @@ final class MountParser {
     private static final int OCTAL = 8;
     private static final String EXPECTED =
             "options such as type=volume,source=data,target=/data (valid keys: type, source, target, readonly,"
-                + " bind-propagation, bind-recursive, bind-create-src, volume-driver, volume-opt,"
-                + " volume-label, volume-nocopy, volume-subpath, tmpfs-size, tmpfs-mode)";
+                    + " bind-propagation, bind-recursive, bind-create-src, volume-driver, volume-opt,"
+                    + " volume-label, volume-nocopy, volume-subpath, tmpfs-size, tmpfs-mode)";
 
     private final String flag;
     private final String text;

@@ -48,7 +48,7 @@ public final class SpecFlags {
                 .group(UPDATES_GROUP)
                 .value("--max-unavailable", "N|P%",
                         "Maximum number of tasks that updates, rollbacks and drains together take out of service;"
-                + " none = as many as the parallelism (default).");
+                                + " none = as many as the parallelism (default).");
         PolicyFlags.UPDATE.declare(specs);
         PolicyFlags.ROLLBACK.declare(specs);
         SpecTable.FIELDS.forEach(flag -> flag.declare(specs.group(SpecTable.group(flag.path()))));

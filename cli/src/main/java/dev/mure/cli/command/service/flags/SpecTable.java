@@ -21,7 +21,8 @@ public final class SpecTable {
     static final List<FieldFlag> FIELDS = List.of(
             FieldFlag.of("-w", "--workdir", "PATH", "Working directory inside the container.", "task.container.dir"),
             FieldFlag.of("-u", "--user", "USER[:GROUP]", "User that the task runs as.", "task.container.user"),
-            FieldFlag.of("--hostname", "NAME", "Host name of the container; templates such as {{.Task.Slot}} are expanded.",
+            FieldFlag.of("--hostname", "NAME",
+                    "Host name of the container; templates such as {{.Task.Slot}} are expanded.",
                     "task.container.hostname"),
             new FieldFlag("", "--entrypoint", "COMMAND", "Override the image's entrypoint.", "task.container.command",
                     SpecTable::parseCommand),
@@ -39,12 +40,13 @@ public final class SpecTable {
                     "endpoint.drain_period"),
             FieldFlag.of("--shutdown-delay", "DURATION",
                     "How long a task keeps serving after it is removed from load balancing, for proxies that poll."
-                + " 0 = none; without the flag 20s if the labels show Traefik or Caddy.",
+                            + " 0 = none; without the flag 20s if the labels show Traefik or Caddy.",
                     "endpoint.shutdown_delay"),
             FieldFlag.of("--volume-elsewhere", "",
                     "Let tasks start with an empty volume on a node other than the one that has their data.",
                     "task.placement.volumes_elsewhere"),
-            FieldFlag.of("--replicas-max-per-node", "COUNT", "Maximum number of tasks per node; 0 = no limit (default).",
+            FieldFlag.of("--replicas-max-per-node", "COUNT",
+                    "Maximum number of tasks per node; 0 = no limit (default).",
                     "task.placement.max_replicas"),
             FieldFlag.of("--restart-condition", "CONDITION",
                     "When to restart a task that exited: none, on-failure or any (default).", "task.restart.condition"),
@@ -52,7 +54,7 @@ public final class SpecTable {
                     "task.restart.delay"),
             FieldFlag.of("--restart-max-delay", "DURATION",
                     "The delay doubles with each consecutive restart, up to this maximum; equal to the delay = no"
-                + " backoff. Default 5m.",
+                            + " backoff. Default 5m.",
                     "task.restart.max_delay"),
             FieldFlag.of("--restart-max-attempts", "COUNT", "Restarts before giving up; 0 = no limit (default).",
                     "task.restart.max_attempts"),
@@ -69,14 +71,14 @@ public final class SpecTable {
                     "task.resources.limits.pids", (flags, name, field) -> (long) flags.count(name, Integer.MAX_VALUE)),
             new FieldFlag("", "--memory-swap", "BYTES",
                     "Swap that a task may use in addition to its memory limit; -1 = no limit. Default: as much as"
-                + " the limit.",
+                            + " the limit.",
                     "task.resources.swap_bytes", SpecTable::parseSwapBytes),
             new FieldFlag("", "--memory-swappiness", "PERCENT",
                     "Swappiness of a task's memory, 0 to 100; -1 = the node's setting (default).",
                     "task.resources.memory_swappiness", SpecTable::parseSigned),
             new FieldFlag("", "--oom-score-adj", "SCORE",
                     "OOM killer preference when a node runs out of memory, from -1000 (killed last) to 1000."
-                + " Default 0.",
+                            + " Default 0.",
                     "task.container.oom_score_adj", SpecTable::parseSigned),
             new FieldFlag("", "--reserve-cpu", "CPUS",
                     "CPUs reserved for a task on its node; 0 = none (default).",
@@ -86,7 +88,7 @@ public final class SpecTable {
                     "task.resources.reservations.memory_bytes", SpecTable::parseMemoryBytes),
             FieldFlag.of("--endpoint-mode", "MODE",
                     "How the service name resolves in its networks: vip, one address for all tasks, or dnsrr, the"
-                + " address of each task. Default vip.",
+                            + " address of each task. Default vip.",
                     "endpoint.mode"));
 
     /** The list flags of {@code create}; {@code update} has {@code --…-add} and {@code --…-rm} for each. */
@@ -108,9 +110,10 @@ public final class SpecTable {
                     FileEdits.CONFIGS),
             new ListFlags<>("", "--constraint", "KEY==VALUE", "KEY==VALUE", "a placement constraint",
                     "KEY!=VALUE excludes nodes. Keys: node.labels.LABEL, engine.labels.LABEL, node.hostname,"
-                + " node.id, node.role, node.ip, node.platform.os, node.platform.arch.",
+                            + " node.id, node.role, node.ip, node.platform.os, node.platform.arch.",
                     "task.placement.constraints", new ConstraintEdits()),
-            new ListFlags<>("", "--placement-pref", "PREFERENCE", "PREFERENCE", "a placement preference that spreads tasks evenly",
+            new ListFlags<>("", "--placement-pref", "PREFERENCE", "PREFERENCE",
+                    "a placement preference that spreads tasks evenly",
                     "For example spread=node.labels.zone.", "task.placement.preferences", new PreferenceEdits()),
             new ListFlags<>("", "--generic-resource", "KIND=COUNT", "KIND",
                     "a reservation of a generic resource that nodes declare", "For example gpu=2.",
@@ -130,9 +133,9 @@ public final class SpecTable {
                     "For example nofile=1024:2048.", "task.container.ulimits", new UlimitEdits()),
             new ListFlags<>("", "--mount", "MOUNT", "TARGET", "a volume, bind or tmpfs mount",
                     "For example type=volume,source=data,target=/data. Other keys: readonly, volume-driver,"
-                + " volume-opt, volume-label, volume-nocopy, volume-subpath; type=bind with"
-                + " bind-propagation, bind-recursive, bind-create-src; type=tmpfs with tmpfs-size,"
-                + " tmpfs-mode.",
+                            + " volume-opt, volume-label, volume-nocopy, volume-subpath; type=bind with"
+                            + " bind-propagation, bind-recursive, bind-create-src; type=tmpfs with tmpfs-size,"
+                            + " tmpfs-mode.",
                     "task.container.mounts", new MountEdits()),
             new ListFlags<>("-p", "--publish", "PORT", "PORT[/PROTOCOL]", "a port published on every node",
                     "For example 8080:80, or 127.0.0.1:8080:80; mode=host,target=80,published=8080 opens it on the"
@@ -140,7 +143,7 @@ public final class SpecTable {
                     PortEdits.IN_SPEC, new PortEdits()),
             new ListFlags<>("", "--network", "NETWORK", "NETWORK", "a network attachment",
                     "Its name, or name=NETWORK,alias=NAME to give the service an alias there; host uses the node's"
-                + " network, none disables networking.",
+                            + " network, none disables networking.",
                     "task.networks", new NetworkEdits()));
 
     private SpecTable() {}

@@ -62,7 +62,8 @@ final class ImportFixture {
         currentService = serviceName;
         services.put(currentService, new JsonObject());
         return set("ID", currentService)
-                .set("Spec", "{Name: " + currentService + ", Labels: {}, EndpointSpec: {}, TaskTemplate: {Placement: {}}}")
+                .set("Spec",
+                        "{Name: " + currentService + ", Labels: {}, EndpointSpec: {}, TaskTemplate: {Placement: {}}}")
                 .container("Image", "'redis:7'").set("Spec.Mode.Replicated.Replicas", "" + nodeIds.length)
                 .tasks("running", nodeIds);
     }
@@ -169,7 +170,8 @@ final class ImportFixture {
     }
 
     MureInventory mure() {
-        return new MureInventory(mureNodes.stream().map(Node.Builder::build).toList(), imports, mureNetworks, mureConfigs,
+        return new MureInventory(mureNodes.stream().map(Node.Builder::build).toList(), imports, mureNetworks,
+                mureConfigs,
                 Set.of());
     }
 

@@ -40,20 +40,23 @@ class ImportPlanTest {
                 row("mure secret create --label 'of=the shop' key FILE", fixture -> fixture.file("Secret")),
                 row("node h2 has tasks, but no Mure agent", fixture -> fixture.mureNodes.remove(1)),
                 row("node h2 has tasks, but no Mure agent", fixture -> fixture.mureNodes.get(1).clearDescription()),
-                row("node h2 has tasks, but no Mure agent", fixture -> fixture.mureNodes.get(1).setState(NodeState.NODE_STATE_DOWN)),
+                row("node h2 has tasks, but no Mure agent",
+                        fixture -> fixture.mureNodes.get(1).setState(NodeState.NODE_STATE_DOWN)),
                 row("mure node update --availability active h2",
                         fixture -> fixture.mureNodes.get(1).setAvailability(Node.Availability.PAUSE)),
                 row("node h2 is down in the swarm",
                         fixture -> fixture.swarmNodes.set(1,
                                 new SwarmNode("s2", "h2", false, "active", List.of(), List.of()))),
                 row("db: 0 of 1 tasks run", fixture -> fixture.tasks("failed", "s2")),
-                row("db: its update in the swarm is still in progress", fixture -> fixture.set("UpdateStatus.State", "paused")),
+                row("db: its update in the swarm is still in progress",
+                        fixture -> fixture.set("UpdateStatus.State", "paused")),
                 row("db: this job is running", fixture -> fixture.set("Spec.Mode", "{ReplicatedJob: {}}")),
                 row("network lan has the driver macvlan", fixture -> fixture.inNetworks("macvlan", "lan")),
                 row("only one of the two is internal",
                         fixture -> fixture.inNetworks("overlay", "shop").mureNetworks.put("shop",
                                 Network.newBuilder().setInternal(true).build())),
-                row("db: was moved, but is running in the swarm again", fixture -> fixture.imported(Arrival.Phase.DONE, "m2")));
+                row("db: was moved, but is running in the swarm again",
+                        fixture -> fixture.imported(Arrival.Phase.DONE, "m2")));
     }
 
     @ParameterizedTest(name = "{0}")
@@ -121,7 +124,8 @@ class ImportPlanTest {
     @CsvSource({"node.id == s2, node.id==m2", "node.id!=gone, node.id!=gone", "node.hostname==H1, node.hostname==first",
         "node.hostname == h2, node.hostname == h2", "engine.labels.disk==ssd, node.labels.engine.disk==ssd"})
     void translatesConstraintsToTheSameHosts(String inSwarm, String inMure) {
-        fixture.set("Spec.TaskTemplate.Placement.Constraints", "['" + inSwarm + "']").mureNodes.getFirst().setName("first");
+        fixture.set("Spec.TaskTemplate.Placement.Constraints", "['" + inSwarm + "']").mureNodes.getFirst()
+                .setName("first");
         assertThat(createRequest().getSpec().getTask().getPlacement().getConstraintsList()).containsExactly(inMure);
     }
 
@@ -137,7 +141,8 @@ class ImportPlanTest {
 
     @Test
     void aServiceKeepsItsNodesImageAndAssignedPorts() {
-        fixture.service("db", "s3", "s1").container("Image", "'redis:7@sha256:abc'").inNetworks("overlay", "shop").file("Config")
+        fixture.service("db", "s3", "s1").container("Image", "'redis:7@sha256:abc'").inNetworks("overlay", "shop")
+                .file("Config")
                 .set("Spec.EndpointSpec.Ports", "[{TargetPort: 80}, {TargetPort: 80, PublishedPort: 8080}]")
                 .set("Endpoint.Ports",
                         "[{TargetPort: 80, PublishedPort: 8080}, {TargetPort: 80, PublishedPort: 30007}]");
@@ -155,7 +160,8 @@ class ImportPlanTest {
     @Test
     void completedTasksAndJobsDoNotRunAgain() {
         fixture.tasks("complete", "s2").set("Spec.TaskTemplate.RestartPolicy.Condition", "none");
-        assertThat(createRequest().getSpec().getReplicated()).isEqualTo(ReplicatedMode.newBuilder().setReplicas(0).build());
+        assertThat(createRequest().getSpec().getReplicated())
+                .isEqualTo(ReplicatedMode.newBuilder().setReplicas(0).build());
         fixture.set("Spec.Mode", "{ReplicatedJob: {TotalCompletions: 1}}");
         assertThat(createRequest().getSpec().getReplicatedJob())
                 .isEqualTo(ReplicatedJobMode.newBuilder().setTotalCompletions(0).build());
@@ -164,10 +170,12 @@ class ImportPlanTest {
 
     @Test
     void groupsServicesThatShareAnOverlayNetworkIntoOneStep() {
-        fixture.inNetworks("overlay", "back").service("web", "s1").inNetworks("overlay", "back", "front").service("proxy", "s1")
+        fixture.inNetworks("overlay", "back").service("web", "s1").inNetworks("overlay", "back", "front")
+                .service("proxy", "s1")
                 .inNetworks("overlay", "front")
                 .set("Spec.Labels", "{'com.docker.stack.namespace': edge}")
-                .service("logs", "s1").inNetworks("host", "host").file("Config").service("metrics", "s1").inNetworks("host", "host")
+                .service("logs", "s1").inNetworks("host", "host").file("Config").service("metrics", "s1")
+                .inNetworks("host", "host")
                 .file("Config");
         assertThat(steps(fixture.plan())).containsExactly("db proxy web", "logs", "metrics");
         assertThat(fixture.plan().steps()).extracting(step -> step.configs().size()).containsExactly(0, 1, 0);
@@ -179,7 +187,8 @@ class ImportPlanTest {
     @Test
     void resumesAnInterruptedImport() {
         fixture.service("web", "s1").imported(Arrival.Phase.HELD, "m3");
-        assertThat(fixture.plan("web").steps().getFirst().services()).as("only prepared, so it is recreated").hasSize(1);
+        assertThat(fixture.plan("web").steps().getFirst().services()).as("only prepared, so it is recreated")
+                .hasSize(1);
         for (Arrival.Phase phase : List.of(Arrival.Phase.HELD, Arrival.Phase.STARTED)) {
             ImportPlan plan = fixture.parked(false, "s1").imported(phase, "m1").plan();
             assertThat(steps(plan)).containsExactly("web", "db");

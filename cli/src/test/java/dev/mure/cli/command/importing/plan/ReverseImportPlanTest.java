@@ -25,7 +25,8 @@ class ReverseImportPlanTest {
     }
 
     private PlacementRestorer.Action next() {
-        return PlacementRestorer.nextAction(fixture.swarm(), fixture.service(), fixture.swarm().tasksOf(fixture.service()));
+        return PlacementRestorer.nextAction(fixture.swarm(), fixture.service(),
+                fixture.swarm().tasksOf(fixture.service()));
     }
 
     @Test

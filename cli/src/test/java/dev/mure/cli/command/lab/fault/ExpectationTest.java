@@ -45,7 +45,8 @@ class ExpectationTest {
         NodeCondition crashed = new NodeCondition("m2", true, RunState.CRASHED, Set.of(), Duration.ZERO, false);
 
         assertThat(unmet(List.of(node("m1"), crashed), "m1")).containsExactly(
-                "there is no leader and no write is acknowledged: quorum is 2 of 2 managers", "m2 does not exit unexpectedly");
+                "there is no leader and no write is acknowledged: quorum is 2 of 2 managers",
+                "m2 does not exit unexpectedly");
     }
 
     @Test
@@ -72,9 +73,11 @@ class ExpectationTest {
     }
 
     private List<String> unmet(List<NodeCondition> nodes, String leader) {
-        LabSnapshot snapshot = new LabSnapshot(Optional.of(new LabSnapshot.Leader(leader, 2, Instant.EPOCH)), SHOWN, true,
-                ledger.writes(Duration.ZERO));
-        return Expectation.of(nodes).stream().filter(expectation -> !expectation.condition().test(snapshot)).map(Expectation::text)
+        LabSnapshot snapshot =
+                new LabSnapshot(Optional.of(new LabSnapshot.Leader(leader, 2, Instant.EPOCH)), SHOWN, true,
+                        ledger.writes(Duration.ZERO));
+        return Expectation.of(nodes).stream().filter(expectation -> !expectation.condition().test(snapshot))
+                .map(Expectation::text)
                 .toList();
     }
 

@@ -77,7 +77,8 @@ public final class EventWatches implements ControlMethods.MethodGroup, AutoClose
         BlockingCall<Void, WatchEventsResponse> client = BlockingCall.serverStreaming(out);
         if (!permits.tryAcquire()) {
             client.fail(Status.RESOURCE_EXHAUSTED.withDescription(
-                    "this manager has " + Limits.WATCHES + " clients following events: close some, or use another manager")
+                    "this manager has " + Limits.WATCHES
+                            + " clients following events: close some, or use another manager")
                     .asException());
             return;
         }

@@ -121,8 +121,9 @@ public final class LeaveSwarm {
     private static void rejectUnlessForced(Optional<String> problem, boolean force) throws RejectedException {
         if (problem.isPresent() && !force) {
             throw rejection("You are attempting to leave the swarm on a node that is participating as a manager: "
-                    + problem.get() + ". Use `--force` to leave anyway; this manager then remains a voter until its node is"
-                + " removed.");
+                    + problem.get()
+                    + ". Use `--force` to leave anyway; this manager then remains a voter until its node is"
+                    + " removed.");
         }
     }
 

@@ -66,8 +66,9 @@ final class ImageLookup {
         return outcome.error().isEmpty()
                 ? new ResolvedImage(Optional.of(outcome.digest()).filter(value -> !value.isEmpty()), List.of())
                 : ResolvedImage
-                        .warning("image " + task.getContainer().getImage() + " could not be accessed on a registry to record its digest: all nodes will run the"
-                + " image that the first node resolves ("
+                        .warning("image " + task.getContainer().getImage()
+                                + " could not be accessed on a registry to record its digest: all nodes will run the"
+                                + " image that the first node resolves ("
                                 + outcome.error() + ")");
     }
 

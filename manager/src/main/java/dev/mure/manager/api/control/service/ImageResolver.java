@@ -102,7 +102,8 @@ public final class ImageResolver {
         if (Caller.current().kind() == Caller.Kind.READER) {
             return lookUp && supplied.digest().isEmpty()
                     ? ResolvedImage
-                            .warning("the image was not looked up: querying registries requires permission to update services")
+                            .warning(
+                                    "the image was not looked up: querying registries requires permission to update services")
                     : supplied;
         }
         Service service = ObjectLookup.service(state, request.getService());

@@ -1,10 +1,10 @@
 package dev.mure.manager.api.control.trust;
 
 import com.google.protobuf.ByteString;
-import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.replication.encryption.DataKey;
 import dev.mure.manager.replication.encryption.KeyRing;
 import dev.mure.manager.replication.encryption.UnlockKey;
+import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.BeginDataKey;
 import dev.mure.v1.Cluster;

@@ -20,7 +20,8 @@ import java.util.Optional;
 record RotateUnlockKey(UnlockKey unlockKey, DataKey dataKey) implements Decision<RotateUnlockKeyResponse> {
 
     @Override
-    public DecisionResult<RotateUnlockKeyResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
+    public DecisionResult<RotateUnlockKeyResponse> decide(ClusterState pending, long nowMillis)
+            throws RejectedException {
         Cluster cluster = EncryptionKeys.requireCluster(pending);
         if (cluster.getEncryption().getUnlockKey().isEmpty()) {
             throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION,

@@ -188,7 +188,8 @@ public final class SnapshotFile {
                 Envelope envelope = Envelope.parseFrom(in.readByteArray());
                 EntryCodec.requireSupportedFormat(envelope, "a record of the snapshot");
                 if (envelope.getKeyId() != header.getKeyId()) {
-                    throw new IntegrityException("a record of the snapshot has a different key than its header specifies");
+                    throw new IntegrityException(
+                            "a record of the snapshot has a different key than its header specifies");
                 }
                 return SnapshotRecord.parseFrom(cipher.isPresent()
                         ? cipher.get().open(envelope.getPayload())

@@ -112,7 +112,8 @@ class EventWatchesTest {
         manager.state.advance(Duration.ofSeconds(150));
         create("c");
         assertThat(pastEventNames(WatchEventsRequest.newBuilder())).containsExactly("host-m1", "a", "b");
-        assertThat(pastEventNames(WatchEventsRequest.newBuilder().setSince(at(START_EPOCH_SECONDS + 50)))).containsExactly("b");
+        assertThat(pastEventNames(WatchEventsRequest.newBuilder().setSince(at(START_EPOCH_SECONDS + 50))))
+                .containsExactly("b");
     }
 
     @ParameterizedTest
@@ -140,8 +141,10 @@ class EventWatchesTest {
 
     @Test
     void rejectsInvalidOrUnsupportedRequests() {
-        assertThatThrownBy(() -> pastEventNames(WatchEventsRequest.newBuilder().addFilters(Label.newBuilder().setKey("colour"))))
-                .hasMessageStartingWith("INVALID_ARGUMENT: filters: \"colour\" is not a valid filter: use one of type, event,");
+        assertThatThrownBy(
+                () -> pastEventNames(WatchEventsRequest.newBuilder().addFilters(Label.newBuilder().setKey("colour"))))
+                .hasMessageStartingWith(
+                        "INVALID_ARGUMENT: filters: \"colour\" is not a valid filter: use one of type, event,");
         assertThatThrownBy(() -> pastEventNames(WatchEventsRequest.newBuilder().setSince(at(Long.MAX_VALUE))))
                 .hasMessageStartingWith("INVALID_ARGUMENT: since: must be a time");
         manager.state.apply(Mutation.newBuilder().setSetManagerRole(SetManagerRole.newBuilder().setNodeId("m1")

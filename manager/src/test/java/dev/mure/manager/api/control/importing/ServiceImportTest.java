@@ -171,9 +171,11 @@ class ServiceImportTest {
                                 .addAddLabels(Label.newBuilder().setKey("zone").setValue("east")))
                         .addServices(CreateServiceRequest.newBuilder().setSpec(east).setArrival(arrivalOn("n1")))
                         .addServices(
-                                CreateServiceRequest.newBuilder().setSpec(east.setName("far")).setArrival(arrivalOn("n2")))
+                                CreateServiceRequest.newBuilder().setSpec(east.setName("far"))
+                                        .setArrival(arrivalOn("n2")))
                         .addServices(
-                                CreateServiceRequest.newBuilder().setSpec(east.setName("lost")).setArrival(arrivalOn("n9")))
+                                CreateServiceRequest.newBuilder().setSpec(east.setName("lost"))
+                                        .setArrival(arrivalOn("n9")))
                         .build());
         assertThat(plan.getRefusalsList()).satisfiesExactly(
                 line -> assertThat(line).startsWith("far: ")

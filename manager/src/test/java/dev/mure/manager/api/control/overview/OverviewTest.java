@@ -118,8 +118,9 @@ class OverviewTest {
 
     @Test
     void canaryWaitsForTheOperator() {
-        Scenario cluster = running(3).updatePolicy(policy -> policy.setCanary(Share.newBuilder().setCount(1))).update("v2")
-                .settleFor(10_000);
+        Scenario cluster =
+                running(3).updatePolicy(policy -> policy.setCanary(Share.newBuilder().setCount(1))).update("v2")
+                        .settleFor(10_000);
         assertThat(row(cluster)).isEqualTo("WAITS 3/3 runs older older");
         assertThat(web(cluster).getExplanation().getAction().getKind()).isEqualTo(Action.Kind.PROMOTE);
         assertThat(web(cluster).getOfferedList()).containsExactly(Action.Kind.RESUME, Action.Kind.STEP,
@@ -183,7 +184,8 @@ class OverviewTest {
         for (UnaryOperator<Scenario> step : List.<UnaryOperator<Scenario>>of(Scenario::settle,
                 next -> next.advance(6_000), next -> next.update("v2"), next -> next.runAgentSteps(3),
                 next -> next.nodeDown("n1"), Scenario::settle, next -> next.update("hang").settle(),
-                next -> next.advance(20_000), next -> next.availability("n2", Node.Availability.DRAIN), Scenario::settle,
+                next -> next.advance(20_000), next -> next.availability("n2", Node.Availability.DRAIN),
+                Scenario::settle,
                 next -> next.scale(1), next -> next.nodeUp("n1"), Scenario::remove, next -> next.advance(60_000),
                 Scenario::settle)) {
             previous = refresh(previous, step.apply(cluster));

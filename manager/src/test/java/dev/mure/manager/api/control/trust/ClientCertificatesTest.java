@@ -99,7 +99,8 @@ class ClientCertificatesTest {
         issue(bob(), "key 2", DAY_MILLIS);
         assertThat(recorded()).hasSize(2);
         issue(bob(), "key 3", 2 * DAY_MILLIS);
-        assertThat(recorded()).extracting(certificate -> certificate.getKeyDigest().toStringUtf8()).containsExactly("key 2", "key 3");
+        assertThat(recorded()).extracting(certificate -> certificate.getKeyDigest().toStringUtf8())
+                .containsExactly("key 2", "key 3");
     }
 
     @Test
@@ -127,7 +128,8 @@ class ClientCertificatesTest {
                 Arguments.of(bob().setName("x".repeat(65)), "name \"xxx"),
                 Arguments.of(bob().clearRole(), "role: must be ADMIN or READ_ONLY"),
                 Arguments.of(bob().setRoleValue(99), "role: must be ADMIN or READ_ONLY"),
-                Arguments.of(bob().setValid(tooShort), boundsMessage), Arguments.of(bob().setValid(tooLong), boundsMessage),
+                Arguments.of(bob().setValid(tooShort), boundsMessage),
+                Arguments.of(bob().setValid(tooLong), boundsMessage),
                 Arguments.of(bob().setValid(Durations.fromSeconds(-1)), boundsMessage),
                 Arguments.of(bob().setValid(Duration.newBuilder().setSeconds(Long.MAX_VALUE)),
                         "valid: invalid duration"));

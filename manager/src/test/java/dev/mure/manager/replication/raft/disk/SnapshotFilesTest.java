@@ -127,7 +127,8 @@ public class SnapshotFilesTest {
         return parts;
     }
 
-    private static List<byte[]> replaceParts(List<byte[]> parts, int firstIndex, byte[] firstPart, int secondIndex, byte[] secondPart) {
+    private static List<byte[]> replaceParts(List<byte[]> parts, int firstIndex, byte[] firstPart, int secondIndex,
+            byte[] secondPart) {
         List<byte[]> changed = new ArrayList<>(parts);
         changed.set(firstIndex, firstPart);
         changed.set(secondIndex, secondPart);
@@ -176,7 +177,8 @@ public class SnapshotFilesTest {
             directory.adopt();
             directory.cleanupOldSnapshots(new SnapshotRetentionPolicy() {});
         }
-        assertThat(Directories.list(stateMachineDir)).containsExactly(stateMachineDir.resolve("snapshot.1_4"), stateMachineDir.resolve("snapshot.1_4.md5"),
+        assertThat(Directories.list(stateMachineDir)).containsExactly(stateMachineDir.resolve("snapshot.1_4"),
+                stateMachineDir.resolve("snapshot.1_4.md5"),
                 stateMachineDir.resolve("snapshot.1_5"), stateMachineDir.resolve("snapshot.1_5.md5"));
     }
 
@@ -186,7 +188,8 @@ public class SnapshotFilesTest {
         Files.writeString(stateMachineDir.resolve("snapshot.1_9.tmp"), "half");
         Files.writeString(stateMachineDir.resolve("snapshot.1_8"), "without its digest");
         assertThat(directory.rescan().orElseThrow().position()).isEqualTo(TermIndex.valueOf(1, 3));
-        assertThat(Directories.list(stateMachineDir)).containsExactly(stateMachineDir.resolve("snapshot.1_3"), stateMachineDir.resolve("snapshot.1_3.md5"));
+        assertThat(Directories.list(stateMachineDir)).containsExactly(stateMachineDir.resolve("snapshot.1_3"),
+                stateMachineDir.resolve("snapshot.1_3.md5"));
     }
 
     @Test

@@ -54,7 +54,8 @@ class AppendDuringSnapshotTest {
                 append -> append.getEntriesList().forEach(entry -> written.put(entry.getIndex(), entry)));
         cluster.commitWithRetry("before", "it goes away");
         RaftMember offline = cluster.followers().getFirst();
-        TestCluster.awaitTrue("all entries are applied", () -> offline.feed().logIndex() == cluster.leader().feed().logIndex());
+        TestCluster.awaitTrue("all entries are applied",
+                () -> offline.feed().logIndex() == cluster.leader().feed().logIndex());
         LogEntryProto lastReceived = written.lastEntry().getValue();
         String address = cluster.settingsOf(offline).advertisedAddress();
         AppendEntriesRequestProto sample = cluster.network().firstAppend(cluster.leader().peerId(), offline.peerId());
@@ -69,7 +70,9 @@ class AppendDuringSnapshotTest {
             if (first.getAndSet(false)) {
                 cluster.commitWithRetry("after", "the snapshot");
                 List<LogEntryProto> missed = written.tailMap(lastReceived.getIndex(), false).values().stream()
-                        .map(entry -> fromDeposedLeader ? entry.toBuilder().setTerm(lastReceived.getTerm()).build() : entry)
+                        .map(entry -> fromDeposedLeader
+                                ? entry.toBuilder().setTerm(lastReceived.getTerm()).build()
+                                : entry)
                         .toList();
                 appendResult.complete(deliver(requestFrom(cluster.leader(), sample), lastReceived, missed, address));
             }
@@ -77,7 +80,8 @@ class AppendDuringSnapshotTest {
 
         cluster.restart(offline);
 
-        assertThat(appendResult.get(TestCluster.TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)).isEqualTo(AppendResult.SUCCESS);
+        assertThat(appendResult.get(TestCluster.TIMEOUT.toMillis(), TimeUnit.MILLISECONDS))
+                .isEqualTo(AppendResult.SUCCESS);
         cluster.commitWithRetry("more", "entries");
         cluster.awaitConvergence();
     }

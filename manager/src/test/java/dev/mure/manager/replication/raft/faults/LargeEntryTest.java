@@ -29,7 +29,8 @@ class LargeEntryTest {
             Transaction large = transaction(LeaderTerm.MAX_TRANSACTION_BYTES - 100);
 
             Batch tooLargeTransaction = batch(term, transaction(LeaderTerm.MAX_TRANSACTION_BYTES + 1), 1);
-            assertThat(TestCluster.awaitOutcome(term.submit(tooLargeTransaction))).isInstanceOf(CommitOutcome.Dropped.class);
+            assertThat(TestCluster.awaitOutcome(term.submit(tooLargeTransaction)))
+                    .isInstanceOf(CommitOutcome.Dropped.class);
             Batch tooLargeBatch = batch(term, large, 4);
             assertThat(TestCluster.awaitOutcome(term.submit(tooLargeBatch))).isInstanceOf(CommitOutcome.Dropped.class);
             assertThat(term.isOpen()).isTrue();
@@ -38,7 +39,8 @@ class LargeEntryTest {
             Batch justSmallEnough = batch(term, large, 3).toBuilder().addTransactions(transaction(remaining)).build();
             assertThat(justSmallEnough.getSerializedSize()).isBetween(LeaderTerm.MAX_BATCH_BYTES - 300,
                     LeaderTerm.MAX_BATCH_BYTES);
-            assertThat(TestCluster.awaitOutcome(term.submit(justSmallEnough))).isInstanceOf(CommitOutcome.Applied.class);
+            assertThat(TestCluster.awaitOutcome(term.submit(justSmallEnough)))
+                    .isInstanceOf(CommitOutcome.Applied.class);
             assertThat(term.isOpen()).isTrue();
             cluster.awaitConvergence();
         }

@@ -35,7 +35,8 @@ class LargeSnapshotTest {
     @Test
     void regainsQuorumAfterASlowSnapshotTransfer() throws Exception {
         try (TestCluster cluster =
-                new TestCluster(dir, settings -> settings.withSnapshots(FREQUENT_SNAPSHOTS).withCommitTimeout(TestCluster.TIMEOUT),
+                new TestCluster(dir,
+                        settings -> settings.withSnapshots(FREQUENT_SNAPSHOTS).withCommitTimeout(TestCluster.TIMEOUT),
                         properties -> {}).grow(3)) {
             RaftMember lagging = cluster.followers().getFirst();
             cluster.stop(lagging);
@@ -63,7 +64,8 @@ class LargeSnapshotTest {
     @Test
     void anOfflineMemberGetsItsSnapshotAsSoonAsItReturns() throws Exception {
         try (TestCluster cluster =
-                new TestCluster(dir, settings -> settings.withSnapshots(FREQUENT_SNAPSHOTS), properties -> {}).grow(3)) {
+                new TestCluster(dir, settings -> settings.withSnapshots(FREQUENT_SNAPSHOTS), properties -> {})
+                        .grow(3)) {
             RaftMember offline = cluster.followers().getFirst();
             cluster.stop(offline);
             for (int i = 0; i < 3 * RECORDS; i++) {

@@ -31,8 +31,9 @@ class ReusedAddressTest {
             cluster.admit(replacement);
             RaftMember leader = cluster.leader();
             assertThat(leader.voters()).hasSize(4);
-            TestCluster.awaitTrue("the old member is reported unreachable", () -> !leader.reachableVoters(Duration.ofSeconds(1))
-                    .contains(wiped.peerId()));
+            TestCluster.awaitTrue("the old member is reported unreachable",
+                    () -> !leader.reachableVoters(Duration.ofSeconds(1))
+                            .contains(wiped.peerId()));
             assertThat(leader.reachableVoters(Duration.ofSeconds(1))).contains(replacement.peerId());
 
             // Only two of four voters remain, so no write may be acknowledged.

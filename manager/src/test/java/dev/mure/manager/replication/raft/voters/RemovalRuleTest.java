@@ -11,7 +11,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class RemovalRuleTest {
 
-    private static final String QUORUM_LOSS = "can't remove member from the raft: this would result in a loss of quorum";
+    private static final String QUORUM_LOSS =
+            "can't remove member from the raft: this would result in a loss of quorum";
 
     /**
      * Columns: the voters and the responsive voters, one letter each; the voter to remove; the expected rejection.
@@ -33,8 +34,10 @@ class RemovalRuleTest {
         "abcde, abc,   b, " + QUORUM_LOSS + " (2 of the 4 other managers answer)",
         "abcde, abcd,  b, -"
     })
-    void theRemainingVotersMustHaveAQuorum(String voters, String responsive, String removed, @Nullable String expectedRejection) {
-        assertThat(rejection(voters, responsive, removed)).isEqualTo(expectedRejection == null ? "" : expectedRejection);
+    void theRemainingVotersMustHaveAQuorum(String voters, String responsive, String removed,
+            @Nullable String expectedRejection) {
+        assertThat(rejection(voters, responsive, removed))
+                .isEqualTo(expectedRejection == null ? "" : expectedRejection);
     }
 
     private static String rejection(String voters, String responsive, String removed) {

@@ -83,7 +83,8 @@ class DeserializationFilterTest {
     @Timeout(60)
     void appliesToTheWholeProcess() throws Exception {
         Process process = new ProcessBuilder(Path.of(System.getProperty("java.home"), "bin", "java").toString(), "-cp",
-                System.getProperty("java.class.path"), FilteredProcess.class.getName()).redirectErrorStream(true).start();
+                System.getProperty("java.class.path"), FilteredProcess.class.getName()).redirectErrorStream(true)
+                .start();
         String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         assertThat(process.waitFor(30, TimeUnit.SECONDS)).isTrue();
         assertThat(output).contains("rejected").doesNotContain("made");

@@ -29,8 +29,9 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(120)
 class PeerOnlyFilterTest {
 
-    private static final List<ServiceDescriptor> BLOCKED_SERVICES = List.of(AdminProtocolServiceGrpc.getServiceDescriptor(),
-            RaftClientProtocolServiceGrpc.getServiceDescriptor());
+    private static final List<ServiceDescriptor> BLOCKED_SERVICES =
+            List.of(AdminProtocolServiceGrpc.getServiceDescriptor(),
+                    RaftClientProtocolServiceGrpc.getServiceDescriptor());
 
     @TempDir
     Path dir;
@@ -61,10 +62,11 @@ class PeerOnlyFilterTest {
     }
 
     private static Status.Code call(ManagedChannel channel, MethodDescriptor<?, ?> method) {
-        MethodDescriptor<byte[], byte[]> rawMethod = MethodDescriptor.newBuilder(new ByteArrayMarshaller(), new ByteArrayMarshaller())
-                .setType(MethodDescriptor.MethodType.SERVER_STREAMING)
-                .setFullMethodName(method.getFullMethodName())
-                .build();
+        MethodDescriptor<byte[], byte[]> rawMethod =
+                MethodDescriptor.newBuilder(new ByteArrayMarshaller(), new ByteArrayMarshaller())
+                        .setType(MethodDescriptor.MethodType.SERVER_STREAMING)
+                        .setFullMethodName(method.getFullMethodName())
+                        .build();
         try {
             boolean _ = ClientCalls.blockingServerStreamingCall(channel, rawMethod,
                     CallOptions.DEFAULT.withDeadlineAfter(20, TimeUnit.SECONDS), new byte[0]).hasNext();

@@ -529,6 +529,10 @@
                 <skipXmlReport>true</skipXmlReport>
                 <parameter>
                   <onlyModified>true</onlyModified>
+                  <!-- Supertypes of the baseline that are gone. Their removal is reported by itself, if they were public. -->
+                  <ignoreMissingClassesByRegularExpressions>
+                    <expression>dev\.mure\..*</expression>
+                  </ignoreMissingClassesByRegularExpressions>
                   <breakBuildOnBinaryIncompatibleModifications>true</breakBuildOnBinaryIncompatibleModifications>
                   <breakBuildOnSourceIncompatibleModifications>true</breakBuildOnSourceIncompatibleModifications>
                 </parameter>

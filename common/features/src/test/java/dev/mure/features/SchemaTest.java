@@ -60,7 +60,11 @@ class SchemaTest {
     }
 
     static Stream<ReleasedSchema> releasedSchemas() {
-        return IntStream.range(FeatureLevel.FIRST, FeatureLevel.CURRENT).mapToObj(level -> {
+        // The current level has a file only once it is released.
+        boolean currentIsReleased =
+                SchemaTest.class.getResource("/schema/level-" + FeatureLevel.CURRENT + ".protoset") != null;
+        int latest = currentIsReleased ? FeatureLevel.CURRENT : FeatureLevel.CURRENT - 1;
+        return IntStream.rangeClosed(FeatureLevel.FIRST, latest).mapToObj(level -> {
             ReleasedSchema released = new ReleasedSchema(level, new HashMap<>(), new HashMap<>());
             for (FileDescriptor file : loadDescriptors("level-" + level + ".protoset")) {
                 file.getMessageTypes().forEach(released::register);

@@ -43,7 +43,8 @@ public final class TmpfsDisk implements AutoCloseable {
 
     /** Frees the space that {@link #fill} used. */
     public void free() throws IOException {
-        Files.delete(ballast());
+        // Truncated, not deleted: a child process that another test is just starting may still hold the file open.
+        Files.write(ballast(), new byte[0]);
     }
 
     private Path ballast() {

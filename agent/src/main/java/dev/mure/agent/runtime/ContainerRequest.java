@@ -55,6 +55,11 @@ public record ContainerRequest(String taskId, String serviceId, String serviceNa
                 attachments, name);
     }
 
+    public ContainerRequest withoutLogDriver() {
+        return new ContainerRequest(taskId, serviceId, serviceName, revision, slot,
+                task.toBuilder().clearLogDriver().build(), imageDigest, files, login, endpointPorts, attachments, name);
+    }
+
     /** Returns the task's container spec. */
     public ContainerSpec spec() {
         return task.getContainer();

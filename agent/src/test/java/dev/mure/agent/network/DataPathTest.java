@@ -43,8 +43,8 @@ class DataPathTest {
         assertThat(path.fallbackDnsAddress()).isEqualTo("10.127.255.254");
         assertThat(path.peers()).hasSize(8);
         assertThat(path.peers().getFirst())
-                .hasToString("Peer[key=MDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDI=, place=192.0.2.2:7373,"
-                        + " ranges=[10.127.240.2/32, 10.64.1.0/25, 10.5.0.16/29]]");
+                .hasToString("Peer[publicKey=MDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDAwMDI=,"
+                        + " endpoint=192.0.2.2:7373, allowedIps=[10.127.240.2/32, 10.64.1.0/25, 10.5.0.16/29]]");
         assertThat(path.peers().getLast().allowedIps()).hasToString("[10.127.240.9/32, 10.64.4.128/25]");
     }
 

@@ -217,13 +217,12 @@ final class EngineContainers {
         if (cached.outages() == outages) {
             return create(image, scope, request, cached.config());
         }
-        String firstId = create(image, scope, request, Optional.empty());
+        // Only a container without a log driver of its own reveals the engine's default.
+        String firstId = create(image, scope, request.withoutLogDriver(), Optional.empty());
         LogRotation detected = LogRotation.of(outages, engine.call("inspect " + firstId, QUERY_TIMEOUT,
                 docker -> docker.inspectContainerCmd(firstId).exec().getHostConfig().getLogConfig()));
-        if (!request.task().hasLogDriver()) { // A container with its own log driver reveals nothing about the engine's default.
-            logRotation = detected;
-        }
-        if (detected.config().isEmpty()) {
+        logRotation = detected;
+        if (detected.config().isEmpty() && !request.task().hasLogDriver()) {
             return firstId;
         }
         remove(firstId);

@@ -51,7 +51,11 @@ public final class SmallDisk {
     /** Frees the space used by {@link #fill}. */
     public void free() {
         try {
-            Files.deleteIfExists(ballast());
+            if (Files.exists(ballast())) {
+                // Truncated first: a child process that is just starting may still hold the file open.
+                Files.write(ballast(), new byte[0]);
+                Files.delete(ballast());
+            }
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

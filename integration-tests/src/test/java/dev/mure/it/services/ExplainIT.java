@@ -14,6 +14,7 @@ import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.TaskSpec;
 import java.util.List;
 import java.util.function.Consumer;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -29,6 +30,12 @@ class ExplainIT {
 
     private final ClusterHarness cluster = SHARED.get();
     private final MureCli mure = cluster.cli();
+
+    /** The tests check everything that {@code mure explain} reports, so none may see the services of another. */
+    @BeforeEach
+    void removeServices() {
+        cluster.reset();
+    }
 
     private void createService(String name, String image, Consumer<TaskSpec.Builder> task) {
         ServiceSpec.Builder spec = Specs.service(name, image, 1).toBuilder();

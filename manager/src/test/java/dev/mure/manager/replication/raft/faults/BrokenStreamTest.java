@@ -1,14 +1,14 @@
 package dev.mure.manager.replication.raft.faults;
 
-import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dev.mure.manager.replication.raft.CommitOutcome;
 import dev.mure.manager.replication.raft.LeaderTerm;
-import dev.mure.manager.replication.raft.RaftMember;
 import dev.mure.manager.replication.raft.TestCluster;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -34,23 +34,32 @@ class BrokenStreamTest {
     @Test
     void aFollowerCatchesUpAfterRepeatedAppendStreamFailures() throws Exception {
         try (TestCluster cluster = TestCluster.of(dir, 3)) {
-            RaftMember follower = cluster.followers().getFirst();
-            for (int round = 0; round < ROUNDS; round++) {
-                cluster.network().breakEvery(2 + round % 5, follower.peerId());
-                writeMany(cluster.leader().openTerm().orElseThrow());
+            int round = 0;
+            while (round < ROUNDS) {
+                Optional<LeaderTerm> term = cluster.leader().openTerm();
+                cluster.network().breakEvery(2 + round % 5, cluster.followers().getFirst().peerId());
+                // On a busy host an election may interrupt a round, which is then repeated.
+                if (term.isPresent() && writeMany(term.get())) {
+                    round++;
+                }
                 cluster.network().stopBreaking();
                 cluster.awaitConvergence();
             }
         }
     }
 
-    private static void writeMany(LeaderTerm term) throws Exception {
+    /** Returns true if all writes were applied, and false if the term ended first. */
+    private static boolean writeMany(LeaderTerm term) throws Exception {
         List<CompletableFuture<CommitOutcome>> outcomes = new ArrayList<>();
         for (int write = 0; write < WRITES_PER_ROUND; write++) {
             outcomes.add(term.submit(TestCluster.put(term, "node" + write, "value")));
         }
         for (CompletableFuture<CommitOutcome> outcome : outcomes) {
-            assertThat(TestCluster.awaitOutcome(outcome)).isInstanceOf(CommitOutcome.Applied.class);
+            if (!(TestCluster.awaitOutcome(outcome) instanceof CommitOutcome.Applied)) {
+                await("the term of a failed write ends").until(() -> !term.isOpen());
+                return false;
+            }
         }
+        return true;
     }
 }

@@ -77,10 +77,10 @@ final class AgentAdminServer implements AutoCloseable {
     AgentAdminServer(DataDirectory directory, LeaveHandler leaveHandler) {
         socket = directory.resolve(SOCKET_NAME);
         QueuedThreadPool threads = new QueuedThreadPool(PLATFORM_THREADS, 1);
-        threads.setName("agent-door");
+        threads.setName("agent-admin");
         threads.setDaemon(true);
         threads.setVirtualThreadsExecutor(
-                Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("agent-door-", 0).factory()));
+                Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("agent-admin-", 0).factory()));
         server = new Server(threads);
         UnixDomainServerConnector connector = new UnixDomainServerConnector(server, 1, 1);
         connector.setIdleTimeout(IDLE_TIMEOUT.toMillis());

@@ -245,7 +245,7 @@ public final class SessionClient {
                 Thread.ofVirtual().name("session-sender").start(() -> runSender(stream, heartbeat, sentDescription));
         Thread probe = Thread.ofVirtual().name("session-probe").start(() -> runProbe(channel, stream));
         ExecutorService executor =
-                Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("session-answer").factory());
+                Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("session-query").factory());
         try {
             while (true) {
                 Optional<ManagerMessage> message = stream.receive(RECEIVE_TIMEOUT);

@@ -33,7 +33,7 @@ public final class TunnelListeners implements AutoCloseable {
     private final TunnelServer server;
     private final TunnelOptions options;
     private final Supplier<List<String>> managers;
-    private final Thread thread = Thread.ofVirtual().name("traffic-door").unstarted(this::run);
+    private final Thread thread = Thread.ofVirtual().name("tunnel-listeners").unstarted(this::run);
     private final CountDownLatch firstAttempt = new CountDownLatch(1);
     // Accessed only by the reconcile thread.
     private Optional<TunnelAddress> currentAddress = Optional.empty();

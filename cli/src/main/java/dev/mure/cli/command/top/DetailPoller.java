@@ -88,7 +88,7 @@ final class DetailPoller implements AutoCloseable {
 
     private <R extends Message> void poll(Message request, R prototype, Duration interval,
             BiFunction<Details, Optional<R>, Details> merge) {
-        Thread.ofPlatform().daemon().name("mure-inquiry").start(() -> {
+        Thread.ofPlatform().daemon().name("mure-detail-poller").start(() -> {
             try {
                 do {
                     Optional<R> response = tryCall(client, request, prototype);

@@ -22,7 +22,7 @@ public final class InProcessChannel implements AutoCloseable {
 
     private final List<ServerServiceDefinition> services;
     private final ExecutorService executor =
-            Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("own-call-", 0).factory());
+            Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("in-process-call-", 0).factory());
     private final Server server;
     private final ManagedChannel channel;
 

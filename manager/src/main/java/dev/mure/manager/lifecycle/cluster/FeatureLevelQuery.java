@@ -24,7 +24,7 @@ public record FeatureLevelQuery(String self, Supplier<Set<Voter>> voters, StateF
 
     /** A manager that is down is detected immediately; one that has just started on a busy host needs seconds. */
     private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(8);
-    private static final Executor THREAD_PER_TASK = task -> Thread.ofVirtual().name("manager-survey").start(task);
+    private static final Executor THREAD_PER_TASK = task -> Thread.ofVirtual().name("feature-level-query").start(task);
 
     @Override
     public List<ManagerLevel> queryAll() {

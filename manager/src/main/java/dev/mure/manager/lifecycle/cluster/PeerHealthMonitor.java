@@ -50,7 +50,7 @@ public final class PeerHealthMonitor implements Quorum, AutoCloseable {
     private final TermProbe probe;
     private final Map<String, PeerStatus> statuses = new ConcurrentHashMap<>();
     private final Set<String> probesInFlight = ConcurrentHashMap.newKeySet();
-    private final Thread thread = Thread.ofVirtual().name("manager-pulse").unstarted(this::run);
+    private final Thread thread = Thread.ofVirtual().name("peer-health").unstarted(this::run);
     private final Consumer<Boolean> onLeaderKnown;
     private volatile @Nullable Instant leaderLostAt;
 
@@ -98,7 +98,7 @@ public final class PeerHealthMonitor implements Quorum, AutoCloseable {
 
     private void startProbe(String peerId) {
         if (!peerId.equals(self) && probesInFlight.add(peerId)) {
-            Thread.ofVirtual().name("pulse-of-" + peerId).start(() -> {
+            Thread.ofVirtual().name("peer-health-" + peerId).start(() -> {
                 try {
                     long _ = probe.termOf(peerId, PROBE_TIMEOUT);
                     statuses.put(peerId, new PeerStatus(true, Instant.now()));

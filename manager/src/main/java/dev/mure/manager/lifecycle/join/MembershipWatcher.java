@@ -23,7 +23,7 @@ public final class MembershipWatcher implements AutoCloseable {
     private final String nodeId;
     private final AppliedState state;
     private final Consumer<DesiredCredentials> listener;
-    private final Thread thread = Thread.ofVirtual().name("own-standing").unstarted(this::run);
+    private final Thread thread = Thread.ofVirtual().name("membership-watcher").unstarted(this::run);
     private Optional<DesiredCredentials> lastPublished = Optional.empty();
 
     /**

@@ -30,7 +30,7 @@ public final class Reregistration {
         Subscription changes = member.feed().subscribe("own listing",
                 delta -> delta.restored() || delta.nodes().contains(self.getNodeId()));
         var _ = member.fatalError().thenRun(changes::close);
-        Thread.ofVirtual().name("relisting").start(() -> {
+        Thread.ofVirtual().name("reregistration").start(() -> {
             try (changes) {
                 while (!isRegistrationOutdated(member.feed().current(), self)) {
                     if (changes.take().isEmpty()) {

@@ -63,7 +63,7 @@ final class WriteProbe {
         WriteProbe probe = new WriteProbe(cluster, nodes);
         // A cluster accepts its first config only while all managers are reachable.
         Polling.until("the first write", ClusterHarness.CONVERGENCE_TIMEOUT, () -> probe.write(1));
-        Thread.ofPlatform().daemon().name("mure-witness").start(probe::run);
+        Thread.ofPlatform().daemon().name("mure-write-probe").start(probe::run);
         return probe;
     }
 

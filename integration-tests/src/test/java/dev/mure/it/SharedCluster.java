@@ -4,7 +4,6 @@ import dev.mure.it.cluster.TestImages;
 import dev.mure.lab.AgentRuntime;
 import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
-import dev.mure.lab.Lab;
 import dev.mure.lab.LocalCluster;
 import dev.mure.lab.Network;
 import dev.mure.testkit.FailureLogs;
@@ -32,8 +31,7 @@ public final class SharedCluster
             TestExecutionExceptionHandler {
 
     /** The shape of pooled clusters; one node is both a manager and an agent. */
-    private static final ClusterShape POOLED_SHAPE =
-            new ClusterShape(3, 2, true).withElectionTimeout(Lab.ELECTION_TIMEOUT);
+    private static final ClusterShape POOLED_SHAPE = new ClusterShape(3, 2, true);
 
     private final ClusterShape shape;
     private final Supplier<AgentRuntime> runtime;
@@ -82,7 +80,7 @@ public final class SharedCluster
 
     private static SharedCluster dedicated(ClusterShape shape, Supplier<AgentRuntime> runtime,
             Supplier<? extends Network> network) {
-        return new SharedCluster(shape.withElectionTimeout(Lab.ELECTION_TIMEOUT), runtime, network, false);
+        return new SharedCluster(shape, runtime, network, false);
     }
 
     public ClusterHarness get() {

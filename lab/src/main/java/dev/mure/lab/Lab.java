@@ -34,8 +34,9 @@ public final class Lab {
     @Deprecated
     public static final int MOST_AGENTS = MAX_AGENTS;
 
-    /** Long enough although all processes share one host's CPUs, so that a manager may be scheduled late. */
-    public static final Duration ELECTION_TIMEOUT = Duration.ofMillis(500);
+    /** @deprecated The lab's managers use their default election timeout. */
+    @Deprecated
+    public static final Duration ELECTION_TIMEOUT = Duration.ofMillis(600);
 
     /**
      * True while AOT caches are being recorded in a lab. Its processes must then run exactly as in production, and
@@ -87,7 +88,7 @@ public final class Lab {
         if (!RECORDING_AOT_CACHES && SmallDisk.isPossible()) {
             equipment.add(Equipment.SMALL_DISK);
         }
-        return ClusterShape.of(managers, agents).withElectionTimeout(ELECTION_TIMEOUT).with(equipment);
+        return ClusterShape.of(managers, agents).with(equipment);
     }
 
     /**

@@ -3,7 +3,8 @@ package dev.mure.lab;
 import dev.mure.lab.internal.Internal;
 import java.io.IOException;
 import java.net.InetAddress;
-import java.net.ServerSocket;
+import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.util.HashSet;
 import java.util.Random;
 import java.util.Set;
@@ -36,9 +37,15 @@ public final class FreePorts {
         throw new LabFailure("no free port between " + MIN_PORT + " and " + MAX_PORT);
     }
 
+    /**
+     * Binds without listening. A process that another thread is starting holds a copy of every open socket for a
+     * moment, and the copy of a listening socket would keep the port in use after this method has returned.
+     */
     private static boolean isFree(int port) {
-        try (ServerSocket socket = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
-            return socket.isBound();
+        try (Socket socket = new Socket()) {
+            socket.setReuseAddress(true);
+            socket.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
+            return true;
         } catch (IOException e) {
             return false;
         }

@@ -64,6 +64,8 @@ final class Quiescence {
                 problems.add("service " + service.getId() + " is still being removed");
             } else if (ScheduledRuns.isIdle(service)) {
                 simulation.schedules().inspectIdle(state, service, problems);
+            } else if (ScheduledRuns.blockingTask(state, service).isPresent()) {
+                simulation.trace().log(() -> "job " + service.getId() + " waits for a node that stays down");
             } else if (service.hasJob()) {
                 SimulatedJobs.inspect(state, service, problems);
             } else {

@@ -8,7 +8,6 @@ import dev.mure.manager.operations.service.ResolvedImage;
 import dev.mure.manager.operations.service.ServiceViews;
 import dev.mure.manager.operations.service.UpdateService;
 import dev.mure.manager.planning.CurrentSpec;
-import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.schedule.ScheduledRuns;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
@@ -171,7 +170,7 @@ final class SimulatedSchedules {
             assertThat(state.tasksOfService(task.getServiceId()))
                     .as("tasks of earlier runs when " + TraceText.task(task) + " is created")
                     .filteredOn(other -> other.getScheduledRun() != task.getScheduledRun())
-                    .allMatch(other -> EffectiveTaskState.isReleased(state, other));
+                    .noneMatch(other -> TaskStates.occupiesNode(other) && state.node(other.getNodeId()).isPresent());
         }
     }
 

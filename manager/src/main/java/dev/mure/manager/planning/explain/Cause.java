@@ -136,6 +136,14 @@ sealed interface Cause {
         }
     }
 
+    /** A scheduled run waits for a task of an earlier run, which is on a node that is down. */
+    record RunBlocked(Task task) implements Cause {
+        @Override
+        public ProblemKind problem() {
+            return ProblemKind.NODE_DOWN;
+        }
+    }
+
     /**
      * A task terminated on its own, and its slot is being retried.
      *

@@ -4,6 +4,7 @@ import com.google.protobuf.util.Durations;
 import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.NodeUnavailability;
 import dev.mure.manager.planning.PlacementFailure;
+import dev.mure.manager.planning.schedule.ScheduledRuns;
 import dev.mure.manager.planning.scheduler.FailingNodes;
 import dev.mure.manager.planning.scheduler.RejectedNode;
 import dev.mure.manager.planning.scheduler.ResourceShortage;
@@ -98,6 +99,8 @@ final class FindingText {
             case Cause.DataUnavailable(Task task, var _) -> task.getStatus().getError();
             case Cause.DataInUse(Task task, var _) -> taskProblems.dataWaitReason(task).orElseThrow();
             case Cause.NodeDown(Task task) -> taskProblems.describe(task);
+            case Cause.RunBlocked(Task task) ->
+                    "the run has not started: " + ScheduledRuns.describeBlocking(state, task);
             case Cause.Failed(ProblemKind _, Task task, int consecutiveRestarts, long _) ->
                     TaskProblem.describeExit(task).isEmpty()
                             ? task.getStatus().getError().isEmpty()
@@ -135,6 +138,7 @@ final class FindingText {
             case Cause.Leaderless _,Cause.UnreachableManager _,Cause.ConflictingRoute _,Cause.NoEligibleNodes _,Cause.DataUnavailable _,Cause.NodeDown _,Cause.SlowStart _ ->
                     List.of();
             case Cause.DataInUse(Task _, var blocker) -> List.of(describeRemaining(blocker.task()));
+            case Cause.RunBlocked(Task task) -> List.of(describeRemaining(task));
             case Cause.UnavailableNode(Node node, NodeUnavailability _) -> waitingTaskDetails(node);
             case Cause.ClosedPort(var _, var port) -> port.nodes().size() == 1
                     ? List.of()

@@ -115,6 +115,7 @@ final class Remediation {
             case Cause.NodeDown(Task task) -> state.node(task.getNodeId())
                     .flatMap(node -> NodeUnavailability.of(node).map(reason -> adviseOnNode(node, reason)))
                     .orElseGet(() -> new Advice("wait", ""));
+            case Cause.RunBlocked(Task task) -> restartOrRemove(state.node(task.getNodeId()).orElseThrow());
             case Cause.Failed(ProblemKind problem, Task task, int _, long _) -> failureAdvice.advise(problem, task);
             case Cause.NotRestarted(Task task) -> new Advice("fix the cause, then restart it",
                     "mure service update --force " + serviceName(task))
@@ -141,15 +142,19 @@ final class Remediation {
                     .filter(node -> NodeUnavailability.of(node)
                             .filter(reason -> reason.kind() == NodeUnavailability.Kind.DOWN).isPresent())
                     .findFirst()
-                    .map(node -> new Advice("start " + node.getName() + " again, or remove it if it is gone for good",
-                            "mure node rm " + ShellQuoting.quote(NodeReference.of(state, node)))
-                            .withAction(Action.Kind.REMOVE_NODE, node))
+                    .map(this::restartOrRemove)
                     .orElseGet(() -> new Advice("wait; the agent's log on " + nodeName(state, tasks.getFirst())
                             + " shows what is blocking it", "journalctl -u mure-agent"));
         };
     }
 
     // ---- nodes
+
+    private Advice restartOrRemove(Node node) {
+        return new Advice("start " + node.getName() + " again, or remove it if it is gone for good",
+                "mure node rm " + ShellQuoting.quote(NodeReference.of(state, node)))
+                .withAction(Action.Kind.REMOVE_NODE, node);
+    }
 
     private Advice adviseOnNode(Node node, NodeUnavailability reason) {
         String name = NodeReference.of(state, node);

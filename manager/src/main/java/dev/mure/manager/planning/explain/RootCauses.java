@@ -41,6 +41,7 @@ final class RootCauses {
             case Cause.UnreachableManager(var _, Instant since) -> Optional.of(timestamp(since));
             case Cause.UnavailableNode(Node node, var _) -> downSince(node);
             case Cause.NodeDown(Task task) -> state.node(task.getNodeId()).flatMap(RootCauses::downSince);
+            case Cause.RunBlocked(Task task) -> state.node(task.getNodeId()).flatMap(RootCauses::downSince);
             case Cause.Draining(var _, var tasks) -> tasks.stream()
                     .flatMap(task -> task.blockedBy().flatMap(this::since).stream())
                     .min(Timestamps.comparator());
@@ -88,6 +89,7 @@ final class RootCauses {
         Stream<Origin> origins = switch (cause) {
             case Cause.DataUnavailable(var _, Optional<Node> holder) -> unavailableNodes(holder.stream());
             case Cause.NodeDown(Task task) -> unavailableNodes(state.node(task.getNodeId()).stream());
+            case Cause.RunBlocked(Task task) -> unavailableNodes(state.node(task.getNodeId()).stream());
             case Cause.Unschedulable(var _, var _, var rejectedNodes) ->
                     unavailableNodes(rejectedNodes.stream().filter(node -> node.permanentFailure().isEmpty())
                             .map(RejectedNode::node));

@@ -3,6 +3,7 @@ package dev.mure.manager.planning.explain;
 import com.google.protobuf.util.Timestamps;
 import dev.mure.manager.planning.RolloutStates;
 import dev.mure.manager.planning.StateTime;
+import dev.mure.manager.planning.schedule.ScheduledRuns;
 import dev.mure.manager.planning.scheduler.ClusterCapacity;
 import dev.mure.manager.planning.traffic.HeldStops;
 import dev.mure.manager.state.store.ClusterState;
@@ -37,6 +38,10 @@ final class ServiceCauses {
     Optional<Cause> of(Service service) {
         if (service.getRemoved()) {
             return pendingRemoval(service);
+        }
+        Optional<Task> blocking = ScheduledRuns.blockingTask(state, service);
+        if (blocking.isPresent()) {
+            return Optional.of(new Cause.RunBlocked(blocking.get()));
         }
         String noNodesReason =
                 state.taskCountOfService(service.getId()) == 0 ? new TaskProblem(state).noNodesReason(service) : "";

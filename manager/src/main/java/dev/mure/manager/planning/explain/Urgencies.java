@@ -35,7 +35,8 @@ final class Urgencies {
             case Cause.AvoidedNode _,Cause.SlowStart _,Cause.DataInUse _ -> Urgency.URGENCY_NOTE;
             case Cause.Leaderless _,Cause.RootNotValid _,Cause.UnreachableManager _,Cause.ConflictingRoute _ ->
                     Urgency.URGENCY_BROKEN;
-            case Cause.OutdatedNetwork _,Cause.ClosedPort _,Cause.NoEligibleNodes _ -> Urgency.URGENCY_BROKEN;
+            case Cause.OutdatedNetwork _,Cause.ClosedPort _,Cause.NoEligibleNodes _,Cause.RunBlocked _ ->
+                    Urgency.URGENCY_BROKEN;
             case Cause.Unschedulable _,Cause.DataUnavailable _,Cause.NodeDown _,Cause.Failed _,Cause.NotRestarted _ ->
                     Urgency.URGENCY_BROKEN;
         };

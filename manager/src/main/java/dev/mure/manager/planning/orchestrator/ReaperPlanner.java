@@ -6,6 +6,7 @@ import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.Planner;
 import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.rollout.Rollback;
+import dev.mure.manager.planning.schedule.ScheduledRuns;
 import dev.mure.manager.planning.storage.LocalVolumes;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
@@ -15,6 +16,7 @@ import dev.mure.v1.Service;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -31,7 +33,7 @@ final class ReaperPlanner implements Planner {
     @Override
     public Plan plan(ClusterState state, Changes changed, long nowMillis) {
         Plan.Builder plan = new Plan.Builder();
-        for (Task task : changed.tasksIn(state)) {
+        for (Task task : pruneCandidates(state, changed)) {
             if (!TaskStates.isDesired(task) && (isMarkedForRemoval(task) || EffectiveTaskState.isUnassigned(task))) {
                 pruneIfGone(state, task, plan);
             }
@@ -45,6 +47,15 @@ final class ReaperPlanner implements Planner {
         return plan.build();
     }
 
+    /** Includes the tasks of changed jobs, because a lost task is retained only as long as it blocks the next run. */
+    private static Set<Task> pruneCandidates(ClusterState state, Changes changed) {
+        Set<Task> tasks = new LinkedHashSet<>(changed.tasksIn(state));
+        changed.services().stream()
+                .filter(id -> state.service(id).filter(Service::hasJob).isPresent())
+                .forEach(id -> tasks.addAll(state.tasksOfService(id)));
+        return tasks;
+    }
+
     /** A task that never had a node never ran, so it leaves no history. */
     private static void pruneIfGone(ClusterState state, Task task, Plan.Builder plan) {
         if (isGone(state, task)) {
@@ -54,10 +65,11 @@ final class ReaperPlanner implements Planner {
 
     /**
      * True if the task can no longer be running, or can be abandoned. A task with persistent data on a node that is
-     * down is retained, because no other task may start on that data before the task has terminated.
+     * down is retained, because no other task may start on that data before the task has terminated. So is
+     * one that blocks a job's next run.
      */
     private static boolean isGone(ClusterState state, Task task) {
-        return EffectiveTaskState.isReleased(state, task)
+        return EffectiveTaskState.isReleased(state, task) && !ScheduledRuns.blocksNextRun(state, task)
                 && !(EffectiveTaskState.isLost(state, task) && state.node(task.getNodeId()).isPresent()
                         && LocalVolumes.hasPersistentData(state, task));
     }

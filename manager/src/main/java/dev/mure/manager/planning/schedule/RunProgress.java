@@ -58,11 +58,13 @@ final class RunProgress {
 
     /**
      * True if no task of the run is working or about to: each waits for a retry, a node or a registry, or is on a node
-     * that is down. Giving up such a run interrupts nothing.
+     * that is down, or the run waits for such a task of an earlier one. Giving up such a run interrupts nothing.
      */
     boolean isStalled() {
         List<Task> desired = slots.stream().flatMap(this::tasksOfRun).filter(TaskStates::isDesired).toList();
-        return desired.isEmpty() ? job.hasGlobal() && slots.isEmpty() : desired.stream().allMatch(this::isWaiting);
+        return desired.isEmpty()
+                ? (job.hasGlobal() && slots.isEmpty()) || ScheduledRuns.blockingTask(state, job).isPresent()
+                : desired.stream().allMatch(this::isWaiting);
     }
 
     private boolean isWaiting(Task task) {
@@ -73,6 +75,10 @@ final class RunProgress {
 
     /** Returns the reason why the run has not succeeded; empty if it has. */
     Optional<String> error() {
+        Optional<Task> blocking = ScheduledRuns.blockingTask(state, job);
+        if (blocking.isPresent() && !isOver()) {
+            return Optional.of(ScheduledRuns.describeBlocking(state, blocking.get()));
+        }
         if (job.hasGlobal() && slots.isEmpty()) {
             return Optional.of("no suitable node");
         }

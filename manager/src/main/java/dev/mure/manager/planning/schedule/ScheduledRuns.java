@@ -7,7 +7,9 @@ import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.ScheduleStatus;
 import dev.mure.v1.ScheduledRun;
 import dev.mure.v1.Service;
+import dev.mure.v1.Task;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** Reads and changes the list of runs in a job's {@link ScheduleStatus}. */
 public final class ScheduledRuns {
@@ -25,14 +27,41 @@ public final class ScheduledRuns {
         return status.getRunsCount() > 0 && status.getRunsList().getLast().getState() == ScheduledRun.State.RUNNING;
     }
 
-    /** True unless the service is an idle job, or a scheduled job whose previous run is still stopping in any slot. */
+    /** True unless the service is an idle job, or a scheduled job with a task of an earlier run that may still run. */
     public static boolean mayCreateTasks(ClusterState state, Service service) {
         if (!service.hasScheduleStatus()) {
             return true;
         }
-        CurrentSpec current = new CurrentSpec(state, service);
-        return !isIdle(service) && state.tasksOfService(service.getId()).stream()
-                .allMatch(task -> current.isInCurrentRun(task) || EffectiveTaskState.isReleased(state, task));
+        return !isIdle(service) && tasksOfEarlierRuns(state, service)
+                .allMatch(task -> EffectiveTaskState.isReleased(state, task) && !blocksNextRun(state, task));
+    }
+
+    /**
+     * True for a scheduled job's task on a node that is down. The node may only be cut off and still run the task, so
+     * no later run may start until the node returns or is removed.
+     */
+    public static boolean blocksNextRun(ClusterState state, Task task) {
+        return EffectiveTaskState.isLost(state, task) && state.node(task.getNodeId()).isPresent()
+                && state.service(task.getServiceId()).filter(job -> job.hasScheduleStatus() && !job.getRemoved())
+                        .isPresent();
+    }
+
+    /** Returns a task of an earlier run for which the run in progress waits, because its node is down. */
+    public static Optional<Task> blockingTask(ClusterState state, Service job) {
+        return isRunning(job.getScheduleStatus())
+                ? tasksOfEarlierRuns(state, job).filter(task -> blocksNextRun(state, task)).findFirst()
+                : Optional.empty();
+    }
+
+    /** Describes a {@link #blockingTask}. */
+    public static String describeBlocking(ClusterState state, Task task) {
+        return "an earlier run may still be running on " + state.node(task.getNodeId()).orElseThrow().getName()
+                + ", which is down";
+    }
+
+    private static Stream<Task> tasksOfEarlierRuns(ClusterState state, Service job) {
+        CurrentSpec current = new CurrentSpec(state, job);
+        return state.tasksOfService(job.getId()).stream().filter(task -> !current.isInCurrentRun(task));
     }
 
     /** Returns the newest run that has succeeded or failed. */

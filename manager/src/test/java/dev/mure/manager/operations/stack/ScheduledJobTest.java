@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.mure.manager.api.control.overview.ServiceSummaries;
+import dev.mure.manager.operations.service.RemoveService;
 import dev.mure.manager.operations.service.ResolvedImage;
 import dev.mure.manager.operations.service.ServiceViews;
 import dev.mure.manager.operations.service.UpdateDifferences;
@@ -213,6 +214,72 @@ class ScheduledJobTest {
 
         assertThat(runs()).extracting(ScheduledRun::getState)
                 .containsExactly(ScheduledRun.State.FAILED, ScheduledRun.State.RUNNING);
+    }
+
+    /** Starts the first run, loses its node, and returns that node once the second run is due. */
+    private String loseNodeDuringFirstRun() throws RejectedException {
+        cluster.updateCluster(settings -> settings.setTaskHistoryLimit(0));
+        create();
+        pass(31);
+        String node = tasks().getFirst().getNodeId();
+        cluster.nodeDown(node);
+        pass(60);
+        return node;
+    }
+
+    private List<Long> runsOfLiveTasks() {
+        return tasks().stream().filter(TaskStates::occupiesNode).map(Task::getScheduledRun).toList();
+    }
+
+    @Test
+    void noRunStartsWhileATaskMayStillRunOnANodeThatIsDown() throws RejectedException {
+        String node = loseNodeDuringFirstRun();
+        pass(60);
+        force();
+        pass(1);
+
+        assertThat(runsOfLiveTasks()).containsExactly(1L);
+        assertThat(results()).containsExactly("FAILED the node is down on " + node,
+                "FAILED an earlier run may still be running on " + node + ", which is down", "INTERRUPTED", "RUNNING");
+        assertThat(new Explanations(stack.state(), cluster.now(), ManagerObservations.HEALTHY).all())
+                .anySatisfy(explanation -> {
+                    assertThat(explanation.getSummary()).contains("the run has not started", node);
+                    assertThat(explanation.getCommand()).isEqualTo("mure node rm " + node);
+                });
+    }
+
+    @Test
+    void aBlockedRunStartsWhenTheNodeHasReturnedAndStoppedTheTask() throws RejectedException {
+        cluster.nodeUp(loseNodeDuringFirstRun());
+        assertThat(runsOfLiveTasks()).containsExactly(1L);
+
+        pass(1);
+
+        assertThat(runsOfLiveTasks()).containsExactly(2L);
+    }
+
+    @Test
+    void aBlockedRunStartsWhenTheNodeIsRemoved() throws RejectedException {
+        cluster.removeNode(loseNodeDuringFirstRun());
+
+        pass(1);
+
+        assertThat(runsOfLiveTasks()).containsExactly(2L);
+    }
+
+    @Test
+    void aBlockedJobCanBeScaledDownAndUpAndThenRemoved() throws RejectedException {
+        loseNodeDuringFirstRun();
+        update(completions(0));
+        pass(1);
+        update(completions(1));
+        pass(60);
+        assertThat(runsOfLiveTasks()).containsExactly(1L);
+
+        stack.decide(new RemoveService(job().getId()));
+        pass(1);
+
+        assertThat(stack.state().services()).isEmpty();
     }
 
     @Test

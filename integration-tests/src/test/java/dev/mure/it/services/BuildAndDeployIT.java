@@ -22,13 +22,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
@@ -200,10 +200,13 @@ class BuildAndDeployIT {
                 .await(DEPLOYMENT_TIMEOUT).succeeded();
     }
 
-    /** Returns a CLI on the laptop, which uses its own engine and reaches the managers over TLS, the leader first. */
+    /**
+     * Returns a CLI on the laptop, which uses its own engine and reaches the managers over TLS, the leader first. The
+     * leader is listed repeatedly, because on a busy host an attempt may time out, and the CLI then tries the next entry.
+     */
     private MureCli laptop() {
         ManagerNode leader = cluster.awaitLeader();
-        String hosts = cluster.managers().stream().sorted(Comparator.comparing(manager -> !manager.equals(leader)))
+        String hosts = Stream.concat(Stream.of(leader, leader, leader), cluster.managers().stream())
                 .map(manager -> "tcp://" + manager.hostAddress() + ":" + HTTP_PORT).collect(Collectors.joining(","));
         return cluster.cli(hosts).with("MURE_CERT", cluster.certificate().toString())
                 .with("DOCKER_HOST", "unix://" + HOSTS.engine(LAPTOP).socket())

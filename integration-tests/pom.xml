@@ -116,8 +116,20 @@
 
   <profiles>
     <profile>
-      <!-- Builds the packages before the tests instead of during them, which would slow both. -->
+      <!-- Tests the files of the packages: their reduced Java runtime, and their AOT caches, which take minutes to create. -->
       <id>packages</id>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-failsafe-plugin</artifactId>
+            <configuration>
+              <systemPropertyVariables>
+                <mure.dist>${maven.multiModuleProjectDirectory}/packages/target/root/usr/lib/mure</mure.dist>
+              </systemPropertyVariables>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
       <dependencies>
         <dependency>
           <groupId>dev.mure</groupId>
@@ -216,9 +228,9 @@
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
           <environmentVariables>
-            <!-- A dozen short-lived processes start concurrently on one host, so the optimizing JIT compiler would cost
-                 more than it saves. -->
-            <MURE_JAVA_OPTS>-XX:TieredStopAtLevel=1</MURE_JAVA_OPTS>
+            <!-- A dozen short-lived processes start concurrently on one host, so the optimizing JIT compiler and
+                 compiling ahead of use would cost more than they save. -->
+            <MURE_JAVA_OPTS>-XX:TieredStopAtLevel=1 -XX:+UnlockDiagnosticVMOptions -XX:-AOTReplayTraining</MURE_JAVA_OPTS>
           </environmentVariables>
         </configuration>
         <executions>

@@ -20,6 +20,8 @@
     <!-- Debian's and Red Hat's names for the build host's architecture. -->
     <deb.architecture>amd64</deb.architecture>
     <rpm.architecture>x86_64</rpm.architecture>
+    <!-- Leaves out the .rpm and the archive, whose compression takes minutes. -->
+    <deb.only>false</deb.only>
   </properties>
 
   <dependencies>
@@ -143,6 +145,7 @@
             </goals>
             <phase>package</phase>
             <configuration>
+              <skip>${deb.only}</skip>
               <attach>false</attach>
               <!-- The publisher signs the package. -->
               <skipSigning>true</skipSigning>
@@ -281,6 +284,7 @@
             </goals>
             <phase>package</phase>
             <configuration>
+              <skipAssembly>${deb.only}</skipAssembly>
               <descriptors>
                 <descriptor>src/main/archive.xml</descriptor>
               </descriptors>

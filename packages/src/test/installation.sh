@@ -75,7 +75,7 @@ rpm() {
     cp -a "$base" "$rpm_root"
     before=$(files)
     # --nodeps, because rpm does not see the installed Debian packages.
-    command rpm --root "$rpm_root" --nodeps --install "$rpm"
+    command rpm --root "$rpm_root" --nodeps --install "$PWD"/target/mure-*.rpm
     grep '^mure:' "$rpm_root/etc/passwd"
     assert_caches_are_accepted "$rpm_root/usr/bin/mure"
     ls "$rpm_root/usr/share/man/man1/mure-manager.1" "$rpm_root/usr/share/doc/mure/on-call.md" "$rpm_root/usr/lib/mure/licenses/THIRD-PARTY.txt"
@@ -95,7 +95,7 @@ assert_caches_are_accepted() {
 
 archive() {
     mkdir "$work/archive"
-    tar -xzf "$archive" -C "$work/archive" --strip-components 1
+    tar -xzf target/mure-*.tar.gz -C "$work/archive" --strip-components 1
     assert_caches_are_accepted "$work/archive/bin/mure"
     rm -r "$work/archive"
 }

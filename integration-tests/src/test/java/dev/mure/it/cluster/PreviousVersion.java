@@ -1,6 +1,7 @@
 package dev.mure.it.cluster;
 
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import dev.mure.lab.Distribution;
 import java.io.IOException;
@@ -11,10 +12,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
-/** An earlier release, built from the git history and cached in {@code target/previous}. */
+/** An earlier release, which the script {@code build-previous} builds from the git history. */
 public final class PreviousVersion {
 
     private static final long TIMEOUT_MINUTES = 15;
+    private static final int EXIT_UNKNOWN_COMMIT = 3;
 
     private PreviousVersion() {}
 
@@ -29,41 +31,31 @@ public final class PreviousVersion {
      */
     public static Distribution distribution(String commit) {
         try {
-            Path home = Path.of("target", "previous", commit).toAbsolutePath().normalize();
-            Path worktree = home.resolve("tree");
-            Path completionMarker = home.resolve("complete");
-            if (!Files.exists(completionMarker)) {
-                Files.createDirectories(worktree);
-                Path log = home.resolve("build.log");
-                String sources = home.resolve("sources.tar").toString();
-                assumeTrue(run(log, "git", "-C", "..", "archive", "--output", sources, commit),
-                        "this checkout lacks the commit " + commit + ": run 'git fetch --unshallow'");
-                if (!run(log, "tar", "-xf", sources, "-C", worktree.toString())
-                        || !run(log, "mvn", "-B", "-q", "-Dmaven.test.skip=true", "-Derror.prone=-g", "-f",
-                                worktree.resolve("pom.xml").toString(), "-pl", "cli", "-am", "package")) {
-                    throw new AssertionError("cannot build " + commit + ": " + Files.readString(log));
-                }
-                Files.createFile(completionMarker);
-            }
+            Path directory = build(commit);
             // The first release stores AOT caches in the user's cache directory, and without `off` may create one
             // during a test.
-            return Distribution.in(worktree.resolve("cli/target/mure"),
-                    Map.of("XDG_CACHE_HOME", home.resolve("aot").toString(), "MURE_AOT", "off"));
+            return Distribution.in(directory,
+                    Map.of("XDG_CACHE_HOME", directory.resolveSibling("aot").toString(), "MURE_AOT", "off"));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
-        }
-    }
-
-    /** Returns true if the command succeeds in time. */
-    private static boolean run(Path log, String... command) throws IOException {
-        Process process = new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(log.toFile()).start();
-        try {
-            return process.waitFor(TIMEOUT_MINUTES, TimeUnit.MINUTES) && process.exitValue() == 0;
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new IllegalStateException(e);
+        }
+    }
+
+    private static Path build(String commit) throws IOException, InterruptedException {
+        Path log = Path.of("target", "build-previous.log");
+        Process script = new ProcessBuilder("./build-previous", commit).redirectError(log.toFile()).start();
+        try {
+            boolean exited = script.waitFor(TIMEOUT_MINUTES, TimeUnit.MINUTES);
+            String errors = Files.readString(log);
+            assumeFalse(exited && script.exitValue() == EXIT_UNKNOWN_COMMIT, errors);
+            assertThat(exited && script.exitValue() == 0).as("%s was built: %s", commit, errors).isTrue();
+            return Path.of(script.inputReader().readLine());
         } finally {
-            process.destroyForcibly();
+            script.descendants().forEach(ProcessHandle::destroyForcibly);
+            script.destroyForcibly();
         }
     }
 }

@@ -49,7 +49,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Tests the command line, and the agent as a separate process. */
 @Order(1)
 @Timeout(300)
-@Tag("ci")
+@Tag("long-4")
 class AgentMainTest {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(60);

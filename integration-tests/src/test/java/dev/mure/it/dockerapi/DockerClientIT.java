@@ -23,7 +23,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the Docker CLI against a Mure manager, with commands as users would type them. */
-@Tag("long-3")
+@Tag("long-4")
 class DockerClientIT {
 
     @RegisterExtension

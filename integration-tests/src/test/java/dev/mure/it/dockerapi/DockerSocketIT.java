@@ -24,7 +24,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the Docker CLI against a node's Docker socket, which combines the local engine's API with the swarm API. */
-@Tag("long-3")
+@Tag("long-6")
 class DockerSocketIT {
 
     private static final String MOUNT = "type=bind,source=/var/run/docker.sock,target=/var/run/docker.sock";

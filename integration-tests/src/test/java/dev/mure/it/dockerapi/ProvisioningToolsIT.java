@@ -20,7 +20,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that unmodified OpenTofu and Ansible are idempotent against Mure: a second run changes nothing. */
-@Tag("long-2")
+@Tag("long-4")
 class ProvisioningToolsIT {
 
     private static final EngineHosts HOSTS = new EngineHosts("m1");

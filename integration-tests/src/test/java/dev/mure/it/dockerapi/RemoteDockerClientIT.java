@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests a remote Docker CLI over TLS, using the files and the instructions from
  * {@code mure swarm client-certificate --docker}.
  */
-@Tag("long-2")
+@Tag("long-4")
 class RemoteDockerClientIT {
 
     private static final String ADDITIONAL_NAME = "manager1.example.org";

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Steps the clocks of all nodes outside the validity period of their certificates. */
-@Tag("long-2")
+@Tag("long-5")
 class CertificateValidityIT {
 
     @RegisterExtension

@@ -20,7 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Injects network partitions, packet loss, delay and connection resets, with each node on its own host. */
-@Tag("long-3")
+@Tag("long-6")
 @Order(1)
 class PartitionsIT {
 

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * {@code mure swarm init}.
  */
 @Order(1)
-@Tag("long-3")
+@Tag("long-6")
 @DisabledIfSystemProperty(named = "mure.docker", matches = "host", disabledReason = "needs a dedicated host")
 class DockerDocsIT {
 

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
  * Restarts a manager with the settings from before its previous start, which are also those that most of its log
  * records. The port stands in for the version too.
  */
-@Tag("long-3")
+@Tag("long-6")
 class ManagerAddressRevertedIT {
 
     /** Enough writes that the manager is still replaying them when it checks its own entry in the node list. */

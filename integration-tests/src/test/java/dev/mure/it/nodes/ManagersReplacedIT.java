@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests managers that fail permanently and are replaced, and managers that leave. */
-@Tag("long-3")
+@Tag("long-6")
 class ManagersReplacedIT {
 
     private static final int FAILURE = 1;

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests how managers join a cluster. */
-@Tag("long-3")
+@Tag("long-6")
 class MembershipIT {
 
     @RegisterExtension

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests promotion and demotion of nodes while services run on them. */
-@Tag("long-3")
+@Tag("long-6")
 class RolesIT {
 
     private static final int FAILURE = 1;

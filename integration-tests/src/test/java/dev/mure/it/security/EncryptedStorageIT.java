@@ -31,7 +31,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * Tests that no secret appears in plaintext in a manager's files or logs, across key rotation, restarts, replacement
  * and recovery.
  */
-@Tag("long-3")
+@Tag("long-6")
 class EncryptedStorageIT {
 
     @RegisterExtension

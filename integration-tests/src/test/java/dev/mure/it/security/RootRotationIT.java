@@ -23,7 +23,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /**
  * Rotates the cluster's root certificate under load, while an agent is down, and kills the leader during the rotation.
  */
-@Tag("long-3")
+@Tag("long-6")
 class RootRotationIT {
 
     private static final int REPLICAS = 3;

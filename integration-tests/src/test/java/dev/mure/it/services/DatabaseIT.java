@@ -43,7 +43,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * acknowledged key is ever lost.
  */
 @DisabledIfSystemProperty(named = "mure.docker", matches = "host", disabledReason = "kills its engines")
-@Tag("long-2")
+@Tag("long-5")
 class DatabaseIT {
 
     private static final String SOCKET = "socket";

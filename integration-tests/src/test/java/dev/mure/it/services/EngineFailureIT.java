@@ -30,7 +30,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  */
 @Order(1)
 @DisabledIfSystemProperty(named = "mure.docker", matches = "host", disabledReason = "kills its engine")
-@Tag("long-3")
+@Tag("long-6")
 class EngineFailureIT {
 
     private static final String IMAGE = "redis:3.0.6";

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests the checks of images that are built for another architecture or declare volumes, both from a real registry and
  * loaded locally.
  */
-@Tag("long-3")
+@Tag("long-4")
 class ImageChecksIT {
 
     /** No emulator handles this architecture, so the test also works on a host with emulators installed. */

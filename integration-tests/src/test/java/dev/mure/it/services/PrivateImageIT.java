@@ -31,7 +31,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests services whose image is available only from a password-protected registry. */
-@Tag("long-3")
+@Tag("long-4")
 class PrivateImageIT {
 
     private static final int REPLICAS = 3;

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests logs, exec and port forwarding while managers, agents and clients are killed. */
-@Tag("long-2")
+@Tag("long-5")
 class TaskStreamsIT {
 
     private static final Duration TIMEOUT = Duration.ofMinutes(1);

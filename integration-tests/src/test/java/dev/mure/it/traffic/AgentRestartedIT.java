@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Restarts an agent's system service, as an upgrade does. */
-@Tag("long-3")
+@Tag("long-6")
 class AgentRestartedIT {
 
     /** Echoes each line in upper case. */

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
  * worker.
  */
 @DisabledIfSystemProperty(named = "mure.docker", matches = "host", disabledReason = "has an engine on each host")
-@Tag("long-2")
+@Tag("long-5")
 class ContainerNamesIT {
 
     private static final EngineHosts HOSTS = new EngineHosts("m1", "w2");

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** Tests services that reach each other by name, on three hosts with an engine each. */
 @Order(1)
 @DisabledIfSystemProperty(named = "mure.docker", matches = "host", disabledReason = "has an engine on each host")
-@Tag("long-2")
+@Tag("long-5")
 class NetworksIT {
 
     private static final EngineHosts HOSTS = new EngineHosts("a1", "a2", "a3");

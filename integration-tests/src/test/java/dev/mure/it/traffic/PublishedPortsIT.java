@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Sends continuous requests to a service's published port on each of three hosts. */
-@Tag("long-3")
+@Tag("long-6")
 class PublishedPortsIT {
 
     private static @Nullable Network network;

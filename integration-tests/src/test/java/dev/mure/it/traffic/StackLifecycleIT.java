@@ -32,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Order(1)
 @DisabledIfSystemProperty(named = "mure.docker", matches = "host", disabledReason = "has an engine on each host")
-@Tag("long-2")
+@Tag("long-5")
 class StackLifecycleIT {
 
     private static final List<String> NODES = List.of("a1", "a2", "a3");

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** Runs rolling updates under load behind an unmodified Traefik, which discovers tasks by polling the Docker API. */
 @Order(1)
 @DisabledIfSystemProperty(named = "mure.docker", matches = "host", disabledReason = "has an engine on each host")
-@Tag("long-2")
+@Tag("long-5")
 class TraefikIT {
 
     private static final List<String> NODES = List.of("m1", "a1");

@@ -28,7 +28,7 @@ import java.util.stream.Stream;
 public final class ClusterHarness implements AutoCloseable {
 
     /** Maximum time for a cluster to converge after a fault; far above the usual time. */
-    public static final Duration CONVERGENCE_TIMEOUT = Duration.ofSeconds(45);
+    public static final Duration CONVERGENCE_TIMEOUT = Duration.ofMinutes(2);
 
     private static final Duration START_TIMEOUT = Duration.ofMinutes(3);
     /** Long, because a JVM that records an AOT cache assembles it at exit. */

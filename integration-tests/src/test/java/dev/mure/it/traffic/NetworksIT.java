@@ -20,11 +20,13 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.parallel.ResourceLock;
 
 /** Tests services that reach each other by name, on three hosts with an engine each. */
 @Order(1)
 @DisabledIfSystemProperty(named = "mure.docker", matches = "host", disabledReason = "has an engine on each host")
 @Tag("long-5")
+@ResourceLock(RequestLoad.EXCLUSIVE)
 class NetworksIT {
 
     private static final EngineHosts HOSTS = new EngineHosts("a1", "a2", "a3");

@@ -19,9 +19,11 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.parallel.ResourceLock;
 
 /** Sends continuous requests to a service's published port on each of three hosts. */
 @Tag("long-6")
+@ResourceLock(RequestLoad.EXCLUSIVE)
 class PublishedPortsIT {
 
     private static @Nullable Network network;

@@ -12,6 +12,9 @@ import java.util.List;
 /** A continuous stream of requests, sent by {@link LoadProgram} from a separate host. */
 public final class RequestLoad implements AutoCloseable {
 
+    /** The lock of test classes that send requests: two of them at once would starve their clusters of CPU time. */
+    static final String EXCLUSIVE = "request-load";
+
     private final Process process;
 
     private RequestLoad(Process process) {

@@ -25,6 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.ResourceLock;
 
 /**
  * Takes a complete application through its lifecycle on three hosts with an engine each, under request load and while
@@ -33,6 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Order(1)
 @DisabledIfSystemProperty(named = "mure.docker", matches = "host", disabledReason = "has an engine on each host")
 @Tag("long-5")
+@ResourceLock(RequestLoad.EXCLUSIVE)
 class StackLifecycleIT {
 
     private static final List<String> NODES = List.of("a1", "a2", "a3");

@@ -18,11 +18,13 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.parallel.ResourceLock;
 
 /** Runs rolling updates under load behind an unmodified Traefik, which discovers tasks by polling the Docker API. */
 @Order(1)
 @DisabledIfSystemProperty(named = "mure.docker", matches = "host", disabledReason = "has an engine on each host")
 @Tag("long-5")
+@ResourceLock(RequestLoad.EXCLUSIVE)
 class TraefikIT {
 
     private static final List<String> NODES = List.of("m1", "a1");

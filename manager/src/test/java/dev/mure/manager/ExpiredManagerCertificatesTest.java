@@ -1,5 +1,6 @@
 package dev.mure.manager;
 
+import static dev.mure.manager.replication.raft.TestCluster.freePort;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -31,9 +32,6 @@ import dev.mure.v1.AdmitManagerRequest;
 import dev.mure.v1.ClusterTrust;
 import dev.mure.v1.DescribeClusterResponse;
 import dev.mure.v1.ManagerRole;
-import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -166,12 +164,6 @@ class ExpiredManagerCertificatesTest {
                             .setMureVersion(MureVersion.CURRENT)
                             .setFeatureLevel(FeatureLevel.CURRENT))
                     .build();
-        }
-    }
-
-    private static int freePort() throws IOException {
-        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            return socket.getLocalPort();
         }
     }
 

@@ -1,5 +1,6 @@
 package dev.mure.manager;
 
+import static dev.mure.manager.replication.raft.TestCluster.freePort;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.manager.api.common.TestTrust;
@@ -70,17 +71,12 @@ class ManagerMainTest {
         Process manager = new ProcessBuilder(Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "--enable-native-access=ALL-UNNAMED", "-cp", System.getProperty("java.class.path"),
                 ManagerMain.class.getName(), "--data-dir", directory.path().toString(), "--advertise", "127.0.0.1",
-                "--grpc-port", freePort(), "--raft-port", freePort()).redirectErrorStream(true).start();
+                "--grpc-port", Integer.toString(freePort()), "--raft-port", Integer.toString(freePort()))
+                .redirectErrorStream(true).start();
 
         assertThat(new String(manager.getInputStream().readAllBytes(), StandardCharsets.UTF_8))
                 .contains("mure node promote w1").doesNotContain("--init");
         assertThat(manager.waitFor()).isEqualTo(1);
-    }
-
-    private static String freePort() throws IOException {
-        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            return Integer.toString(socket.getLocalPort());
-        }
     }
 
     private void assertRejected(String arguments, int exitCode, String message) throws IOException {

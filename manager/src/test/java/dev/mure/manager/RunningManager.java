@@ -1,5 +1,7 @@
 package dev.mure.manager;
 
+import static dev.mure.manager.replication.raft.TestCluster.freePort;
+
 import dev.mure.manager.api.forwarding.ManagerChannels;
 import dev.mure.manager.api.http.RawHttp;
 import dev.mure.manager.lifecycle.join.ManagerEnrolment;
@@ -17,8 +19,6 @@ import dev.mure.trust.NodeRole;
 import dev.mure.trust.NodeTls;
 import dev.mure.trust.grpc.GrpcTls;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.UnixDomainSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -88,11 +88,5 @@ final class RunningManager {
 
     void stop() throws InterruptedException {
         manager.stop();
-    }
-
-    private static int freePort() throws IOException {
-        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            return socket.getLocalPort();
-        }
     }
 }

@@ -45,9 +45,11 @@ public final class MemberProcess implements AutoCloseable {
                 "-cp", System.getProperty("surefire.test.class.path", System.getProperty("java.class.path")),
                 MemberProcess.class.getName(), dataDir.toString(), Integer.toString(TestCluster.freePort()),
                 Long.toString(closeThreshold.toMillis())));
-        Process process = new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.DISCARD).start();
+        Process process = new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start();
         MemberProcess member = new MemberProcess(process);
-        member.awaitLine(LEADING);
+        if (!member.awaitLine(LEADING)) {
+            throw new IOException("the member exited with " + process.onExit().join().exitValue() + " before it led");
+        }
         return member;
     }
 

@@ -20,8 +20,10 @@ import dev.mure.v1.Node;
 import dev.mure.v1.PutNode;
 import dev.mure.v1.Transaction;
 import java.io.IOException;
+import java.net.BindException;
 import java.net.InetAddress;
-import java.net.ServerSocket;
+import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -31,11 +33,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.NoSuchElementException;
 import java.util.Optional;
+import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
@@ -45,6 +49,11 @@ import org.apache.ratis.conf.RaftProperties;
 public final class TestCluster implements AutoCloseable {
 
     public static final Duration TIMEOUT = Duration.ofSeconds(20);
+
+    private static final int FIRST_PORT = 30_000;
+    private static final int PORT_COUNT = 2_768;
+    /** Starts anywhere, so that two builds on one host rarely meet. */
+    private static final AtomicInteger PORT_COUNTER = new AtomicInteger(new Random().nextInt(PORT_COUNT));
     public static final String CLUSTER_ID = "test-cluster";
 
     private final Path dir;
@@ -255,9 +264,21 @@ public final class TestCluster implements AutoCloseable {
                 .withElectionTimeout(Duration.ofMillis(400), Duration.ofMillis(800));
     }
 
+    /**
+     * Returns a port below the ephemeral range, which no other socket takes before a member binds it, or while the
+     * member is down. Probes without listening, because a child process may briefly inherit the socket.
+     */
     public static int freePort() throws IOException {
-        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            return socket.getLocalPort();
+        for (int attempt = 1;; attempt++) {
+            int port = FIRST_PORT + PORT_COUNTER.getAndIncrement() % PORT_COUNT;
+            try (Socket socket = new Socket()) {
+                socket.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
+                return port;
+            } catch (BindException e) {
+                if (attempt == PORT_COUNT) {
+                    throw e;
+                }
+            }
         }
     }
 

@@ -37,11 +37,13 @@ class LongPauseTest {
                 .isGreaterThanOrEqualTo(TimeDuration.valueOf(1, TimeUnit.DAYS));
     }
 
+    /** The threshold must exceed the pauses of a busy host, which would close the server before the test does. */
     @Test
+    @Tag("long-2")
     void theProcessExitsWhenRatisClosesItsServer() throws Exception {
-        try (MemberProcess member = MemberProcess.start("", dir, Duration.ofMillis(200))) {
+        try (MemberProcess member = MemberProcess.start("", dir, Duration.ofSeconds(15))) {
             assertThat(member.commit(10)).isTrue();
-            pause(member, Duration.ofSeconds(1));
+            pause(member, Duration.ofSeconds(17));
             assertThat(member.exitCode(TestCluster.TIMEOUT)).isEqualTo(FatalReason.Kind.CLOSED.exitCode());
         }
     }

@@ -184,8 +184,10 @@ public final class ComposeProject {
             reader.check(spec);
         });
         Set<String> buildOnly = BuildKeys.buildOnlySecrets(new StackNamespace(name, document, context.warnings()));
-        List<StackFile> secrets =
-                stack.getSecretsList().stream().filter(secret -> !buildOnly.contains(secret.getName())).toList();
+        List<StackFile> secrets = stack.getSecretsList().stream()
+                .filter(secret -> !buildOnly.contains(secret.getName()) || stack.getServicesList().stream()
+                        .anyMatch(service -> DomainKeys.usesSecret(service.getSpec(), secret.getName())))
+                .toList();
         return new StackWithBuilds(stack.toBuilder().clearSecrets().addAllSecrets(secrets).build(), builds);
     }
 

@@ -12,6 +12,7 @@ import dev.mure.docker.SpecDocument;
 import dev.mure.docker.text.CpuAmount;
 import dev.mure.docker.text.ShareText;
 import dev.mure.node.template.GoDuration;
+import dev.mure.v1.Domain;
 import dev.mure.v1.Label;
 import dev.mure.v1.Share;
 import java.util.Base64;
@@ -41,6 +42,9 @@ final class FieldValues {
     }
 
     private static Object readElement(YamlValue value, FieldDescriptor field, Message.Builder message) {
+        if (value.isScalar() && isNestedMessage(field) && field.getMessageType().equals(Domain.getDescriptor())) {
+            return DomainKeys.parse(value);
+        }
         return isNestedMessage(field)
                 ? MureExtension.apply(value, message.newBuilderForField(field)).build()
                 : readScalar(value, field);

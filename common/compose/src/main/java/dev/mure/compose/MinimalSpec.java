@@ -2,9 +2,14 @@ package dev.mure.compose;
 
 import com.google.protobuf.Duration;
 import com.google.protobuf.Message;
+import dev.mure.spec.HealthChecks;
+import dev.mure.spec.domain.DomainDefaults;
+import dev.mure.spec.domain.DomainLabels;
 import dev.mure.v1.ConfigReference;
 import dev.mure.v1.ContainerSpec;
+import dev.mure.v1.Domain;
 import dev.mure.v1.EndpointSpec;
+import dev.mure.v1.HealthConfig;
 import dev.mure.v1.Mount;
 import dev.mure.v1.NetworkAttachment;
 import dev.mure.v1.ReplicatedJobMode;
@@ -18,15 +23,21 @@ import java.util.TreeSet;
 
 /**
  * Reduces a spec to the minimum that managers would store identically: drops the defaults documented in
- * {@code spec.proto}, and sorts the lists whose order managers ignore.
+ * {@code spec.proto} and the settings that its labels imply, and sorts the lists whose order managers ignore.
  */
 final class MinimalSpec {
     private static final Duration ZERO = Duration.getDefaultInstance();
+    private static final Domain DOMAIN_DEFAULTS = DomainDefaults.complete(Domain.getDefaultInstance());
 
     private MinimalSpec() {}
 
-    static ServiceSpec of(ServiceSpec spec) {
+    static ServiceSpec of(ServiceSpec full) {
+        // A probe gets its port, because an empty message would be dropped.
+        ServiceSpec spec = DomainLabels.unapply(HealthChecks.withProbePort(DomainLabels.apply(full)));
         ServiceSpec.Builder sorted = spec.toBuilder();
+        sorted.getEndpointBuilder().clearDomains()
+                .addAllDomains(DomainDefaults.complete(spec.getEndpoint().getDomainsList()).stream()
+                        .map(domain -> (Domain) withoutDefaults(domain, DOMAIN_DEFAULTS)).toList());
         ContainerSpec container = spec.getTask().getContainer();
         sorted.getTaskBuilder().clearNetworks().addAllNetworks(spec.getTask().getNetworksList().stream()
                 .map(network -> network.toBuilder().clearAliases()
@@ -74,7 +85,8 @@ final class MinimalSpec {
                 .setDelay(seconds(5)).setWindow(ZERO).setMaxDelay(atLeast(300, spec.getTask().getRestart().getDelay()));
         ContainerSpec.Builder container =
                 defaults.getTaskBuilder().getContainerBuilder().setStopGracePeriod(seconds(10));
-        if (spec.getTask().getContainer().getHealth().getTestCount() > 1) {
+        HealthConfig health = spec.getTask().getContainer().getHealth();
+        if (health.getTestCount() > 1 || health.hasProbe()) {
             container.getHealthBuilder().setInterval(seconds(30)).setTimeout(seconds(30)).setRetries(3)
                     .setStartPeriod(ZERO)
                     .setStartInterval(seconds(5));

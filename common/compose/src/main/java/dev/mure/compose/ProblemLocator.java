@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.BiFunction;
 import java.util.stream.Stream;
 
 /** Finds the key and line in compose files from which a field of a spec was read. */
@@ -64,7 +65,9 @@ final class ProblemLocator {
             return location.field().equals("services") ? object.get("services").location() : SourceLocation.NONE;
         }
         List<YamlValue> keys = location.field().isEmpty() ? List.of() : candidateValues(object, location);
-        return keys.stream().flatMap(key -> findEntry(key, location.entry()).stream()).findFirst()
+        BiFunction<YamlValue, String, Optional<YamlValue>> finder =
+                location.field().equals(DomainKeys.FIELD) ? DomainKeys::findEntry : ProblemLocator::findEntry;
+        return keys.stream().flatMap(key -> finder.apply(key, location.entry()).stream()).findFirst()
                 .or(() -> keys.stream().findFirst()).orElse(object).location();
     }
 

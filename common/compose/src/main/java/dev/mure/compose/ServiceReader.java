@@ -79,7 +79,7 @@ final class ServiceReader {
         errors.run(this::readLimits);
         errors.run(() -> readPorts(service.get("ports")));
         errors.run(() -> MureExtension.apply(service.get(MureExtension.KEY).without(KEEP_ORDER), spec));
-        return spec.build();
+        return DomainKeys.resolveSecrets(spec.build(), namespace);
     }
 
     private void forEachItem(YamlValue list, Consumer<YamlValue> step) {

@@ -39,7 +39,7 @@ final class ServiceWriter {
 
     ServiceWriter(String name, ServiceSpec spec, Declarations declarations) {
         this.name = name;
-        this.spec = MinimalSpec.of(spec);
+        this.spec = DomainKeys.declareSecrets(MinimalSpec.of(spec), declarations);
         this.container = this.spec.getTask().getContainer();
         this.declarations = declarations;
     }

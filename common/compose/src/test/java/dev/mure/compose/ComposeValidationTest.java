@@ -41,7 +41,10 @@ class ComposeValidationTest {
             tmpfs: [run]                                   | tmpfs: the target "run" must be an absolute path
             x-mure: {schedule: {cron: daily}}              | x-mure.schedule.cron: "daily" is not a cron expression
             x-mure: {schedule: {cron: 0 3 * * *, time_zone: Mars}} | x-mure.schedule.time_zone: "Mars" is not a known time zone
-            x-mure: {update: {canary_wait: 5s}}            | x-mure.update.canary_wait: there is no canary to wait for: give canary as well
+            x-mure: {update: {canary_wait: 5s}}            | x-mure.update.canary_wait: there is no canary to wait for: give canary or shares as well
+            x-mure: {update: {shares: [10%]}}              | x-mure.update.shares: only the requests to a domain
+            deploy: {labels: {mure.domain.1: "a.lan:80"}}  | deploy.labels.mure.domain.1: label "mure.domain.1": no public
+            x-mure: {task: {container: {health: {probe: {http_path: up}}}}} | x-mure.task.container.health.probe.http_path: "up" is not a path
             """)
     void namesTheKeyInsteadOfTheFlag(String line, String message) {
         assertThat(errors(WEB + "    " + line)).singleElement().asString()

@@ -5,7 +5,6 @@ import dev.mure.v1.EndpointSpec;
 import dev.mure.v1.NetworkView;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.ServiceView;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -46,8 +45,12 @@ public final class EndpointDocument {
         if (spec.getEndpoint().hasShutdownDelay()) {
             document.put("ShutdownDelay", DockerText.of(spec.getEndpoint().getShutdownDelay()).toNanos());
         }
-        Duration drain = DockerText.of(spec.getEndpoint().getDrainPeriod());
-        return drain.isZero() ? document : document.put("DrainPeriod", drain.toNanos());
+        if (spec.getEndpoint().hasDrainPeriod()) {
+            document.put("DrainPeriod", DockerText.of(spec.getEndpoint().getDrainPeriod()).toNanos());
+        }
+        putUnlessEmpty(document, "Domains",
+                spec.getEndpoint().getDomainsList().stream().<Object>map(SpecDocument::of).toList());
+        return document;
     }
 
     /** Returns Docker's name for the endpoint mode, which determines what the service name resolves to. */

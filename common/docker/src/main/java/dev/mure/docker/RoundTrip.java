@@ -82,6 +82,10 @@ public final class RoundTrip {
     public static ServiceSpec fromDocker(ServiceSpec stored, ServiceSpec shown, ServiceSpec sent) {
         ServiceSpec.Builder intended = sent.toBuilder();
         restore(intended, stored, shown);
+        if (intended.getTask().getContainer().getHealth().getTestCount() > 0) {
+            // A test replaces the probe, which the client can neither see nor remove.
+            intended.getTaskBuilder().getContainerBuilder().getHealthBuilder().clearProbe();
+        }
         return intended.build();
     }
 

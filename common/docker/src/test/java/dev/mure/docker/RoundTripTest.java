@@ -6,6 +6,7 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import com.google.protobuf.TextFormat;
 import dev.mure.node.template.JsonTreeWriter;
+import dev.mure.v1.HealthConfig;
 import dev.mure.v1.ServiceSpec;
 import java.util.List;
 import java.util.Set;
@@ -53,6 +54,26 @@ class RoundTripTest {
     @Test
     void unmodifiedSpecRoundTrips() throws InvalidFieldException {
         assertThat(writeBack(json())).isEqualTo(STORED);
+    }
+
+    @Test
+    void keepsDomainsSharesAndTheProbeUntilATestReplacesIt() throws InvalidFieldException {
+        ServiceSpec stored = STORED.toBuilder().mergeFrom(spec("""
+                task { container { health { retries: 3 probe { port: 80 http_path: '/up' } } } }
+                update { shares { percent: 10 } no_judge: true }
+                endpoint { domains { name: 'a.test' target: 80 } }""")).build();
+        ServiceSpec shown = RoundTrip.toDocker(stored, 1);
+        String json = JsonTreeWriter.compact(ServiceDocument.spec(shown));
+        String withTest = json.replace("\"Retries\"", "\"Test\":[\"NONE\"],\"Retries\"");
+
+        assertThat(json).doesNotContain("a.test", "Shares", "Probe", "DrainPeriod");
+        assertThat(RoundTrip.fromDocker(stored, shown, read(json))).isEqualTo(stored);
+        assertThat(RoundTrip.fromDocker(stored, shown, read(withTest)).getTask().getContainer().getHealth())
+                .isEqualTo(HealthConfig.newBuilder().addTest("NONE").setRetries(3).build());
+    }
+
+    private static ServiceSpec read(String json) throws InvalidFieldException {
+        return SpecReader.readService(JsonParser.parseString(json).getAsJsonObject()).spec();
     }
 
     @Test

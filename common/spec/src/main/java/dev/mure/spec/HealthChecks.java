@@ -1,17 +1,43 @@
 package dev.mure.spec;
 
+import dev.mure.spec.domain.DomainDefaults;
+import dev.mure.v1.Domain;
 import dev.mure.v1.HealthConfig;
+import dev.mure.v1.IngressPort;
+import dev.mure.v1.PortConfig;
+import dev.mure.v1.PortConfig.Protocol;
+import dev.mure.v1.ServiceSpec;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /** Interprets the health check of a spec. */
 public final class HealthChecks {
 
     private static final Set<String> COMMAND_KINDS = Set.of("CMD", "CMD-SHELL");
+    private static final int HTTP_PORT = 80;
 
     private HealthChecks() {}
 
-    /** True if the check runs its own command. Engines treat an unknown kind like {@code NONE}. */
-    public static boolean hasCommand(HealthConfig health) {
-        return health.getTestCount() > 1 && COMMAND_KINDS.contains(health.getTest(0));
+    /** True if the spec has a probe or its own command. Engines treat an unknown kind of command like {@code NONE}. */
+    public static boolean isDefined(HealthConfig health) {
+        return health.hasProbe() || (health.getTestCount() > 1 && COMMAND_KINDS.contains(health.getTest(0)));
+    }
+
+    /** Gives a probe without a port the target of the first domain or published TCP port, or else port 80. */
+    public static ServiceSpec withProbePort(ServiceSpec spec) {
+        HealthConfig health = spec.getTask().getContainer().getHealth();
+        if (!health.hasProbe() || health.getProbe().getPort() != 0) {
+            return spec;
+        }
+        int port = Stream.of(
+                DomainDefaults.complete(spec.getEndpoint().getDomainsList()).stream().map(Domain::getTarget),
+                spec.getEndpoint().getPortsList().stream().filter(ingress -> ingress.getProtocol() != Protocol.UDP)
+                        .map(IngressPort::getTargetPort),
+                spec.getTask().getPortsList().stream().filter(host -> host.getProtocol() != Protocol.UDP)
+                        .map(PortConfig::getTargetPort))
+                .flatMap(targets -> targets).filter(target -> target != 0).findFirst().orElse(HTTP_PORT);
+        ServiceSpec.Builder builder = spec.toBuilder();
+        builder.getTaskBuilder().getContainerBuilder().getHealthBuilder().getProbeBuilder().setPort(port);
+        return builder.build();
     }
 }

@@ -62,13 +62,20 @@ final class NetworkValidation {
                 "tasks in the host network can't join other networks: leave the others out");
         networks.withSubject("network bridge").warnIf(several && targets.contains(BuiltInNetworks.BRIDGE),
                 "tasks in other networks do not join the engine's bridge as well: leave it out");
-        if (targets.contains(BuiltInNetworks.NONE)) {
+        if (hasNoNetwork(spec)) {
             ProblemCollector none = networks.withSubject("network none");
             none.require(!several, "tasks without a network can't join other networks: leave the others out");
             none.require(spec.getTask().getPortsCount() + spec.getEndpoint().getPortsCount() == 0,
                     "tasks without a network cannot be reached: leave out the published ports");
+            none.require(!spec.getTask().getContainer().getHealth().hasProbe(),
+                    "tasks without a network cannot be probed: use a health check command");
         }
         checkEndpoint(spec, problems.field("endpoint"));
+    }
+
+    static boolean hasNoNetwork(ServiceSpec spec) {
+        return spec.getTask().getNetworksList().stream()
+                .anyMatch(network -> network.getTarget().equals(BuiltInNetworks.NONE));
     }
 
     private static void checkAliases(NetworkAttachment network, ProblemCollector problems) {

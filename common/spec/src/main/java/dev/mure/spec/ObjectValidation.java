@@ -80,8 +80,12 @@ public final class ObjectValidation {
         }
     }
 
+    static boolean isValidFileName(String name) {
+        return FILE_NAME.matcher(name).matches();
+    }
+
     static void checkFileName(Kind kind, String name, ProblemCollector problems) {
-        problems.field("name", kindName(kind)).require(FILE_NAME.matcher(name).matches(), quote(name)
+        problems.field("name", kindName(kind)).require(isValidFileName(name), quote(name)
                 + " is not a valid name: use 1 to 64 letters, digits and -_., first and last a letter or digit");
     }
 

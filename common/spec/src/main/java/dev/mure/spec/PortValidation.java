@@ -14,7 +14,7 @@ import java.util.regex.Pattern;
 /** Validates a service's published ports, in both ingress and host mode. */
 final class PortValidation {
 
-    private static final int MAX_PORT = 65_535;
+    static final int MAX_PORT = 65_535;
     private static final String OCTET = "(?:25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])";
     private static final Pattern IPV4 = Pattern.compile(OCTET + "(?:\\." + OCTET + "){3}");
     /** Only a rough check; the node that opens the port parses the address strictly. */

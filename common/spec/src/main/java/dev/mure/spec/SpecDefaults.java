@@ -3,6 +3,8 @@ package dev.mure.spec;
 import com.google.protobuf.Duration;
 import com.google.protobuf.util.Durations;
 import dev.mure.node.registry.ImageName;
+import dev.mure.spec.domain.DomainDefaults;
+import dev.mure.spec.domain.DomainLabels;
 import dev.mure.spec.host.DeviceText;
 import dev.mure.spec.host.SecurityOptions;
 import dev.mure.spec.normalize.ContainerSettings;
@@ -51,7 +53,8 @@ public final class SpecDefaults {
 
     private SpecDefaults() {}
 
-    public static ServiceSpec complete(ServiceSpec spec) {
+    public static ServiceSpec complete(ServiceSpec sent) {
+        ServiceSpec spec = HealthChecks.withProbePort(DomainLabels.apply(sent));
         ServiceSpec.Builder builder = spec.toBuilder();
         List<Label> labels = sortByKey(spec.getLabelsList());
         builder.clearLabels().addAllLabels(labels);
@@ -124,7 +127,9 @@ public final class SpecDefaults {
         if (endpoint.getMode() == EndpointSpec.Mode.MODE_UNSPECIFIED) {
             builder.setMode(EndpointSpec.Mode.VIP);
         }
-        if (endpoint.getDrainPeriod().equals(Duration.getDefaultInstance())) {
+        builder.clearDomains().addAllDomains(DomainDefaults.complete(endpoint.getDomainsList()));
+        // With a domain, 0 differs from the default.
+        if (endpoint.getDomainsCount() == 0 && endpoint.getDrainPeriod().equals(Duration.getDefaultInstance())) {
             builder.clearDrainPeriod();
         }
         return builder.build();
@@ -196,15 +201,15 @@ public final class SpecDefaults {
         }
         if (container.getHealth().equals(HealthConfig.getDefaultInstance())) {
             builder.clearHealth();
-        } else if (container.getHealth().getTestCount() > 1) {
+        } else if (container.getHealth().getTestCount() > 1 || container.getHealth().hasProbe()) {
             builder.setHealth(complete(container.getHealth()));
         }
         return builder.build();
     }
 
     /**
-     * Completes a health check that has its own command. A check inherited from the image is not completed, because it
-     * also inherits the image's timings where it sets none.
+     * Completes a health check that has its own command or a probe. A check inherited from the image is not
+     * completed, because it also inherits the image's timings where it sets none.
      */
     private static HealthConfig complete(HealthConfig health) {
         return health.toBuilder()

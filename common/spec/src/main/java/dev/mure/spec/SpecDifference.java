@@ -6,11 +6,13 @@ import com.google.protobuf.Duration;
 import com.google.protobuf.Message;
 import com.google.protobuf.util.Durations;
 import dev.mure.node.template.GoDuration;
+import dev.mure.spec.domain.DomainText;
 import dev.mure.spec.host.DeviceText;
 import dev.mure.v1.ConfigReference;
 import dev.mure.v1.DeviceMapping;
 import dev.mure.v1.DeviceRequest;
 import dev.mure.v1.Difference;
+import dev.mure.v1.Domain;
 import dev.mure.v1.IngressPort;
 import dev.mure.v1.Label;
 import dev.mure.v1.Mount;
@@ -174,6 +176,7 @@ public final class SpecDifference {
                     .stream()
                     .map(alias -> ",alias=" + alias)
                     .collect(Collectors.joining());
+            case Domain domain -> DomainText.format(domain);
             case Mount mount -> MountText.of(mount);
             case DeviceMapping device -> DeviceText.format(device);
             case DeviceRequest request -> DeviceText.format(request);

@@ -26,6 +26,8 @@ public final class SpecLimits {
     public static final int MOUNTS = 100;
     /** Maximum number of networks per service. */
     public static final int NETWORKS = 50;
+    /** Maximum number of domains per service. */
+    public static final int DOMAINS = 100;
     /** Maximum number of stages at which an update pauses. */
     public static final int STAGES = 100;
     /** Maximum number of elements of any list in a Control API request. */

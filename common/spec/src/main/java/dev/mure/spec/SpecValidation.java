@@ -2,6 +2,7 @@ package dev.mure.spec;
 
 import dev.mure.features.UnknownFields;
 import dev.mure.spec.SpecProblem.Syntax;
+import dev.mure.spec.domain.DomainLabels;
 import dev.mure.spec.schedule.ScheduleText;
 import dev.mure.v1.Label;
 import dev.mure.v1.RestartPolicy;
@@ -58,7 +59,10 @@ public final class SpecValidation {
         TaskSpecValidation.check(example.spec(), problems.field("task"));
         PortValidation.check(spec, problems);
         NetworkValidation.check(spec, problems);
-        new UpdateConfigValidation("update-").check(spec.getUpdate(), problems.field("update"));
+        DomainValidation.check(spec, problems);
+        new UpdateConfigValidation("update-").check(DomainLabels.apply(spec).getUpdate(), problems.field("update"));
+        problems.field("rollback.shares", "rollback-shares").require(spec.getRollback().getSharesCount() == 0,
+                "a rollback has no stages: leave out the shares");
         new UpdateConfigValidation("rollback-").check(spec.getRollback(), problems.field("rollback"));
         if (spec.hasMaxUnavailable()) {
             problems.field("max_unavailable", "max-unavailable").checkShare(spec.getMaxUnavailable(), 1);

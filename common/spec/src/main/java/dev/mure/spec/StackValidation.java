@@ -4,8 +4,10 @@ import static dev.mure.spec.SpecValidation.quote;
 import static dev.mure.spec.SpecValidation.quoteIfNeeded;
 
 import dev.mure.node.AddressRange;
+import dev.mure.spec.DomainValidation.LocatedDomain;
 import dev.mure.spec.SpecProblem.Kind;
 import dev.mure.spec.SpecProblem.Syntax;
+import dev.mure.spec.domain.DomainClaims;
 import dev.mure.v1.IngressPort;
 import dev.mure.v1.NetworkAttachment;
 import dev.mure.v1.PortConfig;
@@ -147,6 +149,7 @@ public final class StackValidation {
     private static void checkServices(StackSpec stack, ProblemCollector parent) {
         RequestSizes.checkLength(stack.getServicesList(), parent.field("services", "services"));
         PortClaims claims = new PortClaims();
+        DomainClaims domainClaims = new DomainClaims();
         for (StackService service : stack.getServicesList()) {
             ServiceSpec spec = service.getSpec();
             ProblemCollector problems = parent.object(Kind.SERVICE, spec.getName());
@@ -157,7 +160,15 @@ public final class StackValidation {
             claims.conflicts(ingress, host).forEach(conflict -> problems.field("endpoint.ports", "publish")
                     .entry(conflict.number()).fail(conflict.message() + ": choose another one"));
             claims.add(spec.getName(), ingress, host);
+            claimDomains(spec, domainClaims, problems);
         }
+    }
+
+    private static void claimDomains(ServiceSpec spec, DomainClaims claims, ProblemCollector problems) {
+        List<LocatedDomain> domains = DomainValidation.locate(spec, problems);
+        domains.forEach(located -> claims.conflicts(List.of(located.domain()))
+                .forEach(conflict -> located.problems().withSubject("").fail(conflict.message())));
+        claims.add(spec.getName(), domains.stream().map(LocatedDomain::domain).toList());
     }
 
     private static void checkAliases(StackSpec stack, ProblemCollector problems) {

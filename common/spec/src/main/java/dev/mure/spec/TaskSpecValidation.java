@@ -5,6 +5,7 @@ import static dev.mure.spec.SpecValidation.quote;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Duration;
 import com.google.protobuf.util.Durations;
+import dev.mure.spec.image.ImageReference;
 import dev.mure.spec.normalize.ContainerSettings;
 import dev.mure.spec.placement.Constraints;
 import dev.mure.spec.placement.GenericResourceKind;
@@ -40,6 +41,8 @@ final class TaskSpecValidation {
     private static final Pattern GENERIC_KIND = Pattern.compile("[^=\\p{Cntrl}]{1," + SpecLimits.LABEL_KEY + "}");
     private static final Duration MIN_HEALTH_DURATION = Durations.fromMillis(1);
 
+    /** Goes into the request line as it is. */
+    private static final Pattern PROBE_PATH = Pattern.compile("/[\\p{Graph}&&[^#]]*");
     private static final Pattern HOSTNAME = Pattern.compile("[a-zA-Z0-9](?:[a-zA-Z0-9_.-]*[a-zA-Z0-9])?");
     private static final Pattern SIGNAL =
             Pattern.compile("(?:SIG)?(?:HUP|INT|QUIT|ILL|TRAP|ABRT|IOT|BUS|FPE|KILL|USR1|SEGV|USR2|PIPE"
@@ -122,6 +125,9 @@ final class TaskSpecValidation {
         checkHealthDuration(health.getStartInterval(), problems.field("start_interval", "health-start-interval"));
         problems.field("retries", "health-retries").require(health.getRetries() >= 0,
                 Integer.toUnsignedString(health.getRetries()) + " is too many");
+        if (health.hasProbe()) {
+            checkProbe(health, problems);
+        }
         String kind = health.getTestCount() == 0 ? "NONE" : health.getTest(0);
         switch (kind) {
             case "NONE" -> {
@@ -139,6 +145,19 @@ final class TaskSpecValidation {
             default -> test.warnIf(true,
                     quote(kind) + " is not a valid health check type, so no check runs: use NONE, CMD or CMD-SHELL");
         }
+    }
+
+    private static void checkProbe(HealthConfig health, ProblemCollector problems) {
+        String path = health.getProbe().getHttpPath();
+        int port = health.getProbe().getPort();
+        String flag = path.isEmpty() ? "health-tcp" : "health-http";
+        problems.field("probe", flag).require(health.getTestCount() == 0, "a probe replaces "
+                + problems.spelling("health-cmd", "test and disable of healthcheck") + ": keep one of the two");
+        problems.field("probe.port", flag).require(port >= 0 && port <= PortValidation.MAX_PORT, "the port "
+                + Integer.toUnsignedString(port) + " is out of range: use 1 to " + PortValidation.MAX_PORT);
+        problems.field("probe.http_path", flag).require(path.isEmpty() || PROBE_PATH.matcher(path).matches(),
+                quote(path) + " is not a path such as /healthz: start with a slash, and percent-encode spaces, '#'"
+                        + " and characters outside of ASCII");
     }
 
     private static void checkHealthDuration(Duration duration, ProblemCollector problems) {

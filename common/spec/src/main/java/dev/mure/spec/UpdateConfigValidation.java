@@ -16,6 +16,8 @@ import java.util.Map;
  */
 public record UpdateConfigValidation(String flagPrefix) {
 
+    private static final int MAX_SHARE_PERCENT = 99;
+
     void check(UpdateConfig config, ProblemCollector problems) {
         if (config.hasParallelism()) {
             field("parallelism", problems).checkShare(config.getParallelism(), 0);
@@ -34,6 +36,7 @@ public record UpdateConfigValidation(String flagPrefix) {
                 "not known to this manager: use STOP_FIRST, START_FIRST or AUTO");
         checkCanary(config, problems);
         checkStages(config.getPauseAfterList(), field("pause_after", problems));
+        checkShares(config, field("shares", problems));
     }
 
     /**
@@ -69,8 +72,23 @@ public record UpdateConfigValidation(String flagPrefix) {
         }
         ProblemCollector canaryWait = field("canary_wait", problems);
         if (canaryWait.checkDuration(config.getCanaryWait())) {
-            canaryWait.require(config.hasCanary() || Durations.compare(config.getCanaryWait(), Durations.ZERO) == 0,
-                    "there is no canary to wait for: give " + problems.spelling(flagPrefix, "") + "canary as well");
+            String prefix = problems.spelling(flagPrefix, "");
+            canaryWait.require(config.hasCanary() || config.getSharesCount() > 0
+                    || Durations.compare(config.getCanaryWait(), Durations.ZERO) == 0,
+                    "there is no canary to wait for: give " + prefix + "canary or " + prefix + "shares as well");
+        }
+    }
+
+    private void checkShares(UpdateConfig config, ProblemCollector problems) {
+        List<Share> shares = config.getSharesList();
+        problems.require(shares.isEmpty() || (!config.hasCanary() && config.getPauseAfterCount() == 0),
+                "stages go either by shares of requests or by tasks: remove the shares, or " + problems.spelling(
+                        "give --" + flagPrefix + "canary 0 and --" + flagPrefix + "pause-after ''",
+                        "canary and pause_after"));
+        if (shares.stream().allMatch(share -> problems.require(
+                share.getPercent() >= 1 && share.getPercent() <= MAX_SHARE_PERCENT,
+                format(share) + " is not a share of the requests: use 1% to " + MAX_SHARE_PERCENT + "%"))) {
+            checkStages(shares, problems);
         }
     }
 

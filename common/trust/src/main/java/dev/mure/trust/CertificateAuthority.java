@@ -12,6 +12,7 @@ import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Date;
+import java.util.List;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import org.bouncycastle.asn1.ASN1OctetString;
@@ -52,6 +53,8 @@ public final class CertificateAuthority {
     public static final Duration CLOCK_SKEW_ALLOWANCE = Duration.ofHours(1);
     private static final Duration ROOT_LIFETIME = Duration.ofDays(20 * 365);
     private static final String ROOT_NAME = "mure-ca";
+    private static final String DOMAIN_ROOT_NAME = "Mure internal authority";
+    private static final Duration DOMAIN_LIFETIME = Duration.ofDays(90);
     /**
      * Minimum remaining validity of an operator's CA. A CA that expires sooner would need another rotation right away.
      */
@@ -78,9 +81,19 @@ public final class CertificateAuthority {
 
     /** Creates a CA that is valid for twenty years. */
     public static CertificateAuthority create(String clusterId, RandomGenerator random, Instant now) {
+        return create(clusterId, ROOT_NAME, random, now);
+    }
+
+    /** Creates a CA for {@link #issueForDomain}. Its name differs from that of the nodes' CA. */
+    public static CertificateAuthority createForDomains(String clusterId, RandomGenerator random, Instant now) {
+        return create(clusterId, DOMAIN_ROOT_NAME, random, now);
+    }
+
+    private static CertificateAuthority create(String clusterId, String commonName, RandomGenerator random,
+            Instant now) {
         KeyPair keys = NodeKey.generate();
         X500Name name = new X500NameBuilder(BCStyle.INSTANCE).addRDN(BCStyle.O, clusterId)
-                .addRDN(BCStyle.CN, ROOT_NAME).build();
+                .addRDN(BCStyle.CN, commonName).build();
         try {
             X509v3CertificateBuilder builder = new JcaX509v3CertificateBuilder(name, randomSerial(random),
                     Date.from(now.minus(CLOCK_SKEW_ALLOWANCE)), Date.from(now.plus(ROOT_LIFETIME)), name,
@@ -208,6 +221,23 @@ public final class CertificateAuthority {
     }
 
     /**
+     * Issues a server certificate with a new key, valid for 90 days.
+     *
+     * @param name a DNS name in ASCII, or a wildcard
+     * @param random the source of the serial number
+     * @param now wall-clock time
+     */
+    public ServerCredentials issueForDomain(String name, RandomGenerator random, Instant now) {
+        KeyPair keys = NodeKey.generate();
+        // The name is not the common name, which is limited to 64 characters.
+        X500Name subject = new X500NameBuilder(BCStyle.INSTANCE).addRDN(BCStyle.O, "Mure").build();
+        return ServerCredentials.of(List.of(issue(keys.getPublic(), subject,
+                new ExtendedKeyUsage(KeyPurposeId.id_kp_serverAuth),
+                new GeneralNames(new GeneralName(GeneralName.dNSName, name)), DOMAIN_LIFETIME, random, now)),
+                keys.getPrivate());
+    }
+
+    /**
      * Cross-signs the name and key of the root that will replace this one, so that peers that trust this root also
      * trust the successor's certificates.
      *
@@ -239,6 +269,11 @@ public final class CertificateAuthority {
                 .addRDN(BCStyle.OU, holder.unit())
                 .addRDN(BCStyle.CN, holder.name())
                 .build();
+        return issue(key, subject, extendedKeyUsage, subjectAltNames, lifetime, random, now);
+    }
+
+    private X509Certificate issue(PublicKey key, X500Name subject, ExtendedKeyUsage extendedKeyUsage,
+            GeneralNames subjectAltNames, Duration lifetime, RandomGenerator random, Instant now) {
         try {
             X509v3CertificateBuilder builder =
                     new JcaX509v3CertificateBuilder(subjectName(root.certificate()), randomSerial(random),

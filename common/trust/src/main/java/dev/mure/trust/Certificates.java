@@ -8,9 +8,12 @@ import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
+import java.util.Base64;
 
 /** Utilities for encoding, hashing and checking the dates of certificates. */
 public final class Certificates {
+
+    private static final int PEM_LINE_LENGTH = 64;
 
     private Certificates() {}
 
@@ -32,6 +35,17 @@ public final class Certificates {
         } catch (CertificateEncodingException e) {
             throw new IllegalArgumentException("the certificate has no DER form", e);
         }
+    }
+
+    /** Converts a certificate from DER to PEM. */
+    public static String toPem(byte[] der) {
+        return pemBlock("CERTIFICATE", der);
+    }
+
+    static String pemBlock(String label, byte[] der) {
+        return "-----BEGIN " + label + "-----\n"
+                + Base64.getMimeEncoder(PEM_LINE_LENGTH, new byte[]{'\n'}).encodeToString(der)
+                + "\n-----END " + label + "-----\n";
     }
 
     /** True if the time is within the certificate's validity period. */

@@ -1,4 +1,4 @@
-package dev.mure.spec;
+package dev.mure.spec.image;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

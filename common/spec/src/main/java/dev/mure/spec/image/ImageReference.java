@@ -1,4 +1,4 @@
-package dev.mure.spec;
+package dev.mure.spec.image;
 
 import java.util.regex.Pattern;
 
@@ -6,7 +6,7 @@ import java.util.regex.Pattern;
  * The grammar of image references that Docker's engine and registries use: {@code [host[:port]/]path[:tag][@digest]}.
  * Quantifiers that could backtrack without bound are possessive or follow a fixed character.
  */
-final class ImageReference {
+public final class ImageReference {
 
     /** Registries reject longer repository names. */
     private static final int MAX_NAME = 255;
@@ -26,7 +26,7 @@ final class ImageReference {
 
     private ImageReference() {}
 
-    static boolean isValid(String reference) {
+    public static boolean isValid(String reference) {
         if (reference.length() > MAX_LENGTH || BARE_ID.matcher(reference).matches()) {
             return false;
         }

@@ -1,0 +1,81 @@
+package dev.mure.spec.domain;
+
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/** Checks the normalized names and paths of domains. An error states the problem and its fix, without a subject. */
+public final class DomainSyntax {
+
+    private static final int MAX_NAME = 253;
+    private static final int MAX_LABEL = 63;
+    private static final int MAX_PATH = 256;
+    private static final String WILDCARD = "*.";
+
+    private static final Pattern LABEL = Pattern.compile("[a-z0-9](?:[a-z0-9-]*[a-z0-9])?");
+    /** Browsers read a name whose last label is a number as an IPv4 address. */
+    private static final Pattern IP_ADDRESS = Pattern.compile("(?:.*\\.)?[0-9]+|\\[?[0-9a-f]*:[0-9a-f]*:[0-9a-f:.]*]?");
+    /** The unreserved characters of RFC 3986, which need no percent-encoding. */
+    private static final Pattern PATH = Pattern.compile("[A-Za-z0-9._~/-]*");
+
+    /** Omits {@code .test} and {@code .example}, which the ACME authorities of test setups accept. */
+    private static final List<String> PRIVATE_SUFFIXES =
+            List.of(".localhost", ".local", ".internal", ".lan", ".home.arpa");
+
+    private DomainSyntax() {}
+
+    public static boolean isWildcard(String name) {
+        return name.startsWith(WILDCARD);
+    }
+
+    /** True if no public authority issues certificates for the name. */
+    public static boolean isPrivate(String name) {
+        return !name.contains(".") || PRIVATE_SUFFIXES.stream().anyMatch(('.' + name)::endsWith);
+    }
+
+    public static Optional<String> findNameError(String name) {
+        if (name.isEmpty()) {
+            return Optional.of("is missing: give one such as shop.example.com");
+        } else if (name.length() > MAX_NAME) {
+            return Optional.of("is too long: at most " + MAX_NAME + " characters");
+        } else if (name.contains("://")) {
+            return Optional.of("is a URL: leave out http:// or https://");
+        } else if (IP_ADDRESS.matcher(name).matches()) {
+            return Optional.of("is an IP address: use a host name such as shop.example.com");
+        } else if (name.contains("/") || name.contains(":")) {
+            return Optional.of("has a path or port: give only the host name");
+        }
+        String host = isWildcard(name) ? name.substring(WILDCARD.length()) : name;
+        return Arrays.stream(host.split("\\.", -1)).flatMap(label -> findLabelError(label).stream()).findFirst();
+    }
+
+    private static Optional<String> findLabelError(String label) {
+        if (label.contains("*")) {
+            return Optional.of("has a misplaced wildcard: write it as in *.example.com");
+        } else if (label.length() > MAX_LABEL) {
+            return Optional.of("is too long: at most " + MAX_LABEL + " characters between two dots");
+        } else if (label.chars().anyMatch(c -> c > Byte.MAX_VALUE)) {
+            return Optional.of("has no unambiguous ASCII form: write its Punycode form, with xn--");
+        }
+        return LABEL.matcher(label).matches()
+                ? Optional.empty()
+                : Optional.of("is not a host name: between dots use letters, digits and '-', first and last a letter"
+                        + " or digit");
+    }
+
+    public static Optional<String> findPathError(String path) {
+        if (path.isEmpty()) {
+            return Optional.empty();
+        } else if (path.length() > MAX_PATH) {
+            return Optional.of("is too long: at most " + MAX_PATH + " characters");
+        } else if (!path.startsWith("/")) {
+            return Optional.of("must start with a slash, as in /api");
+        } else if (!PATH.matcher(path).matches()) {
+            return Optional.of("is a plain prefix such as /api: use only letters, digits and -._~ between slashes");
+        }
+        return List.of("//", "/./", "/../").stream().anyMatch((path + '/')::contains)
+                ? Optional.of("has an empty, '.' or '..' segment: leave it out")
+                : Optional.empty();
+    }
+}

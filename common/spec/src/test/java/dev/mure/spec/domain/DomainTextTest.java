@@ -1,0 +1,65 @@
+package dev.mure.spec.domain;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+
+import com.google.protobuf.TextFormat;
+import dev.mure.v1.Domain;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class DomainTextTest {
+
+    @Test
+    void setsEveryField() throws TextFormat.ParseException {
+        Domain domain = DomainText.parse("name=a.test,path=/api,target=80,tls=off,certificate=pem,protocol=h2c,"
+                + "redirect=b.test,basic-auth=users,sticky,timeout=1m30s,access-log");
+
+        assertThat(domain).isEqualTo(TextFormat.parse("""
+                name: 'a.test' path: '/api' target: 80 tls: OFF certificate: 'pem' protocol: H2C redirect: 'b.test'
+                basic_auth: 'users' sticky: true timeout { seconds: 90 } access_log: true""", Domain.class));
+        assertThat(domain.getAllFields()).hasSameSizeAs(Domain.getDescriptor().getFields());
+        assertThat(DomainText.parse(DomainText.format(domain))).isEqualTo(domain);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            shop.example.com:8080                              | shop.example.com:8080
+            Shop.Example.COM./Api/:8080                        | shop.example.com/Api:8080
+            a.test/:80                                         | a.test:80
+            Bücher.example:80                                  | xn--bcher-kva.example:80
+            *.bücher.example:80,tls=internal                   | *.xn--bcher-kva.example:80,tls=internal
+            sticky, target=80, name=a.test                     | a.test:80,sticky
+            a.test:80,tls=auto,protocol=http,sticky=false      | a.test:80
+            www.a.test,redirect=A.test.                        | www.a.test,redirect=a.test
+            """)
+    void normalizes(String text, String formatted) {
+        assertThat(DomainText.format(DomainDefaults.complete(DomainText.parse(text)))).isEqualTo(formatted);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            ''                             | NAME[/PATH]:PORT
+            a.test                         | NAME[/PATH]:PORT
+            :80                            | NAME[/PATH]:PORT
+            target=80                      | NAME[/PATH]:PORT
+            https://a.test:80              | names without http://
+            a.test:                        | the port on which
+            a.test:0                       | the port on which
+            a.test:65536                   | the port on which
+            a.test:80/api                  | the port on which
+            a.test:80,target=81            | target only once
+            a.test:80,                     | only the keys name, target
+            a.test:80,b.test:80            | only the keys name, target
+            a.test:80,tls=on               | tls=auto, tls=internal or tls=off
+            a.test:80,protocol=grpc        | protocol=http or protocol=h2c
+            a.test:80,basic-auth=          | basic-auth=SECRET
+            a.test:80,basic-auth           | basic-auth=SECRET
+            a.test:80,sticky=yes           | sticky, sticky=true
+            a.test:80,timeout=60           | timeout with a duration
+            """)
+    void statesTheExpectedFormat(String text, String expected) {
+        assertThatIllegalArgumentException().isThrownBy(() -> DomainText.parse(text)).withMessageStartingWith(expected);
+    }
+}

@@ -4,6 +4,7 @@ import com.google.protobuf.Timestamp;
 import dev.mure.manager.api.forwarding.LeaderChangeSignal;
 import dev.mure.manager.lifecycle.join.NewCluster;
 import dev.mure.manager.lifecycle.recovery.PostRecovery;
+import dev.mure.manager.operations.domain.CertificateController;
 import dev.mure.manager.operations.stack.StackController;
 import dev.mure.manager.planning.IdSource;
 import dev.mure.manager.planning.PlanningRound;
@@ -21,6 +22,7 @@ import dev.mure.manager.replication.leader.RootRetirement;
 import dev.mure.manager.replication.leader.RouteAcks;
 import dev.mure.manager.replication.leader.StopReleaser;
 import dev.mure.manager.replication.leader.TermDecisions;
+import dev.mure.manager.replication.leader.VerdictRecorder;
 import dev.mure.manager.replication.raft.LeaderTerm;
 import dev.mure.manager.replication.raft.LeadershipListener;
 import dev.mure.manager.replication.raft.RaftMember;
@@ -29,6 +31,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.function.UnaryOperator;
+import java.util.random.RandomGenerator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -46,6 +49,9 @@ final class LeaderTasks implements LeadershipListener {
     /** Short, because an update waits for each of its held stops. Most polls find none. */
     private static final Duration STOP_RELEASE_INTERVAL = Duration.ofMillis(50);
     private static final Duration STACK_RECONCILE_INTERVAL = Duration.ofMillis(100);
+    private static final Duration CERTIFICATE_INTERVAL = Duration.ofMillis(200);
+    /** The limits of the judging rule assume this interval. */
+    private static final Duration JUDGING_INTERVAL = Duration.ofSeconds(5);
     /** A manager that has been unresponsive for this long is not serving its agents either. */
     private static final Duration UNRESPONSIVE_AFTER = Duration.ofSeconds(2);
 
@@ -58,6 +64,8 @@ final class LeaderTasks implements LeadershipListener {
     private final DataKeys keys;
     private final LeaderChangeSignal leaderChanges;
     private final RouteAcks routeAcks;
+    private final VerdictRecorder.RequestSource requests;
+    private final RandomGenerator random;
     /** The tasks of the open term. */
     private List<LeaderTask> tasks = List.of();
 
@@ -69,7 +77,7 @@ final class LeaderTasks implements LeadershipListener {
      */
     LeaderTasks(RaftMember member, TermDecisions leadership, IdSource ids, NewCluster newCluster,
             UnaryOperator<BatchLog> logDecorator, DataKeys keys, LeaderChangeSignal leaderChanges,
-            RouteAcks routeAcks) {
+            RouteAcks routeAcks, VerdictRecorder.RequestSource requests, RandomGenerator random) {
         this.member = member;
         this.leadership = leadership;
         this.newCluster = newCluster;
@@ -78,6 +86,8 @@ final class LeaderTasks implements LeadershipListener {
         this.keys = keys;
         this.leaderChanges = leaderChanges;
         this.routeAcks = routeAcks;
+        this.requests = requests;
+        this.random = random;
         this.planning = new PlanningRound(Planners.inOrder(ids));
     }
 
@@ -99,6 +109,10 @@ final class LeaderTasks implements LeadershipListener {
                         member.feed()::awaitNewerThan),
                 new StopReleaser(term.number(), leadership, member.feed()::current, member.feed()::now, routeAcks,
                         STOP_RELEASE_INTERVAL, member.feed()::awaitNewerThan),
+                new CertificateController(term.number(), leadership, member.feed()::current, routeAcks, random,
+                        CERTIFICATE_INTERVAL, member.feed()::awaitNewerThan),
+                new VerdictRecorder(term.number(), leadership, member.feed()::current, member.feed()::now, requests,
+                        JUDGING_INTERVAL, member.feed()::awaitNewerThan),
                 new StackController(term.number(), leadership, member.feed()::current, member.feed()::now, ids,
                         STACK_RECONCILE_INTERVAL, member.feed()::awaitNewerThan));
         tasks.forEach(LeaderTask::start);

@@ -10,6 +10,7 @@ import dev.mure.manager.api.control.node.LeaveActions;
 import dev.mure.manager.api.control.node.LeaveSwarm;
 import dev.mure.manager.api.control.node.NodeCalls;
 import dev.mure.manager.api.control.node.NodeViews;
+import dev.mure.manager.api.control.object.DomainCalls;
 import dev.mure.manager.api.control.object.FileCalls;
 import dev.mure.manager.api.control.object.ImageCalls;
 import dev.mure.manager.api.control.object.NetworkCalls;
@@ -24,6 +25,7 @@ import dev.mure.manager.api.control.trust.ClientCertificates;
 import dev.mure.manager.api.control.trust.EncryptionKeys;
 import dev.mure.manager.api.control.trust.JoinTokens;
 import dev.mure.manager.api.control.trust.TrustCalls;
+import dev.mure.manager.api.control.usage.TrafficQuery;
 import dev.mure.manager.api.control.usage.UsageCalls;
 import dev.mure.manager.api.control.usage.UsageQuery;
 import dev.mure.manager.api.dispatcher.Dispatcher;
@@ -45,6 +47,7 @@ import dev.mure.manager.api.http.HttpApiServer;
 import dev.mure.manager.api.http.HttpAuthentication;
 import dev.mure.manager.api.http.InProcessChannel;
 import dev.mure.manager.api.http.MetricsHandler;
+import dev.mure.manager.api.metrics.DomainMetrics;
 import dev.mure.manager.api.metrics.HealthMetrics;
 import dev.mure.manager.api.metrics.Metrics;
 import dev.mure.manager.api.metrics.ProposalMetrics;
@@ -52,6 +55,7 @@ import dev.mure.manager.api.metrics.RaftMetrics;
 import dev.mure.manager.api.metrics.RequestMetrics;
 import dev.mure.manager.api.metrics.SessionMetrics;
 import dev.mure.manager.api.metrics.StateMetrics;
+import dev.mure.manager.api.metrics.TrafficMetrics;
 import dev.mure.manager.api.metrics.UsageMetrics;
 import dev.mure.manager.api.peer.AgentQueryRouter;
 import dev.mure.manager.api.peer.LeaderReporter;
@@ -158,10 +162,6 @@ final class ManagerServer {
         Metrics metrics = new Metrics();
         ProposalMetrics proposals = new ProposalMetrics(metrics, leadership, System::nanoTime);
         RouteAcks routeAcks = new RouteAcks();
-        leaderTasks = new LeaderTasks(member, leadership, ids,
-                new NewCluster(directory, options.name(), options.autolock(), random), proposals::instrument, keys,
-                leaderChanges,
-                routeAcks);
         autolock = new Autolock(member.feed(), keys);
         FeedAppliedState state = new FeedAppliedState(member.feed());
         GrpcTermProbe termProbe = new GrpcTermProbe(member.feed(), channels);
@@ -187,6 +187,10 @@ final class ManagerServer {
         AgentQueryRouter agents = new AgentQueryRouter(nodeId, state, dispatcher, channels);
         AgentStreams streams = new AgentStreams(nodeId, state, agents, ids);
         UsageQuery usage = new UsageQuery(state, agents, System::nanoTime);
+        TrafficQuery traffic = new TrafficQuery(agents, System::nanoTime);
+        leaderTasks = new LeaderTasks(member, leadership, ids,
+                new NewCluster(directory, options.name(), options.autolock(), random), proposals::instrument, keys,
+                leaderChanges, routeAcks, traffic::count, random);
         Forecaster forecaster = new Forecaster(decisions);
         ServerServiceDefinition control = ServerInterceptors.intercept(withForwarding(callLogger, leader,
                 ControlMethods.of(
@@ -196,9 +200,10 @@ final class ManagerServer {
                         new StackCalls(decisions, reads, ids, state::nowMillis, agents),
                         new FileCalls(ids),
                         new VolumeCalls(),
-                        new UsageCalls(state, usage),
+                        new UsageCalls(state, usage, traffic),
                         new NetworkCalls(ids, state),
                         new ImageCalls(state, streams),
+                        new DomainCalls(InstantSource.system()),
                         new NodeCalls(decisions, forecaster, new NodeViews(nodeId, raft, leader, peerHealth), raft,
                                 membership,
                                 leaveSwarm),
@@ -245,7 +250,9 @@ final class ManagerServer {
                 List.of(new ConnectBridge(inProcess, authentication, HttpTimeouts.DEFAULT),
                         new DockerApiHandler(inProcess, authentication, new DockerApi(random), HttpTimeouts.DEFAULT),
                         new HealthHandler(this::notReadyReason), new MetricsHandler("/metrics", () -> metrics),
-                        new MetricsHandler("/metrics/usage", () -> UsageMetrics.ofTotals(usage.measureAll().totals())),
+                        new MetricsHandler("/metrics/usage",
+                                () -> TrafficMetrics.addTo(UsageMetrics.ofTotals(usage.measureAll().totals()),
+                                        traffic.report(state.current(), state.current().services()).totals())),
                         new MetricsHandler("/metrics/usage/tasks",
                                 () -> UsageMetrics.ofTasks(usage.measureAll().tasks().toList()))));
         registerMetrics(metrics);
@@ -284,6 +291,7 @@ final class ManagerServer {
         RaftMetrics.register(metrics, member);
         StateMetrics.register(metrics, member.feed()::current);
         StateMetrics.registerDisk(metrics, member);
+        DomainMetrics.register(metrics, member.feed()::current, InstantSource.system());
         SessionMetrics.register(metrics, dispatcher);
         metrics.registerProcessMetrics();
     }

@@ -95,6 +95,8 @@ class ManagerArchitectureTest {
                 .dependOnClassesThat().resideInAPackage("org.eclipse.jetty..").check(MANAGER);
         noClasses().that().resideOutsideOfPackage(packagePattern("api.metrics")).should()
                 .dependOnClassesThat().resideInAPackage("io.prometheus..").check(MANAGER);
+        noClasses().that().resideOutsideOfPackage(packagePattern("operations.domain.acme")).should()
+                .dependOnClassesThat().resideInAPackage("org.shredzone..").check(MANAGER);
         noClasses().that().doNotHaveSimpleName("CronSchedule").should()
                 .dependOnClassesThat().resideInAPackage("com.cronutils..").check(MANAGER);
         noClasses().that().resideInAnyPackage(packagePattern("replication.leader"), packagePattern("replication.raft"))

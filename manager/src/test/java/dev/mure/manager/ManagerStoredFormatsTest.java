@@ -7,6 +7,8 @@ import dev.mure.backup.BackupReader;
 import dev.mure.features.FeatureLevel;
 import dev.mure.features.UnknownFields;
 import dev.mure.manager.lifecycle.unlock.StoredKeys;
+import dev.mure.manager.planning.certificates.CertificateObjects;
+import dev.mure.manager.planning.certificates.CertificateSource;
 import dev.mure.manager.planning.images.ImageCopies;
 import dev.mure.manager.planning.images.PushedImages;
 import dev.mure.manager.replication.backup.BackupContent;
@@ -19,10 +21,14 @@ import dev.mure.manager.replication.raft.workarounds.PeerTls;
 import dev.mure.manager.state.spec.FileReference;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.DataDirectory;
+import dev.mure.spec.domain.DomainText;
+import dev.mure.trust.Certificates;
 import dev.mure.trust.CredentialFile;
 import dev.mure.trust.NodeRole;
 import dev.mure.trust.NodeTls;
+import dev.mure.trust.ServerCredentials;
 import dev.mure.v1.ContainerSpec;
+import dev.mure.v1.DomainProblem;
 import dev.mure.v1.Event;
 import dev.mure.v1.Label;
 import dev.mure.v1.NamedObject;
@@ -30,6 +36,7 @@ import dev.mure.v1.NamedObject.KindCase;
 import dev.mure.v1.Network;
 import dev.mure.v1.Node;
 import dev.mure.v1.Service;
+import dev.mure.v1.Share;
 import dev.mure.v1.Stack;
 import dev.mure.v1.StackStep;
 import java.io.IOException;
@@ -180,6 +187,27 @@ class ManagerStoredFormatsTest {
         assertThat(container(saved, "hosted").getDevicesList()).hasSize(1);
         assertThat(saved.serviceByName("report").orElseThrow().getSchedule().toString())
                 .contains("17 3 29 2 *", "Europe/Berlin");
+        assertThat(saved.records().toList()).allSatisfy(
+                object -> assertThat(UnknownFields.findFirst("it", object)).isEmpty());
+    }
+
+    @Test
+    void readsABackupOfLevel12() throws Exception {
+        ClusterState saved = readBackup("level-12.mure");
+
+        assertThat(saved.featureLevel()).isEqualTo(12);
+        Service shop = saved.serviceByName("shop").orElseThrow();
+        assertThat(shop.getEndpoint().getDomainsList()).extracting(DomainText::format)
+                .containsExactly("shop.example.test:8080", "shop.internal/api:8080,tls=internal,sticky");
+        assertThat(shop.getUpdate().getSharesList()).extracting(Share::getPercent).containsExactly(10, 50);
+        assertThat(container(saved, "shop").getHealth().getProbe().getHttpPath()).isEqualTo("/health");
+        ServerCredentials.parse(CertificateObjects.record(saved, "shop.internal").getCurrent().getPem().toByteArray())
+                .chain().getFirst().verify(Certificates.parse(
+                        CertificateObjects.authority(saved).orElseThrow().getRootCertificate().toByteArray())
+                        .getPublicKey());
+        assertThat(CertificateObjects.record(saved, "shop.example.test").getProblem().getKind())
+                .isEqualTo(DomainProblem.Kind.FAILED);
+        assertThat(CertificateObjects.account(saved, CertificateSource.settings(saved).getAcmeDirectory())).isPresent();
         assertThat(saved.records().toList()).allSatisfy(
                 object -> assertThat(UnknownFields.findFirst("it", object)).isEmpty());
     }

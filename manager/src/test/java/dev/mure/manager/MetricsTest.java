@@ -2,10 +2,14 @@ package dev.mure.manager;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mure.manager.api.control.usage.TrafficReport;
 import dev.mure.manager.api.http.RawHttp;
+import dev.mure.manager.api.metrics.Metrics;
+import dev.mure.manager.api.metrics.TrafficMetrics;
 import dev.mure.manager.api.metrics.UsageMetrics;
 import dev.mure.v1.GetUsageResponse;
 import dev.mure.v1.NodeUsage;
+import dev.mure.v1.RequestCounts;
 import dev.mure.v1.ServiceUsage;
 import dev.mure.v1.TaskUsage;
 import dev.mure.v1.UnmeasuredNode;
@@ -36,8 +40,8 @@ class MetricsTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final Pattern ROW = Pattern.compile("\\| `(mure_\\w+)` \\| (\\w+) \\|[^|]*\\| [^|]+ \\|");
     private static final Pattern SELECTOR = Pattern.compile("\\b((?:mure|process|jvm)_\\w+)(\\{[^}]*})?");
-    /** Matches a label selector, except for the labels that Prometheus adds. */
-    private static final Pattern EXPORTED_LABEL = Pattern.compile("\\b(?!cluster|job)(\\w+)=~?\"([^\"]*)\"");
+    /** Matches a label selector, except for the labels that Prometheus adds and for kinds of problem. */
+    private static final Pattern EXPORTED_LABEL = Pattern.compile("\\b(?!cluster|job|problem)(\\w+)=~?\"([^\"]*)\"");
     private static final Pattern TYPE = Pattern.compile("# TYPE (\\w+) (\\w+)");
     private static final Pattern HELP = Pattern.compile("# HELP (\\w+) (.*)");
 
@@ -47,7 +51,11 @@ class MetricsTest {
     static void start(@TempDir Path dir) throws Exception {
         manager = RunningManager.start(dir);
         Awaitility.await().atMost(TIMEOUT).until(() -> manager.get("/health/ready").status() == 200);
-        create("web", "\"replicated\": {\"replicas\": 2}");
+        create("web", """
+                "replicated": {"replicas": 2}, "endpoint": {"domains": [
+                    {"name": "a.test", "target": 80, "tls": "INTERNAL"}, {"name": "b.test", "target": 80}]}
+                """);
+        Awaitility.await().atMost(TIMEOUT).until(() -> scrape().contains("seconds{domain=\"a.test\"}"));
         create("migrate", "\"replicatedJob\": {\"totalCompletions\": 1}");
         create("report", "\"replicatedJob\": {}, \"schedule\": {\"cron\": \"17 3 29 2 *\"}");
     }
@@ -67,7 +75,7 @@ class MetricsTest {
 
     @Test
     void documentationMatchesTheExportedMetrics() throws IOException {
-        Map<String, String> exported = new TreeMap<>(types(scrape() + usageMetrics()));
+        Map<String, String> exported = new TreeMap<>(types(scrape() + usageMetrics() + trafficMetrics()));
         exported.keySet().removeIf(name -> !name.startsWith("mure_"));
         Map<String, String> documented = documented();
         assertThat(documented).containsAllEntriesOf(exported);
@@ -90,7 +98,7 @@ class MetricsTest {
 
         assertThat(selectors).isNotEmpty();
         Awaitility.await().atMost(TIMEOUT).untilAsserted(() -> {
-            String exported = scrape() + usageMetrics();
+            String exported = scrape() + usageMetrics() + trafficMetrics();
             for (MatchResult selector : selectors) {
                 assertThat(exported).containsPattern("\n" + selector.group(1) + "[{ ]");
                 for (MatchResult label : EXPORTED_LABEL.matcher(selector.group()).results().toList()) {
@@ -118,8 +126,17 @@ class MetricsTest {
     }
 
     @Test
+    void exportsTheExpiryAndTheProblemsOfDomains() throws IOException {
+        assertThat(Instant.ofEpochSecond(
+                (long) value("mure_domain_certificate_expiry_timestamp_seconds{domain=\"a.test\"}")))
+                .isAfter(Instant.now().plus(Duration.ofDays(89)));
+        assertThat(scrape().lines().filter(line -> line.startsWith("mure_domain_problem")))
+                .containsExactly("mure_domain_problem{domain=\"b.test\",problem=\"terms-not-agreed\"} 1.0");
+    }
+
+    @Test
     void everyMetricHasAHelpText() throws IOException {
-        String text = scrape() + usageMetrics();
+        String text = scrape() + usageMetrics() + trafficMetrics();
         assertThat(metricNames(HELP, text)).containsExactlyInAnyOrderElementsOf(types(text).keySet());
     }
 
@@ -160,6 +177,18 @@ class MetricsTest {
                 "mure_task_cpu_seconds_total{node=\"w1\",service=\"web\",task=\"web.1\",task_id=\"t1\"} 1.5");
     }
 
+    @Test
+    void exportsRequestsByServiceRevisionAndNode() throws IOException {
+        String labels = "{node=\"w1\",revision=\"5\",service=\"web\"";
+        assertThat(trafficMetrics().lines()).contains(
+                "mure_service_requests_total" + labels + "} 16.0",
+                "mure_service_request_errors_total" + labels + "} 2.0",
+                "mure_service_request_duration_seconds_bucket" + labels + ",le=\"0.001\"} 1",
+                "mure_service_request_duration_seconds_bucket" + labels + ",le=\"0.00225\"} 7",
+                "mure_service_request_duration_seconds_bucket" + labels + ",le=\"+Inf\"} 15",
+                "mure_service_request_duration_seconds_count" + labels + "} 15");
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"/metrics/usage", "/metrics/usage/tasks"})
     void usageIsEmptyWithoutTasks(String path) throws IOException {
@@ -195,6 +224,13 @@ class MetricsTest {
                 + UsageMetrics.ofTasks(List.of(TaskUsage.newBuilder().setServiceName("web").setTaskName("web.1")
                         .setTaskId("t1").setNodeName("w1").setUsage(usage).setCpuNanos(1_500_000_000).build()))
                         .scrape(null).text();
+    }
+
+    private static String trafficMetrics() throws IOException {
+        RequestCounts counts = RequestCounts.newBuilder().setRequests(16).setErrors(2)
+                .addAllLatencies(List.of(1L, 2L, 0L, 0L, 4L, 8L)).build();
+        return TrafficMetrics.addTo(new Metrics(), Map.of(new TrafficReport.Source("web", 5, "w1"), counts))
+                .scrape(null).text();
     }
 
     private static double value(String series) throws IOException {

@@ -50,7 +50,7 @@ public final class MinHealthy {
     private static boolean hasHealthCheck(ClusterState state, Task task) {
         return state.revision(task.getServiceId(), task.getRevision())
                 .map(Revision::getTask)
-                .filter(spec -> HealthChecks.hasCommand(spec.getContainer().getHealth()))
+                .filter(spec -> HealthChecks.isDefined(spec.getContainer().getHealth()))
                 .isPresent();
     }
 }

@@ -2,6 +2,10 @@ package dev.mure.manager.planning;
 
 import com.google.protobuf.Timestamp;
 import dev.mure.v1.Rollout;
+import dev.mure.v1.RolloutOrBuilder;
+import dev.mure.v1.Service;
+import dev.mure.v1.Share;
+import java.util.List;
 import java.util.Optional;
 
 /** Predicates on the state of a rollout. */
@@ -40,6 +44,33 @@ public final class RolloutStates {
         return switch (rollout.getState()) {
             case ROLLOUT_STATE_ROLLBACK_STARTED, ROLLOUT_STATE_ROLLBACK_PAUSED, ROLLOUT_STATE_ROLLBACK_COMPLETED ->
                     true;
+            default -> false;
+        };
+    }
+
+    /** Returns the percentages of the share stages that an unfinished update has not passed, the current one first. */
+    public static List<Integer> remainingShares(RolloutOrBuilder rollout) {
+        List<Share> shares = rollout.getPolicy().getSharesList();
+        return shares.isEmpty() || rollout.getPromoted() || !isUnfinishedUpdate(rollout)
+                ? List.of()
+                : shares.stream().skip(rollout.getPassedShares()).map(Share::getPercent).toList();
+    }
+
+    /** True if a canary or share stage ends after a time, rather than by a user's approval. */
+    public static boolean hasCanaryWait(Rollout rollout) {
+        return StateTime.millis(rollout.getPolicy().getCanaryWait()) > 0;
+    }
+
+    /** True if the rollout is an unfinished update that is judged by the responses to the service's domains. */
+    public static boolean isJudged(Service service, RolloutOrBuilder rollout) {
+        return service.getEndpoint().getDomainsList().stream().anyMatch(domain -> domain.getRedirect().isEmpty())
+                && !service.getRemoved() && rollout.getToRevision() == service.getRevision()
+                && isUnfinishedUpdate(rollout) && !rollout.getPolicy().getNoJudge();
+    }
+
+    private static boolean isUnfinishedUpdate(RolloutOrBuilder rollout) {
+        return switch (rollout.getState()) {
+            case ROLLOUT_STATE_UPDATING, ROLLOUT_STATE_PAUSED -> true;
             default -> false;
         };
     }

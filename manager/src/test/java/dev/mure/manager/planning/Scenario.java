@@ -15,6 +15,7 @@ import dev.mure.v1.Cluster;
 import dev.mure.v1.CondemnTask;
 import dev.mure.v1.ContainerStatus;
 import dev.mure.v1.DeviceInventory;
+import dev.mure.v1.Domain;
 import dev.mure.v1.EndpointSpec;
 import dev.mure.v1.FailureKind;
 import dev.mure.v1.FileVersion;
@@ -165,6 +166,13 @@ public final class Scenario {
     public Scenario publish(int port, PortConfig.Protocol protocol) {
         return service(service -> service.setEndpoint(EndpointSpec.newBuilder().addPorts(
                 IngressPort.newBuilder().setProtocol(protocol).setTargetPort(80).setPublishedPort(port))));
+    }
+
+    /** Gives the service the domain {@code web.test}, and lets all nodes proxy. */
+    public Scenario domain() {
+        state().nodes().forEach(node -> agentFeatureLevel(node.getId(), FeatureLevel.CURRENT));
+        return service(service -> service.setEndpoint(EndpointSpec.newBuilder()
+                .addDomains(Domain.newBuilder().setName("web.test").setTarget(80).setTls(Domain.Tls.OFF))));
     }
 
     public Scenario drainPeriod(Duration period) {

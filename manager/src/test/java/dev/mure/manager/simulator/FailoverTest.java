@@ -214,7 +214,7 @@ class FailoverTest {
             case ASSIGN_TASK -> recordAction(actions, names.get(mutation.getAssignTask().getTaskId()) + " is placed",
                     "on " + mutation.getAssignTask().getNodeId());
             case SET_DESIRED_STATE -> recordAction(actions, names.get(mutation.getSetDesiredState().getTaskId()),
-                    TraceText.state(mutation.getSetDesiredState().getState()) + " after "
+                    Trace.state(mutation.getSetDesiredState().getState()) + " after "
                             + names.getOrDefault(mutation.getSetDesiredState().getStartAfterStopOf(), "none"));
             case REMOVE_TASK -> recordAction(actions, names.get(mutation.getRemoveTask()), "forget");
             case PUT_ROLLOUT -> recordUnlessRepeated(actions, "rollout", rollout(mutation.getPutRollout(), names));

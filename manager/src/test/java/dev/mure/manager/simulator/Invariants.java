@@ -59,7 +59,7 @@ final class Invariants {
         boolean byUser = userTransactions.remove(transaction);
         Set<String> services = new TreeSet<>();
         for (Mutation mutation : transaction.getMutationsList()) {
-            trace.log(() -> "#" + after.index() + (byUser ? " USER " : " ") + TraceText.mutation(after, mutation));
+            trace.log(() -> "#" + after.index() + (byUser ? " USER " : " ") + Trace.mutation(after, mutation));
             if (mutation.hasSetNodeState() && mutation.getSetNodeState().getState() == NodeState.NODE_STATE_DOWN) {
                 before.tasksOnNode(mutation.getSetNodeState().getNodeId())
                         .forEach(task -> exemptTasks.add(task.getId()));
@@ -78,6 +78,9 @@ final class Invariants {
             }
         }
         services.forEach(id -> rollouts.check(before, after, id, byUser));
+        if (!byUser) {
+            SimulatedShares.check(before, after);
+        }
         Set<String> nodes = new TreeSet<>();
         for (String id : changedTasks(transaction)) {
             Optional<Task> latest = after.task(id);
@@ -128,8 +131,8 @@ final class Invariants {
                 && (!TaskStates.isTerminal(old) || task.getStatus().getState() == old.getStatus().getState())
                 && (old.getNodeId().isEmpty() || task.getNodeId().equals(old.getNodeId()));
         if (!forward) {
-            assertThat(TraceText.task(task)).as("a task's state regresses or its node changes")
-                    .isEqualTo(TraceText.task(old));
+            assertThat(Trace.task(task)).as("a task's state regresses or its node changes")
+                    .isEqualTo(Trace.task(old));
         }
     }
 
@@ -161,8 +164,8 @@ final class Invariants {
             startFirstTasks.add(task.getId());
             rollouts.checkStartFirst(before, after, slot, task, blocking.getFirst());
         } else {
-            assertThat(blocking.stream().map(TraceText::task))
-                    .as("tasks running alongside the started " + TraceText.task(task))
+            assertThat(blocking.stream().map(Trace::task))
+                    .as("tasks running alongside the started " + Trace.task(task))
                     .isEmpty();
         }
         Optional<Service> job = after.service(task.getServiceId()).filter(Service::hasJob);
@@ -198,7 +201,7 @@ final class Invariants {
         }
         if (service.hasJob() && !AgentCompatibility.isUnsupported(after, old)) {
             assertThat(service.hasReplicated() && task.getDesired().getState() == TaskState.TASK_STATE_REMOVE)
-                    .as("only scaling down stops the running job " + TraceText.task(task))
+                    .as("only scaling down stops the running job " + Trace.task(task))
                     .isTrue();
         }
         if (task.getDesired().getState() == TaskState.TASK_STATE_REMOVE) {
@@ -214,7 +217,7 @@ final class Invariants {
                         || other.getMeta().getCreatedVersion() <= task.getMeta().getCreatedVersion()));
         CurrentSpec current = new CurrentSpec(after, service);
         if (!redundant) {
-            assertThat(remaining).as("successor of " + TraceText.task(task))
+            assertThat(remaining).as("successor of " + Trace.task(task))
                     .anyMatch(other -> TaskStates.isRunning(other)
                             || SimulatedVolumes.isWaitingForDataNode(after, other, task)
                             || !TaskStates.isBefore(other.getStatus().getState(), TaskState.TASK_STATE_READY));
@@ -222,7 +225,7 @@ final class Invariants {
             boolean evicted = Eviction.isDue(after, old);
             boolean replaced = !current.isUpToDate(task) && remaining.stream()
                     .anyMatch(other -> current.isUpToDate(other) && other.getRevision() != task.getRevision());
-            assertThat(evicted || replaced).as("reason to stop " + TraceText.task(task)).isTrue();
+            assertThat(evicted || replaced).as("reason to stop " + Trace.task(task)).isTrue();
             if (!evicted || replaced) {
                 rollouts.checkReplacement(before, after, service, task, served);
             }
@@ -237,7 +240,7 @@ final class Invariants {
                 && after.node(old.getNodeId()).isPresent();
         assertThat(!retainedForData
                 && (EffectiveTaskState.isReleased(before, old) || EffectiveTaskState.isReleased(after, old)))
-                .as("deletes a task that may be running: " + TraceText.task(old))
+                .as("deletes a task that may be running: " + Trace.task(old))
                 .isTrue();
     }
 

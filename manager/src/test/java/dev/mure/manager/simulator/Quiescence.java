@@ -164,7 +164,11 @@ final class Quiescence {
         boolean unschedulable = desired.stream().anyMatch(task -> isUnschedulable(state, task));
         // With its own max-unavailable limit, a service that has failed slots is not disrupted further by a drain.
         boolean evictionDue = service.hasReplicated() && desired.stream().anyMatch(task -> Eviction.isDue(state, task));
-        if (desired.size() > 1 && allLongRunning && !(evictionDue && (service.hasMaxUnavailable() || unschedulable))) {
+        // A slot that retains its old task for a share stage stays as it is, even on a drained node.
+        boolean retainsOldTask = desired.size() == 2 && state.rollout(service.getId())
+                .filter(rollout -> !RolloutStates.remainingShares(rollout).isEmpty()).isPresent();
+        if (desired.size() > 1 && allLongRunning && !retainsOldTask
+                && !(evictionDue && (service.hasMaxUnavailable() || unschedulable))) {
             problems.add(name + " is held twice");
         }
         boolean noDesiredTask = desired.isEmpty();
@@ -178,7 +182,8 @@ final class Quiescence {
                                 && hasLiveContainer(task))) {
             problems.add(name + " does not run");
         }
-        if (allLongRunning && evictionDue && !service.hasMaxUnavailable() && !hasUnschedulableTask(state, service)) {
+        if (allLongRunning && evictionDue && !retainsOldTask && !service.hasMaxUnavailable()
+                && !hasUnschedulableTask(state, service)) {
             problems.add(name + " is still on a node that it has to leave");
         }
         if (!mayBeOutdated

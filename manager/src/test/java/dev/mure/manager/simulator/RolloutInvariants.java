@@ -203,7 +203,7 @@ final class RolloutInvariants {
                         ? slot.lastDesired().orElseThrow()
                         : slot.desiredTasks().getFirst();
                 assertThat(current.isUpToDate(representative) || !hasUsableNode(after, representative))
-                        .as("completed with " + TraceText.task(representative))
+                        .as("completed with " + Trace.task(representative))
                         .isTrue();
             }
         }
@@ -234,7 +234,7 @@ final class RolloutInvariants {
                 .isPresent();
     }
 
-    /** I15: the progress deadline is reset only by progress, or when the canary wait ends. */
+    /** I15: the progress deadline is reset only by progress, or when a canary wait or share stage ends. */
     private static void checkDeadlineReset(ClusterState after, Rollout previous, Rollout rollout) {
         long deadline = rollout.getProgressDeadlineClockMillis();
         if (deadline == 0) {
@@ -242,7 +242,9 @@ final class RolloutInvariants {
         }
         long healthy = rollout.getSlotsList().stream().filter(SlotProgress::getGood).count();
         long healthyBefore = previous.getSlotsList().stream().filter(SlotProgress::getGood).count();
-        boolean canaryFinished = rollout.getReleasedSlots() > previous.getReleasedSlots();
+        boolean canaryFinished = rollout.getReleasedSlots() > previous.getReleasedSlots()
+                || (previous.getShareSinceClockMillis() > 0 && rollout.getShareSinceClockMillis() == 0)
+                || rollout.getPassedShares() > previous.getPassedShares();
         boolean finished = rollout.getSlotsList()
                 .stream()
                 .anyMatch(slot -> slot.getSettledClockMillis() > 0 && previous.getSlotsList()
@@ -252,11 +254,17 @@ final class RolloutInvariants {
                 .isTrue();
         UpdateConfig policy = rollout.getPolicy();
         long start = orDefault(Durations.toMillis(policy.getStartDeadline()), 5 * 60_000)
-                + MinHealthy.maxMillis(policy);
+                + Math.max(MinHealthy.maxMillis(policy),
+                        policy.getSharesCount() > 0 ? MinHealthy.monitorMillis(policy) : 0);
         long limit = Math.max(start, orDefault(Durations.toMillis(policy.getProgressDeadline()), 10 * 60_000));
         assertThat(deadline - after.clockMillis()).as("time until the deadline")
                 .isLessThanOrEqualTo(limit + Durations.toMillis(policy.getDelay())
-                        + after.service(rollout.getServiceId()).map(ShutdownDelay::millis).orElse(0L));
+                        + after.service(rollout.getServiceId()).map(RolloutInvariants::drainMillis).orElse(0L));
+    }
+
+    /** Services with a domain have a drain period of 30 s by default. */
+    private static long drainMillis(Service service) {
+        return ShutdownDelay.millis(service) + (service.getEndpoint().getDomainsCount() > 0 ? 30_000 : 0);
     }
 
     private static long orDefault(long millis, long fallback) {
@@ -289,12 +297,12 @@ final class RolloutInvariants {
                 .filter(old -> !TaskStates.isDesired(old) || (existing && !EffectiveTaskState.holdsSlot(after, old)))
                 .isPresent();
         assertThat(leftOver || isSlotStarted(rollout, task.getSlot()))
-                .as("a rollout that starts " + TraceText.task(task))
+                .as("a rollout that starts " + Trace.task(task))
                 .isTrue();
         boolean paused = rollout.filter(RolloutStates::isPaused).isPresent()
                 && rollout(before, service.get()).filter(RolloutStates::isPaused).isPresent();
         assertThat(paused && EffectiveTaskState.mayBeRunning(after, predecessor.get()))
-                .as("starts alongside another task while paused: " + TraceText.task(task))
+                .as("starts alongside another task while paused: " + Trace.task(task))
                 .isFalse();
     }
 
@@ -309,7 +317,7 @@ final class RolloutInvariants {
                 current.isUpToDate(task) && !current.isUpToDate(other) && task.getRevision() != other.getRevision();
         if (!updated) {
             assertThat(Eviction.isDue(after, other) || Eviction.isDue(before, other))
-                    .as("runs alongside " + TraceText.task(other))
+                    .as("runs alongside " + Trace.task(other))
                     .isTrue();
             assertThat(service.getUpdate().getOrder()).isNotEqualTo(UpdateConfig.Order.STOP_FIRST);
             return;
@@ -318,7 +326,7 @@ final class RolloutInvariants {
         assertThat(rollout.stream()
                 .flatMap(update -> update.getSlotsList().stream())
                 .filter(progress -> progress.getSlot() == slot.number())
-                .map(SlotProgress::getOrder)).as("order of the slot of " + TraceText.task(task))
+                .map(SlotProgress::getOrder)).as("order of the slot of " + Trace.task(task))
                 .contains(UpdateConfig.Order.START_FIRST);
         long slotsWithExtraTask = Slot.existingOf(after, service.getId())
                 .stream()
@@ -338,10 +346,10 @@ final class RolloutInvariants {
     /** I18: a paused rollout stops no serving task, unless the new task has already taken over. */
     void checkReplacement(ClusterState before, ClusterState after, Service service, Task task, boolean served) {
         Optional<Rollout> rollout = rollout(after, service);
-        assertThat(isSlotStarted(rollout, task.getSlot())).as("a rollout that stops " + TraceText.task(task)).isTrue();
+        assertThat(isSlotStarted(rollout, task.getSlot())).as("a rollout that stops " + Trace.task(task)).isTrue();
         boolean paused = rollout.filter(RolloutStates::isPaused).isPresent()
                 && rollout(before, service).filter(RolloutStates::isPaused).isPresent();
-        assertThat(paused && !served).as("stopped while it is paused: " + TraceText.task(task)).isFalse();
+        assertThat(paused && !served).as("stopped while it is paused: " + Trace.task(task)).isFalse();
     }
 
     /** Checks that a slot is removed only if it is in excess or, for a global service, if it has to leave its node. */
@@ -354,7 +362,7 @@ final class RolloutInvariants {
             assertThat(after.node(task.getOnlyNodeId())
                     .filter(node -> node.getAvailability() != Node.Availability.DRAIN
                             && CapacityInvariant.meetsConstraints(spec, node)))
-                    .as("reason to remove " + TraceText.task(task))
+                    .as("reason to remove " + Trace.task(task))
                     .isEmpty();
         }
     }
@@ -392,10 +400,10 @@ final class RolloutInvariants {
                 : consecutive < 2 ? 0 : 100 * Math.pow(2, consecutive - 2);
         double cap = Math.max(Durations.toMillis(policy.getDelay()),
                 policy.hasMaxDelay() ? Durations.toMillis(policy.getMaxDelay()) : 5 * 60_000);
-        assertThat((double) task.getRestart().getNotBeforeClockMillis()).as("restart of " + TraceText.task(task))
+        assertThat((double) task.getRestart().getNotBeforeClockMillis()).as("restart of " + Trace.task(task))
                 .isEqualTo(failed.get().getStatus().getClockMillis() + Math.min(delay, cap));
         if (policy.getMaxAttempts() > 0 && Durations.toMillis(policy.getWindow()) == 0) {
-            assertThat(task.getRestart().getAttempts()).as("attempts of " + TraceText.task(task))
+            assertThat(task.getRestart().getAttempts()).as("attempts of " + Trace.task(task))
                     .isLessThanOrEqualTo(policy.getMaxAttempts());
         }
     }

@@ -416,7 +416,7 @@ final class SimulatedAgent {
     }
 
     private void transition(SimulatedContainer container, TaskState state) {
-        simulation.trace().log(() -> nodeId + ": " + container.task.getId() + " is " + TraceText.state(state));
+        simulation.trace().log(() -> nodeId + ": " + container.task.getId() + " is " + Trace.state(state));
         container.state = state;
         if (state == TaskState.TASK_STATE_STARTING) {
             container.started = true;

@@ -333,7 +333,8 @@ final class SimulatedClient {
 
     private ReplicatedMode randomReplicas() {
         return ReplicatedMode.newBuilder()
-                .setReplicas(random.nextInt(8) == 0 ? 0 : 1 + random.nextInt(MAX_REPLICAS))
+                .setReplicas(
+                        random.nextInt(8) == 0 ? 0 : simulation.shares().replicas(1 + random.nextInt(MAX_REPLICAS)))
                 .build();
     }
 
@@ -341,6 +342,7 @@ final class SimulatedClient {
         service.setUpdate(randomUpdateConfig()).setRollback(randomUpdateConfig());
         simulation.traffic().randomize(service);
         simulation.networks().randomize(service);
+        simulation.shares().randomize(service);
         return simulation.files()
                 .makeValid(random.nextInt(3) == 0
                         ? service.setMaxUnavailable(randomShare(4))

@@ -170,7 +170,7 @@ final class SimulatedFiles {
         }
         after.tasks().stream().filter(SimulatedFiles::needsFiles)
                 .forEach(
-                        task -> checkReferencesExist(after, CapacityInvariant.spec(after, task), TraceText.task(task)));
+                        task -> checkReferencesExist(after, CapacityInvariant.spec(after, task), Trace.task(task)));
     }
 
     /** Checks that the content under an id never changes, and that every service moves to the new version. */

@@ -65,7 +65,7 @@ final class SimulatedJobs {
     static void checkStart(ClusterState after, Service service, Task task) {
         CurrentSpec current = new CurrentSpec(after, service);
         assertThat(after.tasksOfSlot(service.getId(), task.getSlot()))
-                .as("starts " + TraceText.task(task) + " although the slot has completed")
+                .as("starts " + Trace.task(task) + " although the slot has completed")
                 .noneMatch(other -> (current.isInCurrentRun(task)
                         ? current.isInCurrentRun(other)
                         : other.getRevision() == task.getRevision()
@@ -76,7 +76,7 @@ final class SimulatedJobs {
                 .filter(slot -> slot.desiredTasks().stream().anyMatch(current::isInCurrentRun))
                 .count();
         if (service.hasReplicated()) {
-            assertThat(activeSlots).as("active slots, including " + TraceText.task(task))
+            assertThat(activeSlots).as("active slots, including " + Trace.task(task))
                     .isLessThanOrEqualTo(service.getJob().getMaxConcurrent());
         }
     }

@@ -8,6 +8,7 @@ import dev.mure.manager.planning.IdSource;
 import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.PlanningRound;
 import dev.mure.manager.planning.TimerKey;
+import dev.mure.manager.planning.judging.RolloutJudge;
 import dev.mure.manager.planning.orchestrator.Planners;
 import dev.mure.manager.planning.traffic.HeldStops;
 import dev.mure.manager.planning.traffic.RouteConvergence;
@@ -49,10 +50,12 @@ final class SimulatedLeader {
     private final Deque<InFlightEntry> inFlight = new ArrayDeque<>();
     private final RouteAcks routeAcks = new RouteAcks();
     private final RouteConvergence convergence = new RouteConvergence();
+    private final RolloutJudge judge = new RolloutJudge();
     private ClusterState pending;
     private boolean deposed;
     private boolean pollingStops;
     private boolean pollingStacks;
+    private boolean pollingRequests;
 
     SimulatedLeader(Simulation simulation, long term, IdSource ids) {
         this.simulation = simulation;
@@ -160,6 +163,24 @@ final class SimulatedLeader {
             simulation.timeline().after(300, () -> {
                 pollingStacks = false;
                 advanceStacks();
+            });
+        }
+    }
+
+    /** Polls while a rollout is judged. The state may change between the query and the decision. */
+    void judgeRollouts() {
+        ClusterState applied = simulation.log().state();
+        if (!pollingRequests && !deposed && simulation.shares().isJudging(applied)) {
+            pollingRequests = true;
+            List<RolloutJudge.Ruling> rulings =
+                    judge.observe(applied, simulation.shares().count(applied), simulation.log().clock());
+            // Shorter than the real interval while faults occur, which they do only for seconds.
+            simulation.timeline().after(simulation.faults().isStopped() ? 5_000 : 500, () -> {
+                pollingRequests = false;
+                if (!deposed) {
+                    rulings.forEach(ruling -> decide((state, _) -> ruling.mutations(state)));
+                }
+                judgeRollouts();
             });
         }
     }

@@ -176,7 +176,7 @@ final class SimulatedNetworks {
     /** Checks that the task has one address for each network of its spec, from its node's range. */
     private static void checkTaskAddresses(ClusterState state, Task task) {
         TaskSpec spec = CapacityInvariant.spec(state, task);
-        assertThat(task.getAddressesList()).as("networks of " + TraceText.task(task))
+        assertThat(task.getAddressesList()).as("networks of " + Trace.task(task))
                 .extracting(NetworkAddress::getNetworkId)
                 .containsExactlyElementsOf(
                         spec.getNetworksList().stream().map(NetworkAttachment::getTarget).sorted().toList());

@@ -168,7 +168,7 @@ final class SimulatedSchedules {
         long ordinaryRun = CurrentSpec.run(state, task.getServiceId(), task.getRevision());
         if (runsWithTasks.add(task.getServiceId() + "/" + ordinaryRun + "/" + task.getScheduledRun())) {
             assertThat(state.tasksOfService(task.getServiceId()))
-                    .as("tasks of earlier runs when " + TraceText.task(task) + " is created")
+                    .as("tasks of earlier runs when " + Trace.task(task) + " is created")
                     .filteredOn(other -> other.getScheduledRun() != task.getScheduledRun())
                     .noneMatch(other -> TaskStates.occupiesNode(other) && state.node(other.getNodeId()).isPresent());
         }

@@ -174,7 +174,7 @@ final class SimulatedVolumes {
             if (previousNode != null && !previousNode.equals(task.getNodeId()) && released.remove(slotVolume)) {
                 continue;
             }
-            assertThat(task.getNodeId()).as("where " + TraceText.task(task) + " starts with " + mount.getSource())
+            assertThat(task.getNodeId()).as("where " + Trace.task(task) + " starts with " + mount.getSource())
                     .isIn(previousNode == null ? task.getNodeId() : previousNode);
         }
     }

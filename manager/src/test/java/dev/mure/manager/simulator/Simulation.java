@@ -41,6 +41,7 @@ final class Simulation {
     private final SimulatedFiles files;
     private final SimulatedStacks stacks;
     private final SimulatedTraffic traffic;
+    private final SimulatedShares shares;
     private final ReplicatedLog log = new ReplicatedLog(timeline);
     private final Invariants invariants;
     private final EventReplay events = new EventReplay();
@@ -71,6 +72,7 @@ final class Simulation {
         files = new SimulatedFiles(seed, trace, ids);
         stacks = new SimulatedStacks(seed, trace, ids);
         traffic = new SimulatedTraffic(this, seed);
+        shares = new SimulatedShares(seed);
         invariants = new Invariants(trace, volumes);
         client = new SimulatedClient(this, ids);
         log.addListener(invariants::check);
@@ -88,6 +90,7 @@ final class Simulation {
         log.addListener(files::onApplied);
         log.addListener((before, after, transaction) -> withLeader(SimulatedLeader::releaseStops));
         log.addListener((before, after, transaction) -> withLeader(SimulatedLeader::advanceStacks));
+        log.addListener((before, after, transaction) -> withLeader(SimulatedLeader::judgeRollouts));
     }
 
     /** Runs the history: first with faults, then without until it converges. Throws if an invariant is violated. */
@@ -283,6 +286,10 @@ final class Simulation {
 
     SimulatedTraffic traffic() {
         return traffic;
+    }
+
+    SimulatedShares shares() {
+        return shares;
     }
 
     String traceOutput() {

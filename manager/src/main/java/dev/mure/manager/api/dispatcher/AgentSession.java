@@ -450,11 +450,11 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
     }
 
     /**
-     * Reports the routes that the agent has acknowledged to the leader, if a held stop is waiting for them.
-     * Thread-safe.
+     * Reports the routes that the agent has acknowledged to the leader, if a held stop or a challenge is waiting for
+     * them. Thread-safe.
      */
     void reportRoutes(ClusterState state) {
-        if (ackedRoutesIndex > 0 && !HeldStops.awaitingRoutes(state).isEmpty()) {
+        if (ackedRoutesIndex > 0 && (routes.hasChallenges() || !HeldStops.awaitingRoutes(state).isEmpty())) {
             reports.reportRouteAck(this, ackedRoutesIndex);
         }
     }

@@ -6,10 +6,12 @@ import dev.mure.manager.planning.storage.VolumeDeletions;
 import dev.mure.manager.planning.traffic.CompatiblePorts;
 import dev.mure.manager.planning.traffic.HeldStops;
 import dev.mure.manager.state.limits.MessageChunks;
+import dev.mure.manager.state.spec.DomainPorts;
 import dev.mure.manager.state.spec.ExpandedSpec;
 import dev.mure.manager.state.spec.TaskName;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
+import dev.mure.spec.domain.DrainPeriod;
 import dev.mure.v1.Assignment;
 import dev.mure.v1.Assignments;
 import dev.mure.v1.Cluster;
@@ -208,9 +210,9 @@ final class NodeAssignments {
     private static void addService(Assignment.Builder assignment, Service service, NodeDescription agent) {
         EndpointSpec endpoint = service.getEndpoint();
         assignment.setServiceName(service.getName())
-                .addAllEndpointPorts(CompatiblePorts.of(agent, endpoint.getPortsList()));
-        if (endpoint.hasDrainPeriod()) {
-            assignment.setDrainPeriod(endpoint.getDrainPeriod());
+                .addAllEndpointPorts(CompatiblePorts.of(agent, DomainPorts.withTargets(endpoint)));
+        if (DrainPeriod.millis(endpoint) > 0) {
+            assignment.setDrainPeriod(DrainPeriod.of(endpoint));
         }
     }
 

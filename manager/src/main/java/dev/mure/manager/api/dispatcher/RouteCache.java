@@ -5,6 +5,7 @@ import dev.mure.features.NewFields;
 import dev.mure.manager.planning.network.NetworkLayouts;
 import dev.mure.manager.planning.traffic.HeldStops;
 import dev.mure.manager.planning.traffic.RouteSnapshot;
+import dev.mure.manager.state.spec.DomainPorts;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.StateDelta;
 import dev.mure.v1.NodeDescription;
@@ -48,6 +49,13 @@ final class RouteCache {
 
     private volatile Current current = new Current(Version.NONE, 0, new ConcurrentHashMap<>());
 
+    private volatile boolean hasChallenges;
+
+    /** True if the routes have a challenge, for which the leader may await acknowledgements. */
+    boolean hasChallenges() {
+        return hasChallenges;
+    }
+
     /** Applies a state change. Returns true if it creates a new version. */
     boolean apply(ClusterState state, StateDelta delta) {
         Version previous = current.version;
@@ -56,6 +64,9 @@ final class RouteCache {
         boolean ackAwaited = delta.restored() || delta.tasks().stream().flatMap(id -> state.task(id).stream())
                 .anyMatch(task -> HeldStops.isHeld(state, task) && task.getLeaving().getVersion() > previous.index);
         boolean isNew = state.index() != previous.index && (ackAwaited || !routes.equals(previous.routes));
+        if (isNew) {
+            hasChallenges = routes.hasChallenges();
+        }
         current = new Current(isNew ? new Version(state.index(), routes) : previous, state.index(),
                 new ConcurrentHashMap<>());
         return isNew;
@@ -83,6 +94,7 @@ final class RouteCache {
     }
 
     private static RouteSnapshot routesForLevel(Version version, int level) {
-        return level >= NetworkLayouts.LEVEL ? version.routes : version.routes.withoutLayouts();
+        RouteSnapshot routes = level >= DomainPorts.LEVEL ? version.routes : version.routes.withoutDomains();
+        return level >= NetworkLayouts.LEVEL ? routes : routes.withoutLayouts();
     }
 }

@@ -10,6 +10,7 @@ import dev.mure.docker.text.RandomName;
 import dev.mure.manager.operations.stack.DefaultNetwork;
 import dev.mure.node.template.TemplateObject;
 import dev.mure.spec.PortScopeLabels;
+import dev.mure.spec.domain.DomainLabels;
 import dev.mure.v1.ControlGrpc;
 import dev.mure.v1.CreateServiceRequest;
 import dev.mure.v1.CreateServiceResponse;
@@ -181,7 +182,7 @@ final class ServiceEndpoints {
         }
         SpecReader.Result parsed = SpecReader.readService(request.fields().json());
         ServiceView service = find(request);
-        ServiceSpec stored = PortScopeLabels.unapply(service.getSpec());
+        ServiceSpec stored = DomainLabels.unapply(PortScopeLabels.unapply(service.getSpec()));
         DefaultNetwork missing = missingNetwork(request, parsed.spec());
         ServiceSpec spec = RoundTrip.fromDocker(stored, RoundTrip.toDocker(stored, service.getDesiredTasks()),
                 missing.removeFrom(parsed.spec()));

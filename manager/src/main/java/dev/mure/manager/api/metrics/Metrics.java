@@ -8,7 +8,9 @@ import io.prometheus.metrics.core.metrics.SummaryWithCallback;
 import io.prometheus.metrics.expositionformats.ExpositionFormatWriter;
 import io.prometheus.metrics.expositionformats.ExpositionFormats;
 import io.prometheus.metrics.instrumentation.jvm.JvmMetrics;
+import io.prometheus.metrics.model.registry.Collector;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
+import io.prometheus.metrics.model.snapshots.HistogramSnapshot;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -104,6 +106,13 @@ public final class Metrics {
     /** Registers a summary whose quantiles are measured elsewhere. */
     void summary(String name, String help, Consumer<SummaryWithCallback.Callback> values) {
         SummaryWithCallback.builder().name(name).help(help).callback(values).register(registry);
+    }
+
+    /** Registers histograms that were measured elsewhere. */
+    void histograms(String name, String help, List<HistogramSnapshot.HistogramDataPointSnapshot> values) {
+        HistogramSnapshot.Builder snapshot = HistogramSnapshot.builder().name(name).help(help);
+        values.forEach(snapshot::dataPoint);
+        registry.register((Collector) snapshot::build);
     }
 
     /** Registers a histogram of durations in seconds. */

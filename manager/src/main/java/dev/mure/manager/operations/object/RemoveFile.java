@@ -5,6 +5,7 @@ import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.spec.FileReference;
+import dev.mure.manager.state.spec.ServiceDomain;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Mutation;
@@ -51,6 +52,10 @@ public record RemoveFile(RemoveFileRequest request) implements Decision<RemoveFi
     }
 
     private static boolean uses(ClusterState state, Service service, KindCase kind, String name) {
+        if (kind == KindCase.SECRET && service.getEndpoint().getDomainsList().stream()
+                .anyMatch(domain -> new ServiceDomain(service, domain).usesSecret(name))) {
+            return true;
+        }
         return Stream.concat(Stream.of(service.getRevision()),
                 state.tasksOfService(service.getId()).stream().filter(TaskStates::isDesired).map(Task::getRevision))
                 .distinct()

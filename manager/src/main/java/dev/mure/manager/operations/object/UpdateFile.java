@@ -4,6 +4,7 @@ import com.google.protobuf.Timestamp;
 import dev.mure.manager.operations.LabelChange;
 import dev.mure.manager.operations.NextState;
 import dev.mure.manager.operations.ObjectLookup;
+import dev.mure.manager.operations.domain.DomainSecrets;
 import dev.mure.manager.operations.service.PinnedFiles;
 import dev.mure.manager.operations.service.ResolvedImage;
 import dev.mure.manager.operations.service.ServiceViews;
@@ -74,6 +75,9 @@ public final class UpdateFile implements Decision<UpdateFileResponse> {
                 .setId(sameContent ? previous.getId() : id)
                 .setUnchanged(sameContent && sameLabels);
         ClusterState withVersion = NextState.of(pending, mutations, nowMillis);
+        if (kind == KindCase.SECRET && !sameContent) {
+            DomainSecrets.checkUsers(withVersion, previous.getName());
+        }
         ServiceViews views = new ServiceViews(withVersion);
         List<Service> users = keepsContent
                 ? List.of()

@@ -2,6 +2,7 @@ package dev.mure.manager.operations.service;
 
 import dev.mure.manager.operations.RequestChecks;
 import dev.mure.manager.operations.SentFields;
+import dev.mure.manager.operations.domain.DomainChecks;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
@@ -52,6 +53,7 @@ public record CreateService(String id, ServiceSpec spec, RequestLogin login, Res
         }
         ResolvedSpec.requireCompatibleVolumes(pending, TaskSpec.getDefaultInstance(), spec.getTask());
         ServiceSpec full = SpecDefaults.complete(ResolvedSpec.of(pending, id, spec));
+        DomainChecks.check(pending, id, ServiceSpec.getDefaultInstance(), full);
         SentFields fields = sent.map(sentSpec -> SentFields.of(pending, spec, sentSpec, full)).orElse(SentFields.NONE);
         Service.Builder service =
                 StoredSpec.copyInto(fields.storeIn(Service.newBuilder()).setId(id).setName(full.getName()), full)

@@ -2,6 +2,7 @@ package dev.mure.manager.operations.service;
 
 import dev.mure.manager.planning.ReservedPorts;
 import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.spec.DomainPorts;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.HostPort;
 import dev.mure.spec.PortClaims;
@@ -30,13 +31,14 @@ final class IngressPorts {
     private static final int MAX_DYNAMIC_PORT = 32_767;
 
     private final PortClaims claims = new PortClaims();
-    /** Ports that other processes on the nodes are using. */
+    /** Ports that other processes on the nodes are using, or that agents would use for domains. */
     private final Set<HostPort> usedByOtherProcesses = new HashSet<>();
 
     private final Map<Integer, String> reserved;
 
     private IngressPorts(ClusterState state, String serviceId) {
         reserved = ReservedPorts.of(state);
+        usedByOtherProcesses.addAll(DomainPorts.onNodes(state));
         state.nodes().stream()
                 .flatMap(node -> node.getDescription().getClosedPortsList().stream())
                 .forEach(closed -> usedByOtherProcesses.add(new HostPort(closed.getProtocol(), closed.getNumber())));

@@ -2,6 +2,7 @@ package dev.mure.manager.operations.service;
 
 import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.spec.DomainPorts;
 import dev.mure.manager.state.spec.FileReference;
 import dev.mure.manager.state.spec.HostAccessPolicy;
 import dev.mure.manager.state.spec.TaskNetworks;
@@ -62,7 +63,9 @@ final class RevisionRequirements {
                 .or(this::disabledHostAccess)
                 .or(() -> TaskNetworks.firstMissing(state, spec)
                         .map(id -> "its network with id " + id + " was removed"))
-                .or(() -> IngressPorts.findConflict(state, service.getId(), spec)).or(this::unmetNodeRequirement);
+                .or(() -> IngressPorts.findConflict(state, service.getId(), spec))
+                .or(() -> DomainPorts.findConflict(state, spec))
+                .or(this::unmetNodeRequirement);
     }
 
     private Optional<String> disabledHostAccess() {

@@ -1,5 +1,6 @@
 package dev.mure.manager.operations.service;
 
+import dev.mure.manager.operations.domain.DomainChecks;
 import dev.mure.manager.state.spec.HostAccessPolicy;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.spec.SpecValidation;
@@ -14,7 +15,7 @@ final class SpecWarnings {
 
     /** Returns the warnings, one line each. */
     static List<String> of(ClusterState state, ServiceSpec spec) {
-        return Stream.concat(SpecValidation.warnings(spec).stream(), HostAccessPolicy.warning(state, spec).stream())
-                .toList();
+        return Stream.of(SpecValidation.warnings(spec).stream(), HostAccessPolicy.warning(state, spec).stream(),
+                DomainChecks.warning(state, spec).stream()).flatMap(warnings -> warnings).toList();
     }
 }

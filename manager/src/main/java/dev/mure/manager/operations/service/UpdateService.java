@@ -4,6 +4,7 @@ import dev.mure.manager.operations.NextState;
 import dev.mure.manager.operations.ObjectLookup;
 import dev.mure.manager.operations.RequestChecks;
 import dev.mure.manager.operations.SentFields;
+import dev.mure.manager.operations.domain.DomainChecks;
 import dev.mure.manager.planning.CurrentSpec;
 import dev.mure.manager.planning.ImportPhases;
 import dev.mure.manager.planning.RolloutStates;
@@ -12,6 +13,7 @@ import dev.mure.manager.planning.rollout.RolloutControl;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.spec.DomainPorts;
 import dev.mure.manager.state.spec.ExpandedSpec;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
@@ -72,6 +74,7 @@ public record UpdateService(UpdateServiceRequest request, ResolvedImage image,
         ServiceSpec after = SpecDefaults.complete(
                 ResolvedSpec.of(pending, service.getId(), request.getSpec()), before);
         requireSameIdentity(before, after);
+        DomainChecks.check(pending, service.getId(), before, after);
         ResolvedSpec.requireCompatibleVolumes(pending, before.getTask(), after.getTask());
         RequestLogin login = RequestLogin.of(request);
         login.validateFor(after.getTask());
@@ -311,7 +314,8 @@ public record UpdateService(UpdateServiceRequest request, ResolvedImage image,
         }
 
         private static Set<Target> targets(ServiceSpec spec) {
-            return spec.getEndpoint().getPortsList().stream().map(UnreachablePorts::target).collect(Collectors.toSet());
+            return DomainPorts.withTargets(spec.getEndpoint()).stream().map(UnreachablePorts::target)
+                    .collect(Collectors.toSet());
         }
 
         private static Target target(IngressPort port) {

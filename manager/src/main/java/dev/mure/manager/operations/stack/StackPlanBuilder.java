@@ -3,6 +3,8 @@ package dev.mure.manager.operations.stack;
 import dev.mure.docker.StackLabel;
 import dev.mure.manager.operations.ObjectLookup;
 import dev.mure.manager.operations.RequestChecks;
+import dev.mure.manager.operations.domain.DomainChecks;
+import dev.mure.manager.operations.domain.DomainSecrets;
 import dev.mure.manager.operations.service.RemoveService;
 import dev.mure.manager.operations.service.RequestLogin;
 import dev.mure.manager.operations.service.ResolvedImage;
@@ -26,6 +28,7 @@ import dev.mure.spec.host.HostAccess;
 import dev.mure.v1.DeployStackRequest;
 import dev.mure.v1.DeployStackResponse;
 import dev.mure.v1.DeployedSettings;
+import dev.mure.v1.NamedObject;
 import dev.mure.v1.Revision;
 import dev.mure.v1.Service;
 import dev.mure.v1.ServiceSpec;
@@ -136,8 +139,23 @@ final class StackPlanBuilder {
                 throw rejection.withPrefix("service " + ObjectLookup.formatReference(draft.getServiceName()));
             }
         }
+        checkDomains(stack);
         response.addAllWarnings(warnings);
         return planned;
+    }
+
+    /** Checks the result of all steps, because a domain and its secret may change in the same deployment. */
+    private void checkDomains(String stack) throws RejectedException {
+        ClusterState deployed = dryRun.state();
+        for (Service service : StackMembers.services(deployed, stack)) {
+            DomainChecks.checkDeployed(deployed, service);
+        }
+        for (String id : consumers.currentIds()) {
+            Optional<NamedObject> secret = deployed.object(id).filter(NamedObject::hasSecret);
+            if (secret.isPresent()) {
+                DomainSecrets.checkUsers(deployed, secret.get().getName());
+            }
+        }
     }
 
     /** A rollback keeps a failed job for its log, but only until the next deployment. */
@@ -249,8 +267,8 @@ final class StackPlanBuilder {
     private List<StackStep> ordered(List<StackStep> steps) throws RejectedException {
         StackOrder order = StackOrder.of(ResourceHandovers.annotate(transaction.state(), steps));
         RequestChecks.require(order.cycle().isEmpty(), "ports: these services would wait for each other, since one"
-                + " gets a port that another has now: " + String.join(", ", order.cycle())
-                + ": deploy once without that port");
+                + " gets a port or domain that another has now: " + String.join(", ", order.cycle())
+                + ": deploy once without it");
         return order.steps();
     }
 

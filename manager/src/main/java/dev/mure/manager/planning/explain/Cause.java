@@ -3,6 +3,7 @@ package dev.mure.manager.planning.explain;
 import dev.mure.manager.planning.NodeUnavailability;
 import dev.mure.manager.planning.scheduler.RejectedNode;
 import dev.mure.manager.planning.storage.RemovalFence;
+import dev.mure.v1.DomainView;
 import dev.mure.v1.MachineRange;
 import dev.mure.v1.Node;
 import dev.mure.v1.Revision;
@@ -196,6 +197,31 @@ sealed interface Cause {
 
         boolean affectsOnlyRollback() {
             return revision.getNumber() != service.getRevision();
+        }
+    }
+
+    /**
+     * A domain name has no certificate, or may soon have none.
+     *
+     * @param now the wall time of the view
+     */
+    record Uncertified(ProblemKind problem, DomainView view, Instant now) implements Cause {}
+
+    /** Some nodes cannot open a port for domains. */
+    record ClosedDomainPort(ClosedPorts.PortProblem port) implements Cause {
+
+        @Override
+        public ProblemKind problem() {
+            return ProblemKind.PORT_TAKEN_BY_OTHERS;
+        }
+    }
+
+    /** The agents of some nodes are too old to serve domains. */
+    record DomainsUnsupported(List<Node> nodes) implements Cause {
+
+        @Override
+        public ProblemKind problem() {
+            return ProblemKind.OLDER_AGENT;
         }
     }
 

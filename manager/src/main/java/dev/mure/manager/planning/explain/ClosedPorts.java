@@ -3,16 +3,21 @@ package dev.mure.manager.planning.explain;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.HostPort;
 import dev.mure.v1.ClosedPort;
+import dev.mure.v1.Domain;
 import dev.mure.v1.IngressPort;
 import dev.mure.v1.Node;
 import dev.mure.v1.NodeState;
 import dev.mure.v1.PortConfig;
 import dev.mure.v1.Service;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Finds published ports that are unreachable, either on some nodes because another process holds the port there, or on
@@ -55,9 +60,29 @@ public final class ClosedPorts {
     static List<PortProblem> of(ClusterState state, Service service) {
         return service.getEndpoint().getPortsList()
                 .stream()
-                .map(port -> new PortProblem(port, nodes(state, port)))
+                .map(port -> new PortProblem(port, failures(readyNodes(state), port)))
                 .filter(closed -> !closed.nodes.isEmpty() || lacksAddress(state, closed.port))
                 .toList();
+    }
+
+    /** Returns the ports that the service's domains need, and that some nodes cannot open. */
+    static List<PortProblem> ofDomains(ClusterState state, Service service) {
+        List<Domain> domains = service.getEndpoint().getDomainsList();
+        if (domains.isEmpty()) {
+            return List.of();
+        }
+        boolean usesTls = domains.stream().anyMatch(domain -> domain.getTls() != Domain.Tls.OFF);
+        SortedMap<Integer, List<Node>> nodesByPort = new TreeMap<>();
+        for (Node node : readyNodes(state)) {
+            nodesByPort.computeIfAbsent(node.getDescription().getHttpPort(), _ -> new ArrayList<>()).add(node);
+            if (usesTls) {
+                nodesByPort.computeIfAbsent(node.getDescription().getHttpsPort(), _ -> new ArrayList<>()).add(node);
+            }
+        }
+        return nodesByPort.entrySet().stream().map(entry -> {
+            IngressPort port = IngressPort.newBuilder().setPublishedPort(entry.getKey()).build();
+            return new PortProblem(port, failures(entry.getValue(), port));
+        }).filter(closed -> !closed.nodes.isEmpty()).toList();
     }
 
     private static boolean lacksAddress(ClusterState state, IngressPort port) {
@@ -73,8 +98,7 @@ public final class ClosedPorts {
         return state.nodes().stream().filter(node -> node.getState() == NodeState.NODE_STATE_READY).toList();
     }
 
-    private static List<NodeFailure> nodes(ClusterState state, IngressPort port) {
-        List<Node> ready = readyNodes(state);
+    private static List<NodeFailure> failures(List<Node> ready, IngressPort port) {
         List<Node> closed = ready.stream().filter(node -> findClosed(node, port).isPresent()).toList();
         if (closed.isEmpty()) {
             return List.of();
@@ -122,6 +146,7 @@ public final class ClosedPorts {
 
     /** Describes all unreachable ports of a service in one line; empty if there are none. */
     public static String describe(ClusterState state, Service service) {
-        return of(state, service).stream().map(PortProblem::describe).collect(Collectors.joining("; "));
+        return Stream.concat(of(state, service).stream(), ofDomains(state, service).stream())
+                .map(PortProblem::describe).collect(Collectors.joining("; "));
     }
 }

@@ -31,6 +31,7 @@ public final class Explanations {
     private final SlotCauses slotCauses;
     private final NodeCauses nodeCauses;
     private final ServiceCauses serviceCauses;
+    private final DomainCauses domainCauses;
     private final FindingText findingText;
 
     /**
@@ -44,6 +45,7 @@ public final class Explanations {
         this.slotCauses = new SlotCauses(state, nowMillis);
         this.nodeCauses = new NodeCauses(state, nowMillis, managers, slotCauses);
         this.serviceCauses = new ServiceCauses(state, nowMillis);
+        this.domainCauses = new DomainCauses(state, nowMillis);
         this.findingText = new FindingText(state, nowMillis, new RootCauses(state, managers));
     }
 
@@ -102,7 +104,8 @@ public final class Explanations {
                     .stream()
                     .filter(avoided -> avoided.node().getId().equals(node.getId()))
                     .forEach(avoided -> findings.add(nodeFinding(node, avoided)));
-            closedPorts(service).stream().filter(finding -> isClosedOn(node, finding.cause())).forEach(findings::add);
+            Stream.concat(closedPorts(service).stream(), domainProblems(service).stream())
+                    .filter(finding -> isClosedOn(node, finding.cause())).forEach(findings::add);
         }
         state.tasksOnNode(node.getId())
                 .stream()
@@ -140,8 +143,13 @@ public final class Explanations {
     }
 
     private static boolean isClosedOn(Node node, Cause cause) {
-        return cause instanceof Cause.ClosedPort(Service _, var port)
-                && port.nodes().stream().anyMatch(failure -> failure.node().getId().equals(node.getId()));
+        Stream<Node> affected = switch (cause) {
+            case Cause.ClosedPort(Service _, var port) -> port.nodes().stream().map(ClosedPorts.NodeFailure::node);
+            case Cause.ClosedDomainPort(var port) -> port.nodes().stream().map(ClosedPorts.NodeFailure::node);
+            case Cause.DomainsUnsupported(var nodes) -> nodes.stream();
+            default -> Stream.empty();
+        };
+        return affected.anyMatch(other -> other.getId().equals(node.getId()));
     }
 
     private static Finding nodeFinding(Node node, Cause cause) {
@@ -165,6 +173,7 @@ public final class Explanations {
                 .filter(finding -> imageCause.filter(cause -> alreadyExplains(cause, finding.cause())).isEmpty())
                 .filter(finding -> serviceCause.filter(cause -> alreadyExplains(cause, finding.cause())).isEmpty())));
         findings.addAll(closedPorts(service));
+        findings.addAll(domainProblems(service));
         if (findings.isEmpty()) {
             nodeCauses.avoidedBy(service).forEach(avoided -> findings.add(nodeFinding(avoided.node(), avoided)));
         }
@@ -177,6 +186,13 @@ public final class Explanations {
                 .map(port -> new Finding(Subject.SERVICE, service.getId(), service.getName(),
                         new Cause.ClosedPort(service, port)))
                 .toList();
+    }
+
+    private List<Finding> domainProblems(Service service) {
+        return service.getRemoved()
+                ? List.of()
+                : domainCauses.of(service).stream()
+                        .map(cause -> new Finding(Subject.SERVICE, service.getId(), service.getName(), cause)).toList();
     }
 
     private Optional<Finding> find(Slot slot) {

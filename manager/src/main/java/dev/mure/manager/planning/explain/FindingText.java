@@ -1,9 +1,12 @@
 package dev.mure.manager.planning.explain;
 
 import com.google.protobuf.util.Durations;
+import com.google.protobuf.util.Timestamps;
 import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.NodeUnavailability;
 import dev.mure.manager.planning.PlacementFailure;
+import dev.mure.manager.planning.certificates.Instants;
+import dev.mure.manager.planning.judging.Verdicts;
 import dev.mure.manager.planning.schedule.ScheduledRuns;
 import dev.mure.manager.planning.scheduler.FailingNodes;
 import dev.mure.manager.planning.scheduler.RejectedNode;
@@ -73,6 +76,9 @@ final class FindingText {
         if (cause instanceof Cause.Failed failed && failed.nextRetryMillis() > nowMillis) {
             description.setNextTry(Durations.fromMillis(failed.nextRetryMillis() - nowMillis));
         }
+        if (cause instanceof Cause.Uncertified(var _, var view, var now) && view.hasNextAttempt()) {
+            description.setNextTry(Timestamps.between(Instants.toTimestamp(now), view.getNextAttempt()));
+        }
         return description.build();
     }
 
@@ -111,11 +117,17 @@ final class FindingText {
             case Cause.SlowStart(Task task) ->
                     startPhase(task) + " on " + nodeName(task.getNodeId()) + " for " + timeInState(task);
             case Cause.RolloutStopped(ProblemKind problem, var _, var rollout) -> problem == ProblemKind.ROLLED_BACK
-                    ? "rolled back to revision " + rollout.getToRevision() + ": revision " + rollout.getFromRevision()
-                            + " failed: " + rollout.getFailure().getError()
+                    ? "rolled back to revision " + rollout.getToRevision() + ": "
+                            + (Verdicts.isVerdict(rollout.getFailure())
+                                    ? ""
+                                    : "revision " + rollout.getFromRevision() + " failed: ")
+                            + rollout.getFailure().getError()
                     : new PauseText(state, nowMillis).describe(rollout);
             case Cause.Deployment deployment -> DeploymentCauses.summary(deployment);
             case Cause.ImageUnreachable image -> ImageCauses.summary(image);
+            case Cause.Uncertified domain -> DomainCauses.summary(domain);
+            case Cause.DomainsUnsupported unsupported -> DomainCauses.summary(unsupported);
+            case Cause.ClosedDomainPort(var port) -> port.describe();
             case Cause.ClosedPort(var _, var port) -> port.describe();
             case Cause.NoEligibleNodes(ProblemKind _, var _, String reason) -> "no task: " + reason;
             case Cause.RemovalPending(var _, var tasks) -> "removed, and " + tasks.size()
@@ -166,6 +178,8 @@ final class FindingText {
                             .isEmpty() ? List.of("failed on " + rollout.getFailure().getNodeName()) : List.of();
             case Cause.Deployment deployment -> DeploymentCauses.details(deployment);
             case Cause.ImageUnreachable image -> ImageCauses.details(image);
+            case Cause.Uncertified domain -> DomainCauses.details(domain);
+            case Cause.ClosedDomainPort _,Cause.DomainsUnsupported _ -> List.of();
             case Cause.RemovalPending(var _, var tasks) -> tasks.stream().map(this::describeRemaining).toList();
         };
     }

@@ -2,12 +2,15 @@ package dev.mure.manager.planning.explain;
 
 import com.google.protobuf.util.Durations;
 import dev.mure.manager.planning.RolloutStates;
+import dev.mure.manager.planning.judging.Verdicts;
+import dev.mure.manager.planning.rollout.RolloutControl;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.template.GoDuration;
 import dev.mure.v1.Rollout;
 import dev.mure.v1.RolloutFailure;
 import dev.mure.v1.Service;
 import dev.mure.v1.SlotProgress;
+import java.util.Optional;
 
 /** Describes why a rollout is paused and how to continue it. */
 final class PauseText {
@@ -35,7 +38,9 @@ final class PauseText {
                     + lastFailure(rollout) + ": "
                     + advice(rollout);
             case PAUSE_CAUSE_REQUEST -> "paused by request: resume to continue";
-            case PAUSE_CAUSE_CANARY -> "canary: the first slots are done: promote or resume to continue";
+            case PAUSE_CAUSE_CANARY -> describeShare(rollout)
+                    .map(share -> share + ": resume to continue to the next stage, or promote to finish")
+                    .orElse("canary: the first slots are done: promote or resume to continue");
             case PAUSE_CAUSE_STAGE ->
                     "stage: " + healthySlots(rollout)
                             + " slots are done: resume to continue to the next stage, or promote to finish";
@@ -44,7 +49,18 @@ final class PauseText {
         };
     }
 
+    /** Describes the share stage that the rollout has reached, if any. */
+    static Optional<String> describeShare(Rollout rollout) {
+        return RolloutStates.remainingShares(rollout).stream().findFirst()
+                .filter(_ -> rollout.getShareSinceClockMillis() > 0)
+                .map(percent -> "stage: revision " + rollout.getToRevision() + " gets " + percent
+                        + " % of the requests");
+    }
+
     private static String advice(Rollout rollout) {
+        if (RolloutControl.isPausedByVerdict(rollout)) {
+            return "roll back, resume to judge it again, or promote to overrule the verdict";
+        }
         return RolloutStates.isRollback(rollout) ? "update or resume" : "update to a fixed image, resume or roll back";
     }
 
@@ -61,6 +77,9 @@ final class PauseText {
             return rollout.getMessage();
         }
         RolloutFailure failure = rollout.getFailure();
+        if (Verdicts.isVerdict(failure)) {
+            return failure.getError();
+        }
         String name = state.service(rollout.getServiceId()).map(Service::getName).orElse("slot");
         String node = failure.getNodeName().isEmpty() ? "" : " on node " + failure.getNodeName();
         String error = failure.getError().isEmpty() ? "" : ": " + failure.getError();

@@ -126,6 +126,9 @@ final class Remediation {
             case Cause.RolloutStopped stopped -> adviseOnRollout(stopped);
             case Cause.Deployment deployment -> DeploymentCauses.advice(deployment);
             case Cause.ImageUnreachable image -> ImageCauses.advice(image);
+            case Cause.Uncertified domain -> DomainCauses.advice(domain);
+            case Cause.ClosedDomainPort closed -> DomainCauses.advice(closed);
+            case Cause.DomainsUnsupported unsupported -> DomainCauses.advice(unsupported);
             case Cause.ClosedPort(Service service, ClosedPorts.PortProblem closed) ->
                     portAdvice.forClosed(service, closed);
             case Cause.NoEligibleNodes(ProblemKind problem, Service service, String _) -> switch (problem) {

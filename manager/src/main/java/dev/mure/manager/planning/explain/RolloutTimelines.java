@@ -14,6 +14,7 @@ import dev.mure.v1.CourseSlot.Phase;
 import dev.mure.v1.Node;
 import dev.mure.v1.Rollout;
 import dev.mure.v1.RolloutCourse;
+import dev.mure.v1.RolloutState;
 import dev.mure.v1.Service;
 import dev.mure.v1.SlotProgress;
 import dev.mure.v1.Task;
@@ -125,7 +126,8 @@ public final class RolloutTimelines {
     private CourseSlot.Builder layOutStarted(SlotView view) {
         long startMillis = startedMillis(view);
         if (!view.isInProgress()) {
-            return assignLane(toCourseSlot(view, view.isDone() ? Phase.GOOD : Phase.FAILED), startMillis,
+            Phase phase = view.isDone() || view.retainsOldTask() ? Phase.GOOD : Phase.FAILED;
+            return assignLane(toCourseSlot(view, phase), startMillis,
                     view.progress().orElseThrow().getSettledClockMillis());
         }
         CourseSlot.Builder slot = toCourseSlot(view, Phase.IN_WORK);
@@ -173,7 +175,8 @@ public final class RolloutTimelines {
     private Map<Integer, CourseGate> gates(int slots) {
         List<Stage> upcoming = Stage.upcoming(rollout, policy, totalSlots);
         Map<Integer, CourseGate> gates = new TreeMap<>();
-        Stream.concat(upcoming.stream(), Stage.upcoming(Rollout.getDefaultInstance(), policy, totalSlots).stream())
+        Rollout.Builder atStart = Rollout.newBuilder().setState(RolloutState.ROLLOUT_STATE_UPDATING).setPolicy(policy);
+        Stream.concat(upcoming.stream(), Stage.upcoming(atStart, policy, totalSlots).stream())
                 .filter(stage -> stage.slots() < slots)
                 .forEach(stage -> gates.putIfAbsent(stage.slots(), gate(stage, upcoming.contains(stage))));
         return gates;
@@ -195,8 +198,17 @@ public final class RolloutTimelines {
      */
     private long estimatePassTime(CourseGate gate) {
         boolean automatic = RolloutViews.passesAutomatically(new Stage(gate.getAfterSlots(), gate.getKind()), policy);
-        return automatic && lastEndMillis != NEVER
-                ? lastEndMillis + Math.max(StateTime.millis(policy.getCanaryWait()), MinHealthy.monitorMillis(policy))
-                : NEVER;
+        if (!automatic || lastEndMillis == NEVER) {
+            return NEVER;
+        }
+        long wait = StateTime.millis(policy.getCanaryWait());
+        long firstEnd = gate.getUntilClockMillis() > 0
+                ? Math.max(nowMillis, gate.getUntilClockMillis())
+                : lastEndMillis + Math.max(wait, MinHealthy.monitorMillis(policy));
+        // Several share stages may need the same slots.
+        long stages = Stage.upcoming(rollout, policy, totalSlots).stream()
+                .filter(stage -> stage.percent() > 0 && stage.slots() == gate.getAfterSlots())
+                .count();
+        return firstEnd + Math.max(0, stages - 1) * wait;
     }
 }

@@ -110,6 +110,12 @@ public final class RolloutViews {
 
     private Optional<WaitCondition> canary(Rollout rollout) {
         long until = rollout.getCanaryUntilClockMillis();
+        Optional<String> share = PauseText.describeShare(rollout).filter(_ -> until > 0);
+        if (share.isPresent()) {
+            return Optional.of(until > nowMillis
+                    ? WaitCondition.until(Gate.CANARY, share.get(), until, nowMillis)
+                    : new WaitCondition(Gate.CANARY, share.get() + ", and waits for its verdict"));
+        }
         return until > nowMillis
                 ? Optional.of(new WaitCondition(Gate.CANARY, "canary, promoted if all its tasks stay healthy", until,
                         pauseText.describeCanary(rollout)))
@@ -151,7 +157,7 @@ public final class RolloutViews {
 
     private Optional<WaitCondition> progressDeadline(Rollout rollout) {
         long until = rollout.getProgressDeadlineClockMillis();
-        return until > 0 && until - nowMillis <= DEADLINE_WARNING_MILLIS
+        return until > 0 && until - nowMillis <= DEADLINE_WARNING_MILLIS && rollout.getCanaryUntilClockMillis() == 0
                 && rollout.getWatchUntilClockMillis() <= nowMillis
                         ? Optional.of(WaitCondition.until(Gate.PROGRESS_DEADLINE, "progress-deadline", until, nowMillis)
                                 .withSuffix(" for a slot to become healthy"))
@@ -167,9 +173,10 @@ public final class RolloutViews {
                 || slots.stream().anyMatch(SlotView::isStuck)) {
             return OptionalLong.empty();
         }
-        long remaining = slots.stream().filter(SlotView::isUnfinished).count();
+        long remaining = slots.stream().filter(slot -> slot.isUnfinished() && !slot.retainsOldTask()).count();
         if (remaining == 0) {
-            return OptionalLong.of(Math.max(0, rollout.getWatchUntilClockMillis() - nowMillis));
+            return OptionalLong.of(Math.max(0, Math.max(rollout.getWatchUntilClockMillis() - nowMillis,
+                    slots.stream().anyMatch(SlotView::retainsOldTask) ? millisOfWaits(rollout, slots) : 0)));
         }
         UpdateConfig policy = rollout.getPolicy();
         long minHealthy = MinHealthy.maxMillis(policy);
@@ -181,8 +188,15 @@ public final class RolloutViews {
         long lanes = Math.min(remaining, lanes(rollout, slots.size()));
         long batches = (remaining + lanes - 1) / lanes;
         // The monitoring period is at least as long as the last delay, so that delay is not added.
-        return OptionalLong.of(millisUntilNextSlot(rollout, slots) + batches * (start.getAsLong() + minHealthy)
+        return OptionalLong.of(millisOfWaits(rollout, slots) + batches * (start.getAsLong() + minHealthy)
                 + (batches - 1) * delay + Math.max(delay, StateTime.millis(policy.getMonitor())));
+    }
+
+    /** Returns the time until the next slot may start, plus the waits of the share stages after the current one. */
+    private long millisOfWaits(Rollout rollout, List<SlotView> slots) {
+        long laterStages = Math.max(0, RolloutStates.remainingShares(rollout).size() - 1);
+        return millisUntilNextSlot(rollout, slots)
+                + laterStages * StateTime.millis(rollout.getPolicy().getCanaryWait());
     }
 
     /**
@@ -210,7 +224,7 @@ public final class RolloutViews {
     private static boolean needsApproval(Rollout rollout, int slots) {
         return Stage.upcoming(rollout, rollout.getPolicy(), slots)
                 .stream()
-                .anyMatch(stage -> stage.slots() < slots && !passesAutomatically(stage, rollout.getPolicy()));
+                .anyMatch(stage -> stage.holdsUp(slots) && !passesAutomatically(stage, rollout.getPolicy()));
     }
 
     static boolean passesAutomatically(Stage stage, UpdateConfig policy) {

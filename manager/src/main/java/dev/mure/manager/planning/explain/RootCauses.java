@@ -9,6 +9,7 @@ import dev.mure.manager.planning.RolloutStates;
 import dev.mure.manager.planning.scheduler.ClusterCapacity;
 import dev.mure.manager.planning.scheduler.RejectedNode;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.DomainProblem;
 import dev.mure.v1.Explanation.Subject;
 import dev.mure.v1.Node;
 import dev.mure.v1.Origin;
@@ -59,6 +60,9 @@ final class RootCauses {
                     Optional.of(rollout.hasEndedAt() ? rollout.getEndedAt() : rollout.getStartedAt());
             case Cause.ImageUnreachable(var _, var _, var holders) ->
                     holders.stream().flatMap(node -> downSince(node).stream()).max(Timestamps.comparator());
+            case Cause.Uncertified(var _, var view, var _) ->
+                    Optional.of(view.getProblem()).filter(DomainProblem::hasSince).map(DomainProblem::getSince);
+            case Cause.ClosedDomainPort _,Cause.DomainsUnsupported _ -> Optional.empty();
             case Cause.RemovalPending(var service, var _) -> Optional.of(service.getMeta().getUpdatedAt());
             case Cause.RootNotValid _,Cause.ConflictingRoute _,Cause.OutdatedNetwork _,Cause.ClosedPort _,Cause.NoEligibleNodes _ ->
                     Optional.empty();

@@ -68,6 +68,11 @@ record SlotView(ClusterState state, Service service, Slot slot, Optional<Task> n
         return Math.max(started, task.getStatus().getRunningClockMillis()) + MinHealthy.millis(state, policy, task);
     }
 
+    /** True if the new task is healthy, and the old task keeps serving for a share stage. */
+    boolean retainsOldTask() {
+        return dirty && newTask.isPresent() && progress.filter(SlotProgress::getGood).isPresent();
+    }
+
     /** True if the rollout has not finished with the slot. */
     boolean isUnfinished() {
         return dirty || isInProgress();

@@ -164,7 +164,7 @@ public final class TaskProblem {
     /** True if the task's spec defines a health check, which must pass before the task counts as running. */
     boolean hasHealthCheck(Task task) {
         return state.revision(task.getServiceId(), task.getRevision())
-                .filter(revision -> HealthChecks.hasCommand(revision.getTask().getContainer().getHealth()))
+                .filter(revision -> HealthChecks.isDefined(revision.getTask().getContainer().getHealth()))
                 .isPresent();
     }
 

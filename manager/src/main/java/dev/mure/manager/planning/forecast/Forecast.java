@@ -1,6 +1,7 @@
 package dev.mure.manager.planning.forecast;
 
 import dev.mure.manager.planning.RolloutStates;
+import dev.mure.manager.planning.judging.Verdicts;
 import dev.mure.manager.planning.rollout.RolloutControl;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.spec.ShutdownDelay;
@@ -46,10 +47,12 @@ public record Forecast(List<Wave> waves, int peakExtraTasks, OptionalLong durati
      * Slots that are in progress concurrently.
      *
      * @param pause the pause that follows this wave
+     * @param shares the percentages of the share stages during that pause
      */
-    public record Wave(List<Move> moves, Pause pause) {
+    public record Wave(List<Move> moves, Pause pause, List<Integer> shares) {
         public Wave {
             moves = List.copyOf(moves);
+            shares = List.copyOf(shares);
         }
     }
 
@@ -120,10 +123,21 @@ public record Forecast(List<Wave> waves, int peakExtraTasks, OptionalLong durati
         if (rollout.filter(Forecast::isPausedBetweenStages).isPresent()) {
             return resume(cluster, serviceId);
         }
+        if (rollout.filter(Forecast::lacksVerdict).isPresent()) {
+            Rollout judged = rollout.get().toBuilder().setVerdict(Verdicts.assumed(rollout.get())).build();
+            cluster.commit(List.of(Mutation.newBuilder().setPutRollout(judged).build()));
+            return true;
+        }
         boolean active = rollout
                 .filter(current -> RolloutStates.isInProgress(current) || current.getCanaryUntilClockMillis() > 0)
                 .isPresent();
         return (active || cluster.isBusyWith(serviceId)) && cluster.step();
+    }
+
+    /** True if a share stage may wait for a verdict, which no simulated request would bring about. */
+    private static boolean lacksVerdict(Rollout rollout) {
+        return rollout.getShareSinceClockMillis() > 0 && RolloutStates.isInProgress(rollout)
+                && !Verdicts.coversCurrentStage(rollout);
     }
 
     /** True if the service still has the desired revision, so no failure has triggered a rollback. */

@@ -21,6 +21,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -37,6 +38,7 @@ final class MoveLog {
      */
     private static final class OpenWave {
         private final Map<Integer, UpdateConfig.Order> orders = new LinkedHashMap<>();
+        private final Set<Integer> shares = new TreeSet<>();
         private Pause pause = Pause.NONE;
     }
 
@@ -91,6 +93,9 @@ final class MoveLog {
                 .forEach(slot -> add(slot, progress));
         rollout.map(Forecast::pauseOf).filter(pause -> pause != Pause.NONE && !waves.isEmpty()).ifPresent(
                 pause -> waves.getLast().pause = pause);
+        rollout.filter(current -> current.getShareSinceClockMillis() > 0 && !waves.isEmpty())
+                .flatMap(current -> RolloutStates.remainingShares(current).stream().findFirst())
+                .ifPresent(percent -> waves.getLast().shares.add(percent));
         notStarted = (int) slots.stream()
                 .filter(slot -> !started.contains(slot.number()) && needsReplacement(target, slot.number()))
                 .count();
@@ -146,7 +151,7 @@ final class MoveLog {
                         .stream()
                         .map(slot -> new Move(slot.getKey(), oldTask(slot.getKey()).map(Task::getNodeId).orElse(""),
                                 newNodeId(finalState, slot.getKey()), slot.getValue()))
-                        .toList(), wave.pause))
+                        .toList(), wave.pause, List.copyOf(wave.shares)))
                 .toList();
     }
 

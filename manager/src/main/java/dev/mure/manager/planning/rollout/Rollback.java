@@ -1,6 +1,7 @@
 package dev.mure.manager.planning.rollout;
 
 import dev.mure.manager.planning.CurrentSpec;
+import dev.mure.manager.state.spec.DomainPorts;
 import dev.mure.manager.state.spec.FileReference;
 import dev.mure.manager.state.spec.HostAccessPolicy;
 import dev.mure.manager.state.spec.TaskNetworks;
@@ -26,7 +27,8 @@ public final class Rollback {
      * Returns the default rollback target: the newest stable revision whose spec differs from the current one or, if
      * there is none, the newest revision that all slots ran at least briefly. Specs are compared because a user who
      * retries an update after a rollback has two revisions of the same spec, and wants to leave both. Revisions that
-     * refer to a removed secret, config or network are skipped, as are those with host access that has been disabled.
+     * refer to a removed secret, config or network are skipped, as are those with host access that has been disabled
+     * or with a host port that now serves domains.
      */
     public static Optional<Revision> target(ClusterState state, Service service) {
         Optional<Revision> current = state.currentRevision(service);
@@ -38,6 +40,7 @@ public final class Rollback {
                 .filter(revision -> FileReference.firstMissing(state, revision.getTask()).isEmpty()
                         && TaskNetworks.firstMissing(state, revision.getTask()).isEmpty())
                 .filter(revision -> HostAccessPolicy.allows(state, revision.getTask()))
+                .filter(revision -> DomainPorts.findConflict(state, revision.getTask()).isEmpty())
                 .toList();
         return newest(others, Revision::getStable).or(() -> newest(others, Revision::hasStableAt));
     }

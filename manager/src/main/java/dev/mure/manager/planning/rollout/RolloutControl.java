@@ -2,16 +2,19 @@ package dev.mure.manager.planning.rollout;
 
 import dev.mure.manager.planning.RolloutStates;
 import dev.mure.manager.planning.StateTime;
+import dev.mure.manager.planning.judging.Verdicts;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.PauseCause;
 import dev.mure.v1.Revision;
 import dev.mure.v1.Rollout;
+import dev.mure.v1.RolloutState;
 import dev.mure.v1.Service;
 import dev.mure.v1.SetDesiredState;
 import dev.mure.v1.SetRollout;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
+import dev.mure.v1.TrafficVerdict;
 import dev.mure.v1.UpdateConfig;
 import java.util.ArrayList;
 import java.util.List;
@@ -75,13 +78,24 @@ public final class RolloutControl {
                 : resumePaused(state, service, nowMillis, steps, "stepped");
     }
 
-    /** Resumes the rollout and skips all remaining stages. */
+    /** Resumes the rollout and skips all remaining stages. Overrules a verdict that has paused the rollout. */
     public static Outcome promote(ClusterState state, Service service, long nowMillis) {
-        UnaryOperator<Rollout.Builder> promoted =
-                rollout -> rollout.setPromoted(true).clearCanaryUntilClockMillis().clearStepUntilSlots();
+        Optional<TrafficVerdict> overruled =
+                state.rollout(service.getId()).filter(RolloutControl::isPausedByVerdict).map(Rollout::getVerdict);
+        UnaryOperator<Rollout.Builder> promoted = rollout -> {
+            overruled.ifPresent(
+                    verdict -> rollout.setVerdict(Verdicts.overruled(verdict)).getPolicyBuilder().setNoJudge(true));
+            return rollout.setPromoted(true).clearStepUntilSlots().clearCanaryUntilClockMillis();
+        };
         return state.rollout(service.getId()).filter(RolloutStates::isInProgress).isPresent()
                 ? changed(state.rollout(service.getId()).get(), promoted)
                 : resumePaused(state, service, nowMillis, promoted, "promoted");
+    }
+
+    /** True if the update is paused and cannot continue without a new verdict or a promotion. */
+    public static boolean isPausedByVerdict(Rollout rollout) {
+        return rollout.getState() == RolloutState.ROLLOUT_STATE_PAUSED && rollout.hasFailure()
+                && Verdicts.isFailing(rollout.getVerdict());
     }
 
     /** Rolls back to the newest stable revision. */
@@ -163,7 +177,7 @@ public final class RolloutControl {
         }
         Rollout paused = existing.get();
         boolean failed = paused.getSlotsList().stream().anyMatch(slot -> !slot.getFailedTaskId().isEmpty());
-        boolean resetFailures = failed || switch (paused.getPauseCause()) {
+        boolean resetFailures = failed || isPausedByVerdict(paused) || switch (paused.getPauseCause()) {
             case PAUSE_CAUSE_FAILURE, PAUSE_CAUSE_NO_PROGRESS -> true;
             default -> false;
         };
@@ -175,6 +189,7 @@ public final class RolloutControl {
                         nowMillis);
         Rollout.Builder next = resumed.toBuilder();
         Stages.pass(next, progress.started());
+        ShareStages.onResume(paused, next);
         List<Mutation> mutations = new ArrayList<>();
         mutations.add(Mutation.newBuilder().setPutRollout(adjust.apply(next)).build());
         if (resetFailures) {

@@ -91,6 +91,12 @@ final class RolloutDraft {
                 : existing.clearStartedClockMillis().clearDeadlineClockMillis().clearOrder().clearOrderReason());
     }
 
+    /** Makes a settled slot wait for a lane again. Its failures stay recorded. */
+    void requeue(int slot) {
+        getOrCreate(slot).clearStartedClockMillis().clearSettledClockMillis().clearGood().clearDeadlineClockMillis()
+                .clearOrder().clearOrderReason();
+    }
+
     /**
      * Marks the slot as settled, because its new task is healthy or has been given up on. The monitoring period
      * restarts from this time.

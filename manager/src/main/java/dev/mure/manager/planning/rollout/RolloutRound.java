@@ -7,23 +7,21 @@ import dev.mure.manager.planning.NewTask;
 import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.RolloutStates;
 import dev.mure.manager.planning.Slot;
-import dev.mure.manager.planning.StateTime;
 import dev.mure.manager.planning.TimerKey;
+import dev.mure.manager.planning.judging.Verdicts;
 import dev.mure.manager.planning.scheduler.ClusterCapacity;
 import dev.mure.manager.planning.storage.RemovalFence;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
-import dev.mure.v1.PauseCause;
-import dev.mure.v1.Revision;
 import dev.mure.v1.Rollout;
 import dev.mure.v1.Service;
 import dev.mure.v1.SlotProgress;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
 import dev.mure.v1.UpdateConfig;
-import dev.mure.v1.UpdateConfig.FailureAction;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -76,30 +74,30 @@ final class RolloutRound {
         adoptOverlappingSlots(progress);
         Optional<Task> failedTask =
                 new SlotOutcomes(state, service, policy, nowMillis).record(transitions, progress, plan);
-        if (failedTask.isPresent() && actsOnFailures(progress)
-                && policy.exceedsFailureRatio(progress.failureCount(), progress.rollout().getSlotsTotal())) {
-            String reason = RolloutTransitions.dueToFailureOf(failedTask.get().getId());
-            Optional<Rollout> rollback = rollBackOrPause(PauseCause.PAUSE_CAUSE_FAILURE, reason, progress);
-            if (rollback.isPresent()) {
-                return rollback.get();
-            }
+        FailureActions failures = new FailureActions(state, service, policy, progress, nowMillis);
+        Optional<Rollout> rollback = failedTask.flatMap(failures::onFailedTask)
+                .or(failures::onVerdict)
+                .or(() -> isInProgress(progress) && progressDeadlineExceeded(progress, plan)
+                        ? failures.onMissedDeadline(describeBlocker(progress))
+                        : Optional.empty());
+        if (rollback.isPresent()) {
+            return rollback.get();
         }
-        if (isInProgress(progress) && progressDeadlineExceeded(progress, plan)) {
-            String reason =
-                    RolloutTransitions.withoutProgress(policy.progressDeadlineMillis(), describeBlocker(progress));
-            Optional<Rollout> rollback = rollBackOrPause(PauseCause.PAUSE_CAUSE_NO_PROGRESS, reason, progress);
-            if (rollback.isPresent()) {
-                return rollback.get();
-            }
-        }
-        advanceStartedSlots(progress, plan);
+        ShareStages shares = new ShareStages(state, service, policy, transitions, progress, nowMillis);
+        shares.requeueLostSlots();
+        shares.enforceStartFirst();
+        advanceStartedSlots(progress, shares, plan);
         SlotTransition.waitingForNode(state, service, slots)
                 .forEach(transition -> cancelIfNotStarted(transition, progress, plan));
         if (isInProgress(progress)) {
-            new Stages(policy, nowMillis).pauseOrPass(state, transitions, progress).ifPresent(at -> wakeAt(at, plan));
+            OptionalLong nextCheck = shares.updateReached()
+                    ? shares.pauseOrPass()
+                    : new Stages(policy, nowMillis).pauseOrPass(state, transitions, progress);
+            nextCheck.ifPresent(at -> wakeAt(at, plan));
         }
         if (isInProgress(progress)) {
             assignLanes(progress, plan);
+            shares.enforceStartFirst();
             transitions.stream()
                     .filter(transition -> transition.serving().isEmpty())
                     .forEach(transition -> cancelIfNotStarted(transition, progress, plan));
@@ -127,43 +125,7 @@ final class RolloutRound {
         return RolloutStates.isInProgress(progress.rollout().buildPartial());
     }
 
-    // ---- failure handling
-
-    /**
-     * True if failures trigger the failure action. They do not while the rollout is paused by a user or already paused
-     * by a failure, but they do during a canary or stage pause, when the rollout is still monitored.
-     */
-    private boolean actsOnFailures(RolloutDraft progress) {
-        return policy.failureAction() != FailureAction.CONTINUE && (isInProgress(progress)
-                || switch (progress.rollout().getPauseCause()) {
-                    case PAUSE_CAUSE_CANARY, PAUSE_CAUSE_STAGE -> true;
-                    default -> false;
-                });
-    }
-
-    /**
-     * Returns the rollback if the policy requires one and a target revision exists. Otherwise pauses the rollout and
-     * returns empty.
-     */
-    private Optional<Rollout> rollBackOrPause(PauseCause cause, String reason, RolloutDraft progress) {
-        Rollout.Builder rollout = progress.rollout();
-        boolean shouldRollBack = policy.failureAction() == FailureAction.ROLLBACK
-                && !RolloutStates.isRollback(rollout.buildPartial());
-        Optional<Revision> target = shouldRollBack ? Rollback.target(state, service) : Optional.empty();
-        if (target.isEmpty()) {
-            RolloutTransitions.pause(rollout, cause,
-                    shouldRollBack ? reason + "; there is no stable revision to roll back to" : reason,
-                    StateTime.wallTime(state, nowMillis));
-            return Optional.empty();
-        }
-        Service rolledBack = service.toBuilder().setRevision(target.get().getNumber()).build();
-        return Optional.of(RolloutStart.forRollback(state, service, rolledBack, Optional.of(progress.build()),
-                "update rolled back " + reason, nowMillis)
-                .toBuilder()
-                .setStartedAt(rollout.getStartedAt())
-                .setFailure(rollout.getFailure())
-                .build());
-    }
+    // ---- progress deadline
 
     private boolean progressDeadlineExceeded(RolloutDraft progress, Plan.Builder plan) {
         long deadline = progress.rollout().getProgressDeadlineClockMillis();
@@ -205,7 +167,7 @@ final class RolloutRound {
      * Advances the started slots. While the rollout is paused, no further serving task is stopped to make way for a new
      * one.
      */
-    private void advanceStartedSlots(RolloutDraft progress, Plan.Builder plan) {
+    private void advanceStartedSlots(RolloutDraft progress, ShareStages shares, Plan.Builder plan) {
         boolean inProgress = isInProgress(progress);
         DisruptionBudget budget =
                 new DisruptionBudget(state, service, transitions.stream().map(SlotTransition::slot).toList(),
@@ -221,8 +183,8 @@ final class RolloutRound {
             if (transition.successor().isEmpty()) {
                 retryIfDue(transition, slot.get(), progress, plan);
             } else if (isStartFirst(transition, slot.get())) {
-                maySurge -=
-                        advanceStartFirst(transition, slot.get(), inProgress && maySurge > 0, progress, plan) ? 1 : 0;
+                maySurge -= advanceStartFirst(transition, slot.get(), inProgress && maySurge > 0,
+                        shares.retainsOldTask(transition.number()), progress, plan) ? 1 : 0;
             } else if (transition.isDirty()) {
                 if (mayStop <= 0 && transition.isRunning() && transition.isReadyToSwap()) {
                     budget.growsAtMillis().ifPresent(at -> wakeAt(at, plan));
@@ -282,14 +244,17 @@ final class RolloutRound {
     /**
      * Advances a start-first slot: the new task runs alongside the old one and takes over once it is healthy. Returns
      * true if this call starts the new task.
+     *
+     * @param retainsOldTask true if the old task must keep serving for a share stage
      */
     private boolean advanceStartFirst(SlotTransition transition, SlotProgress.Builder slot, boolean maySurge,
-            RolloutDraft progress,
-            Plan.Builder plan) {
+            boolean retainsOldTask, RolloutDraft progress, Plan.Builder plan) {
         Task successor = transition.successor().orElseThrow();
         if (slot.getGood()) {
-            transition.oldTasks().forEach(old -> plan.setDesiredState(old, TaskState.TASK_STATE_SHUTDOWN));
-        } else if (order.mustStopFirst(successor)) {
+            if (!retainsOldTask) {
+                transition.oldTasks().forEach(old -> plan.setDesiredState(old, TaskState.TASK_STATE_SHUTDOWN));
+            }
+        } else if (!retainsOldTask && order.mustStopFirst(successor)) {
             slot.setOrder(UpdateConfig.Order.STOP_FIRST).setOrderReason(successor.getStatus().getError());
             plan.setDesiredState(successor, TaskState.TASK_STATE_REMOVE);
             if (isInProgress(progress)) {
@@ -452,9 +417,12 @@ final class RolloutRound {
         Rollout.Builder rollout = progress.rollout();
         if (nowMillis < rollout.getWatchUntilClockMillis()) {
             wakeAt(rollout.getWatchUntilClockMillis(), plan);
-        } else {
-            RolloutTransitions.complete(rollout, state, nowMillis);
+            return;
         }
+        if (!rollout.hasVerdict() && RolloutStates.isJudged(service, rollout)) {
+            rollout.setVerdict(Verdicts.missed(rollout.build()));
+        }
+        RolloutTransitions.complete(rollout, state, nowMillis);
     }
 
     private void wakeAt(long atMillis, Plan.Builder plan) {

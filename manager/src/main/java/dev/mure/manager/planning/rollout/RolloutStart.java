@@ -2,8 +2,10 @@ package dev.mure.manager.planning.rollout;
 
 import dev.mure.manager.planning.RolloutStates;
 import dev.mure.manager.planning.StateTime;
+import dev.mure.manager.planning.judging.Verdicts;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
+import dev.mure.v1.Revision;
 import dev.mure.v1.Rollout;
 import dev.mure.v1.RolloutState;
 import dev.mure.v1.Service;
@@ -54,9 +56,24 @@ final class RolloutStart {
                         .setFromRevision(mostCommonRevision(toUpdate))
                         .setToRevision(service.getRevision())
                         .setSlotsTotal(toUpdate.size())
+                        .setPromoted(policy.config().getSharesCount() > 0
+                                && isProven(state, service, transitions, replaced))
                         .addAllSlots(
                                 remaining.stream().map(transition -> carryOver(transition, policy, nowMillis)).toList())
                         .build());
+    }
+
+    /**
+     * True if the current spec has been rolled out before and still runs, as when a node catches up or an update is
+     * reverted. Share stages would then send most requests to the outdated tasks.
+     */
+    private static boolean isProven(ClusterState state, Service service, List<SlotTransition> transitions,
+            Optional<Rollout> replaced) {
+        return replaced.filter(rollout -> rollout.getToRevision() == service.getRevision()).isPresent()
+                || transitions.stream()
+                        .flatMap(transition -> transition.successor().filter(TaskStates::isRunning).stream())
+                        .flatMap(task -> state.revision(service.getId(), task.getRevision()).stream())
+                        .anyMatch(Revision::getStable);
     }
 
     /**
@@ -78,6 +95,12 @@ final class RolloutStart {
                         .setStartedAt(StateTime.wallTime(state, nowMillis))
                         .setToRevision(rolledBack.getRevision())
                         .setSlotsTotal(1));
+        replaced.filter(update -> update.getToRevision() == service.getRevision()).ifPresent(update -> {
+            rollout.setWithdrawsTraffic(!RolloutStates.remainingShares(update).isEmpty());
+            if (Verdicts.isFailing(update.getVerdict()) && !RolloutStates.isRollback(update)) {
+                rollout.setVerdict(update.getVerdict());
+            }
+        });
         return rollout.setState(RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED)
                 .setMessage(message)
                 .setFromRevision(service.getRevision())

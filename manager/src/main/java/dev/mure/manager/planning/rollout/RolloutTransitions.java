@@ -38,6 +38,7 @@ final class RolloutTransitions {
                 .setMessage(rollback ? "rollback completed" : "update completed")
                 .setCompletedAt(StateTime.wallTime(state, nowMillis))
                 .clearProgressDeadlineClockMillis()
+                .clearShareSinceClockMillis()
                 .clearCanaryUntilClockMillis();
     }
 

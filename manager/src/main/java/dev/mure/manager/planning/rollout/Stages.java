@@ -11,7 +11,7 @@ import java.util.OptionalLong;
 /**
  * Implements a rollout's planned pauses: after its canary, after the stages of its policy, and after the steps that a
  * user requested. A stage is reached when its number of slots has been started, all of them have settled, and the last
- * one has been monitored for the monitor time.
+ * one has been monitored for the monitor time. Share stages limit the slots too, but {@link ShareStages} ends them.
  */
 final class Stages {
 
@@ -37,7 +37,7 @@ final class Stages {
      */
     OptionalLong pauseOrPass(ClusterState state, List<SlotTransition> transitions, RolloutDraft progress) {
         Rollout.Builder rollout = progress.rollout();
-        Optional<Stage> stage = nextStage(rollout);
+        Optional<Stage> stage = nextStage(rollout).filter(next -> next.percent() == 0);
         boolean reached = stage.filter(next -> progress.started() >= next.slots()).isPresent()
                 && transitions.stream().noneMatch(transition -> progress.isInProgress(transition.number()))
                 && transitions.stream().anyMatch(SlotTransition::isDirty);

@@ -5,6 +5,7 @@ import dev.mure.manager.planning.DisruptionBudget;
 import dev.mure.manager.planning.MinHealthy;
 import dev.mure.manager.planning.StateTime;
 import dev.mure.spec.ShutdownDelay;
+import dev.mure.spec.domain.DrainPeriod;
 import dev.mure.v1.Service;
 import dev.mure.v1.UpdateConfig;
 
@@ -20,7 +21,7 @@ public record UpdatePolicy(UpdateConfig config, int slots, long drainMillis) {
 
     public static UpdatePolicy of(Service service, UpdateConfig config, int slots) {
         return new UpdatePolicy(config, slots,
-                ShutdownDelay.millis(service) + StateTime.millis(service.getEndpoint().getDrainPeriod()));
+                ShutdownDelay.millis(service) + DrainPeriod.millis(service.getEndpoint()));
     }
 
     /** Returns the maximum number of slots in progress concurrently. */
@@ -41,9 +42,14 @@ public record UpdatePolicy(UpdateConfig config, int slots, long drainMillis) {
         return delayMillis() >= monitorMillis() ? delayMillis() + 1_000 : monitorMillis();
     }
 
-    /** Returns the maximum time that a new task must run before it counts as healthy. */
+    /**
+     * Returns the maximum time that a new task must run before it counts as healthy. With share stages, a slot may be
+     * updated start-first whatever the order.
+     */
     long minHealthyMillis() {
-        return MinHealthy.maxMillis(config);
+        return MinHealthy.maxMillis(config.getSharesCount() > 0
+                ? config.toBuilder().setOrder(UpdateConfig.Order.START_FIRST).build()
+                : config);
     }
 
     long startDeadlineMillis() {

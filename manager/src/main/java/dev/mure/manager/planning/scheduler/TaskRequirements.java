@@ -42,7 +42,7 @@ public record TaskRequirements(ResourceDemand demand, Constraints constraints, P
                 Constraints.of(spec.getPlacement()),
                 Platforms.of(revision), RequiredDevices.of(revision),
                 AgentCompatibility.requiredFields(spec).with(NewFields.of(endpoint)), onlyNodeId,
-                endpoint.getPortsCount() > 0, RequiredNetwork.of(state, spec), predecessorNodeId);
+                TaskStates.hasIngress(endpoint), RequiredNetwork.of(state, spec), predecessorNodeId);
     }
 
     /** Returns the requirements for a task that already has its addresses. */

@@ -15,8 +15,8 @@ import java.util.TreeMap;
 import java.util.regex.Pattern;
 
 /**
- * Finds the volumes and ports that a deployment would share with services that it leaves running although its compose
- * files omit them. The usual cause is a service that was renamed and deployed without {@code --prune}.
+ * Finds the volumes, ports and domains that a deployment would share with services that it leaves running although its
+ * compose files omit them. The usual cause is a service that was renamed and deployed without {@code --prune}.
  */
 public final class OmittedServices {
 
@@ -24,7 +24,7 @@ public final class OmittedServices {
     private static final Pattern PER_SERVICE = Pattern.compile("\\.(Service\\.(Name|ID)|Task\\.(Name|ID))");
 
     /**
-     * One shared volume or port.
+     * One shared volume, port or domain.
      *
      * @param service the name of the service in the compose files
      * @param fatal true if the deployment must be rejected; false if a warning is enough
@@ -51,6 +51,7 @@ public final class OmittedServices {
             omitted.forEach((name, spec) -> {
                 Pair pair = new Pair(step.getNext().getSpec(), current, name, spec, inactive.contains(name));
                 pair.checkPorts(conflicts);
+                pair.checkDomains(conflicts);
                 pair.checkVolumes(conflicts);
             });
         }
@@ -74,6 +75,12 @@ public final class OmittedServices {
                             "publish: port " + port.number() + " is already in use by " + describeOmitted()));
                 }
             }
+        }
+
+        void checkDomains(List<Conflict> conflicts) {
+            ResourceHandovers.domains(omitted).stream().filter(ResourceHandovers.domains(next)::contains)
+                    .forEach(domain -> conflicts.add(new Conflict(next.getName(), true,
+                            "domain " + domain + " is already in use by " + describeOmitted())));
         }
 
         void checkVolumes(List<Conflict> conflicts) {

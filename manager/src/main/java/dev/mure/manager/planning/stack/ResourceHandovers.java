@@ -1,7 +1,10 @@
 package dev.mure.manager.planning.stack;
 
+import dev.mure.manager.state.spec.DomainPorts;
+import dev.mure.manager.state.spec.ServiceDomain;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.HostPort;
+import dev.mure.spec.domain.DomainText;
 import dev.mure.v1.Mount;
 import dev.mure.v1.Revision;
 import dev.mure.v1.Service;
@@ -10,6 +13,7 @@ import dev.mure.v1.StackStep;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -19,18 +23,23 @@ import java.util.stream.Stream;
 
 /**
  * Finds the resources that one service of a stack takes over from another, for example after a rename or when a proxy
- * is added in front: a published port, or the volume of a service that is being removed. The new owner must wait for
- * the resource regardless of the compose files, because two services cannot share a port and must not write to the same
- * database.
+ * is added in front: a published port, a domain, or the volume of a service that is being removed. The new owner must
+ * wait for the resource regardless of the compose files, because two services cannot share a port or domain and must
+ * not write to the same database.
  */
 public final class ResourceHandovers {
 
     private final SortedMap<HostPort, String> releasedPorts = new TreeMap<>();
     private final SortedMap<String, List<String>> releasedVolumes = new TreeMap<>();
+    private final SortedMap<String, String> releasedDomains = new TreeMap<>();
+    /** The services that give up their last domain, and with it their claim to the nodes' ports for domains. */
+    private final List<String> releasingDomainPorts = new ArrayList<>();
+    private final Set<HostPort> domainPorts;
     private final ClusterState state;
 
     private ResourceHandovers(ClusterState state) {
         this.state = state;
+        this.domainPorts = DomainPorts.onNodes(state);
     }
 
     /** Returns the steps, each annotated with the services that it takes over from. */
@@ -47,6 +56,12 @@ public final class ResourceHandovers {
         SortedSet<HostPort> retained = ports(step.getNext().getSpec());
         ports(current).stream().filter(port -> !retained.contains(port))
                 .forEach(port -> releasedPorts.put(port, step.getServiceName()));
+        List<String> retainedDomains = domains(step.getNext().getSpec());
+        domains(current).stream().filter(domain -> !retainedDomains.contains(domain))
+                .forEach(domain -> releasedDomains.put(domain, step.getServiceName()));
+        if (retainedDomains.isEmpty() && !domains(current).isEmpty()) {
+            releasingDomainPorts.add(step.getServiceName());
+        }
         if (step.getGoes()) {
             writableVolumes(current).forEach(
                     volume -> releasedVolumes.computeIfAbsent(volume, _ -> new ArrayList<>())
@@ -57,15 +72,25 @@ public final class ResourceHandovers {
     private List<String> previousOwners(StackStep step) {
         ServiceSpec next = step.getNext().getSpec();
         List<String> alreadyMounted = writableVolumes(currentSpec(state, step.getServiceName()));
-        return Stream.concat(
-                ports(next).stream().flatMap(port -> Optional.ofNullable(releasedPorts.get(port)).stream()),
+        List<String> domains = domains(next);
+        SortedSet<HostPort> ports = ports(next);
+        boolean publishesDomainPort = ports.stream().anyMatch(domainPorts::contains);
+        if (!domains.isEmpty()) {
+            ports.addAll(domainPorts);
+        }
+        return Stream.of(
+                ports.stream().flatMap(port -> Optional.ofNullable(releasedPorts.get(port)).stream()),
+                domains.stream().flatMap(domain -> Optional.ofNullable(releasedDomains.get(domain)).stream()),
+                releasingDomainPorts.stream().filter(_ -> publishesDomainPort),
                 writableVolumes(next).stream().filter(volume -> !alreadyMounted.contains(volume))
                         .flatMap(volume -> releasedVolumes.getOrDefault(volume, List.of()).stream()))
+                .flatMap(owners -> owners)
+                .filter(owner -> !owner.equals(step.getServiceName()))
                 .distinct()
                 .toList();
     }
 
-    /** Returns the part of a service's current spec that contains its ports and volumes. */
+    /** Returns the part of a service's current spec that contains its ports, domains and volumes. */
     static ServiceSpec currentSpec(ClusterState state, String name) {
         ServiceSpec.Builder spec = ServiceSpec.newBuilder();
         Optional<Service> service = state.serviceByName(name);
@@ -79,6 +104,11 @@ public final class ResourceHandovers {
                 spec.getTask().getPortsList().stream().map(HostPort::of))
                 .filter(port -> port.number() != 0)
                 .collect(Collectors.toCollection(TreeSet::new));
+    }
+
+    /** Returns the name and path of each domain. */
+    static List<String> domains(ServiceSpec spec) {
+        return ServiceDomain.requestedIn(spec).stream().map(DomainText::address).toList();
     }
 
     /** Returns the sources of the writable named volumes and bind mounts. */

@@ -7,6 +7,7 @@ import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.explain.RolloutViews;
 import dev.mure.manager.planning.explain.SlotName;
 import dev.mure.manager.planning.explain.TaskProblem;
+import dev.mure.manager.planning.judging.Verdicts;
 import dev.mure.manager.planning.orchestrator.GlobalPlanner;
 import dev.mure.manager.planning.rollout.FailureRule;
 import dev.mure.manager.planning.rollout.UpdatePolicy;
@@ -250,7 +251,7 @@ public final class StepEvaluator {
     }
 
     private static StepStatus failed(Kind kind, Service service, RolloutFailure failure) {
-        return new StepStatus(kind, service.getName() + '.' + failure.getSlot()
+        return new StepStatus(kind, service.getName() + (Verdicts.isVerdict(failure) ? "" : "." + failure.getSlot())
                 + (failure.getNodeName().isEmpty() ? "" : " on " + failure.getNodeName()) + ": " + failure.getError(),
                 Optional.of(failure));
     }

@@ -4,6 +4,7 @@ import com.google.protobuf.util.Durations;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.spec.ShutdownDelay;
+import dev.mure.spec.domain.DrainPeriod;
 import dev.mure.v1.Cluster;
 import dev.mure.v1.DelayedService;
 import dev.mure.v1.DesiredState;
@@ -93,7 +94,7 @@ public final class HeldStops {
     private static String drainReason(ClusterState state, Task task) {
         long remainingMillis = task.getLeaving().getClockMillis() + MAX_HOLD_MILLIS - state.clockMillis();
         return state.service(task.getServiceId())
-                .map(service -> service.getEndpoint().getDrainPeriod())
+                .map(service -> DrainPeriod.of(service.getEndpoint()))
                 .filter(period -> task.hasLeaving() && TaskStates.isRunning(task)
                         && Durations.isPositive(period) && remainingMillis + Durations.toMillis(period) > 0)
                 .map(_ -> "stops when its connections have closed, or its drain period is over")
@@ -107,11 +108,11 @@ public final class HeldStops {
      */
     public static long maxStopDelayMillis(Service service) {
         EndpointSpec endpoint = service.getEndpoint();
-        boolean isRouted = endpoint.getPortsCount() > 0 || service.getVirtualIpsCount() > 0
+        boolean isRouted = TaskStates.hasIngress(endpoint) || service.getVirtualIpsCount() > 0
                 || endpoint.getMode() == EndpointSpec.Mode.DNSRR;
         return ShutdownDelay.millis(service)
                 + (isRouted
-                        ? MAX_HOLD_MILLIS + ACCEPT_GRACE_MILLIS + Durations.toMillis(endpoint.getDrainPeriod())
+                        ? MAX_HOLD_MILLIS + ACCEPT_GRACE_MILLIS + DrainPeriod.millis(endpoint)
                         : 0);
     }
 

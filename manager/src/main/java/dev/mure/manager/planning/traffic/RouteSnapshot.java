@@ -22,11 +22,12 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 
 /**
  * All routing data that agents receive; also builds the messages that take an agent from one snapshot to another.
  *
- * @param services the routes by service id, including those of {@link ContainerRoutes}
+ * @param services the routes by service id, including those of {@link ContainerRoutes} and {@link HostRoutes}
  * @param removedNodes the ids of removed nodes
  */
 public record RouteSnapshot(Map<String, Route> services, List<String> removedNodes, Mesh mesh) {
@@ -36,6 +37,21 @@ public record RouteSnapshot(Map<String, Route> services, List<String> removedNod
     /** Returns the routes for an agent that does not support stored network layouts. */
     public RouteSnapshot withoutLayouts() {
         return new RouteSnapshot(services, removedNodes, NetworkLayouts.forOlderAgents(mesh));
+    }
+
+    /** Returns the routes for an agent that does not support domains. */
+    public RouteSnapshot withoutDomains() {
+        Map<String, Route> supported = services.values().stream()
+                .filter(route -> route.getPortsCount() + route.getNetworksCount() > 0 || route.hasContainers())
+                .collect(Collectors.toMap(Route::getServiceId, route -> route.getDomainsCount() == 0
+                        ? route
+                        : route.toBuilder().clearDomains().clearShare().build()));
+        return new RouteSnapshot(supported, removedNodes, mesh);
+    }
+
+    /** True if the nodes have to answer a probe or an ACME challenge. */
+    public boolean hasChallenges() {
+        return services.values().stream().anyMatch(route -> route.getHost().getChallengesCount() > 0);
     }
 
     /** Returns this snapshot updated for a state change. */
@@ -56,6 +72,9 @@ public record RouteSnapshot(Map<String, Route> services, List<String> removedNod
                 changed.put(routeId, current);
             }
         }
+        if (delta.restored() || delta.cluster() || !delta.objects().isEmpty() || changesDomains(changed)) {
+            addChangedHosts(state, changed);
+        }
         if (changed.isEmpty()) {
             return services;
         }
@@ -64,10 +83,31 @@ public record RouteSnapshot(Map<String, Route> services, List<String> removedNod
         return Map.copyOf(all);
     }
 
+    private boolean changesDomains(Map<String, Optional<Route>> changed) {
+        Route none = Route.getDefaultInstance();
+        return changed.entrySet().stream().anyMatch(route -> !route.getValue().orElse(none).getDomainsList()
+                .equals(services.getOrDefault(route.getKey(), none).getDomainsList()));
+    }
+
+    private void addChangedHosts(ClusterState state, Map<String, Optional<Route>> changed) {
+        Map<String, Route> hosts = HostRoutes.of(state);
+        services.forEach((routeId, route) -> {
+            if (route.hasHost() && !hosts.containsKey(routeId)) {
+                changed.put(routeId, Optional.empty());
+            }
+        });
+        hosts.forEach((routeId, route) -> {
+            if (!route.equals(services.get(routeId))) {
+                changed.put(routeId, Optional.of(route));
+            }
+        });
+    }
+
     private Set<String> affectedRouteIds(ClusterState state, StateDelta delta) {
         Set<String> affected = new HashSet<>(delta.services());
         if (delta.restored()) {
-            affected.addAll(services.keySet());
+            services.values().stream().filter(route -> !route.hasHost()).map(Route::getServiceId)
+                    .forEach(affected::add);
             state.services().stream().map(Service::getId).forEach(affected::add);
             state.nodes().forEach(node -> affected.add(ContainerRoutes.id(node.getId())));
         }
@@ -143,6 +183,12 @@ public record RouteSnapshot(Map<String, Route> services, List<String> removedNod
             }
         }
         return changes.addAllRemovedTaskIds(removed.keySet()).build();
+    }
+
+    /** Omits the content of the routes, which has private keys. */
+    @Override
+    public String toString() {
+        return "RouteSnapshot" + services.keySet();
     }
 
     private static List<Routes> toMessages(long index, Routes.Builder first, List<Route> changed) {

@@ -20,16 +20,16 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Derives from the state the route from a service's published ports and networks to its tasks. */
+/** Derives from the state the route from a service's published ports, domains and networks to its tasks. */
 public final class ServiceRoutes {
 
     private ServiceRoutes() {}
 
-    /** Returns the service's route; empty if the service is removed, or has neither ports nor networks. */
+    /** Returns the service's route; empty if the service is removed, or has no ports, domains or networks. */
     public static Optional<Route> of(ClusterState state, String serviceId) {
         return state.service(serviceId).filter(service -> !service.getRemoved()).flatMap(service -> {
             List<RouteNetwork> networks = networks(state, service);
-            return service.getEndpoint().getPortsCount() == 0 && networks.isEmpty()
+            return !TaskStates.hasIngress(service.getEndpoint()) && networks.isEmpty()
                     ? Optional.empty()
                     : Optional.of(buildRoute(state, service, networks));
         });
@@ -42,6 +42,7 @@ public final class ServiceRoutes {
                 .setStack(StackLabel.stackOf(service.getLabelsList()).orElse(""))
                 // While an import is held, the swarm still serves these ports.
                 .addAllPorts(ImportPhases.isHeld(service) ? List.of() : service.getEndpoint().getPortsList())
+                .addAllDomains(service.getEndpoint().getDomainsList())
                 .addAllNetworks(networks);
         boolean hasLiveTasks = false;
         for (Task task : state.tasksOfService(service.getId())) {
@@ -62,6 +63,8 @@ public final class ServiceRoutes {
                 route.addAway(target(service, task, node.get()).clearTrafficAddress());
             }
         }
+        state.rollout(service.getId()).flatMap(rollout -> RequestShares.of(rollout, route.getTargetsList()))
+                .ifPresent(route::setShare);
         // A task that is pinned to its node gets no replacement.
         return route.setTasksExpected((service.hasGlobal() || service.getReplicated().getReplicas() != 0)
                 && (route.getAwayCount() == 0 || hasLiveTasks)).build();
@@ -82,6 +85,7 @@ public final class ServiceRoutes {
                 .setSlot(task.getSlot())
                 .addAllAddresses(task.getAddressesList())
                 .setNodeId(node.getId())
+                .setRevision(service.getEndpoint().getDomainsCount() > 0 ? task.getRevision() : 0)
                 .setTrafficAddress(node.getDescription().getTrafficAddress())
                 .setDatagrams(supportsDatagrams(node, service));
     }

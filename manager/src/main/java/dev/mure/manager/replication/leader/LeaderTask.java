@@ -39,6 +39,9 @@ public abstract class LeaderTask implements AutoCloseable {
     /** Blocks before a poll for as long as the task is known to have no work. */
     protected void awaitWork() throws InterruptedException {}
 
+    /** Stops any other threads of the task. Called at the end of the term, from another thread. */
+    protected void onClose() {}
+
     /** Returns the poll interval, which is also the time that one poll may wait for a commit. */
     protected final Duration period() {
         return period;
@@ -52,6 +55,7 @@ public abstract class LeaderTask implements AutoCloseable {
     @Override
     public final void close() {
         thread.interrupt();
+        onClose();
     }
 
     private void run() {

@@ -49,8 +49,9 @@ public record ManagerLevel(String manager, OptionalInt level) {
             reasons.add("needs a newer version on " + String.join(", ", older));
         }
         if (!unreachable.isEmpty()) {
-            reasons.add(
-                    String.join(", ", unreachable) + (unreachable.size() == 1 ? " does not answer" : " do not answer"));
+            reasons.add(String.join(", ", unreachable) + (unreachable.size() == 1 ? " does not" : " do not")
+                    + " answer, and the first use of a feature checks every manager's version: start or remove "
+                    + (unreachable.size() == 1 ? "it" : "them"));
         }
         return reasons.isEmpty() ? Optional.empty() : Optional.of(String.join("; ", reasons));
     }

@@ -1,9 +1,12 @@
 package dev.mure.manager.state.events;
 
+import com.google.protobuf.util.Timestamps;
 import dev.mure.docker.DockerText;
 import dev.mure.docker.NodeDocument;
+import dev.mure.manager.state.spec.ServiceDomain;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.StateDelta;
+import dev.mure.v1.DomainCertificate;
 import dev.mure.v1.Event;
 import dev.mure.v1.Label;
 import dev.mure.v1.NamedObject;
@@ -13,6 +16,7 @@ import dev.mure.v1.Revision;
 import dev.mure.v1.Rollout;
 import dev.mure.v1.RolloutState;
 import dev.mure.v1.ScheduledRun;
+import dev.mure.v1.ServerCertificate;
 import dev.mure.v1.Service;
 import java.util.ArrayList;
 import java.util.List;
@@ -41,6 +45,7 @@ record EventDeriver(ClusterState before, ClusterState after, String author) {
     List<Event> derive(StateDelta delta) {
         List<Event> events = new ArrayList<>();
         delta.objects().forEach(id -> ofObject(id).ifPresent(events::add));
+        delta.objects().forEach(id -> ofCertificate(id).ifPresent(events::add));
         delta.nodes().forEach(id -> ofNode(id).ifPresent(events::add));
         delta.services().forEach(id -> ofService(id).ifPresent(events::add));
         delta.services().forEach(id -> after.service(id).ifPresent(service -> events.addAll(ofFailedRuns(service))));
@@ -159,6 +164,34 @@ record EventDeriver(ClusterState before, ClusterState after, String author) {
                 : createOrRemoveEvent(type, id, old.map(NamedObject::getName), current.map(NamedObject::getName));
     }
 
+    /** Reports a new certificate, one that is close to its expiry, and a change of the kind of problem. */
+    private Optional<Event> ofCertificate(String id) {
+        return after.object(id).filter(NamedObject::hasCertificate).flatMap(object -> {
+            DomainCertificate old =
+                    before.object(id).map(NamedObject::getCertificate).orElseGet(DomainCertificate::getDefaultInstance);
+            DomainCertificate current = object.getCertificate();
+            ServerCertificate certificate = current.getCurrent();
+            Map<String, String> attributes = nameAttributes(object.getName());
+            boolean issued = certificate.hasNotAfter() && !(certificate.getPem().equals(old.getCurrent().getPem())
+                    && certificate.getSource().equals(old.getCurrent().getSource()));
+            if (issued || (certificate.getExpiring() && !old.getCurrent().getExpiring())) {
+                attributes.put("certificate", issued ? "issued" : "expiring");
+                attributes.put("expires", Timestamps.toString(certificate.getNotAfter()));
+            }
+            putIfChanged(attributes, "problem", problemCode(old), problemCode(current));
+            if (attributes.containsKey("problem.new") && current.hasProblem()) {
+                attributes.put("problem.message", current.getProblem().getMessage());
+            }
+            return attributes.size() > 1
+                    ? Optional.of(event("domain", UPDATE, object.getName(), attributes))
+                    : Optional.empty();
+        });
+    }
+
+    private static String problemCode(DomainCertificate record) {
+        return record.hasProblem() ? ServiceDomain.problemCode(record.getProblem().getKind()) : "none";
+    }
+
     /** Returns the event type; empty for kinds that users do not see as swarm objects. */
     private static String type(KindCase kind) {
         return switch (kind) {
@@ -166,7 +199,7 @@ record EventDeriver(ClusterState before, ClusterState after, String author) {
             case CONFIG -> "config";
             case NETWORK -> "network";
             case IMAGE -> "image";
-            case VOLUME, REGISTRY_LOGIN, STACK, KIND_NOT_SET -> "";
+            case VOLUME, REGISTRY_LOGIN, STACK, CERTIFICATE, ACME_ACCOUNT, INTERNAL_AUTHORITY, KIND_NOT_SET -> "";
         };
     }
 

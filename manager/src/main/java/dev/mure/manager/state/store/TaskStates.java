@@ -1,5 +1,6 @@
 package dev.mure.manager.state.store;
 
+import dev.mure.v1.EndpointSpec;
 import dev.mure.v1.Node;
 import dev.mure.v1.NodeState;
 import dev.mure.v1.Service;
@@ -60,12 +61,14 @@ public final class TaskStates {
         return occupiesNode(task) && isDesired(task);
     }
 
-    /**
-     * True if clients can address the task: its service publishes ports on every node, or the task has network
-     * addresses.
-     */
+    /** True if every node forwards traffic to the tasks of a service with this endpoint. */
+    public static boolean hasIngress(EndpointSpec endpoint) {
+        return endpoint.getPortsCount() > 0 || endpoint.getDomainsCount() > 0;
+    }
+
+    /** True if clients can address the task: its service has ingress, or the task has network addresses. */
     public static boolean isAddressable(TaskOrBuilder task, Service service) {
-        return service.getEndpoint().getPortsCount() > 0 || task.getAddressesCount() > 0;
+        return hasIngress(service.getEndpoint()) || task.getAddressesCount() > 0;
     }
 
     /**

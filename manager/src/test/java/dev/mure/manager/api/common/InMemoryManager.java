@@ -12,6 +12,7 @@ import dev.mure.manager.api.control.node.LeaveActions;
 import dev.mure.manager.api.control.node.LeaveSwarm;
 import dev.mure.manager.api.control.node.NodeCalls;
 import dev.mure.manager.api.control.node.NodeViews;
+import dev.mure.manager.api.control.object.DomainCalls;
 import dev.mure.manager.api.control.object.FileCalls;
 import dev.mure.manager.api.control.object.ImageCalls;
 import dev.mure.manager.api.control.object.NetworkCalls;
@@ -26,6 +27,7 @@ import dev.mure.manager.api.control.trust.ClientCertificates;
 import dev.mure.manager.api.control.trust.EncryptionKeys;
 import dev.mure.manager.api.control.trust.JoinTokens;
 import dev.mure.manager.api.control.trust.TrustCalls;
+import dev.mure.manager.api.control.usage.TrafficQuery;
 import dev.mure.manager.api.control.usage.UsageCalls;
 import dev.mure.manager.api.control.usage.UsageQuery;
 import dev.mure.manager.api.enrolment.EnrolmentService;
@@ -282,8 +284,9 @@ public final class InMemoryManager implements AutoCloseable {
                 new ServiceCalls(forecaster, reads, ids, state::nowMillis, watches, this::queryAgent),
                 new StackCalls(decisions, reads, ids, state::nowMillis, this::queryAgent),
                 new FileCalls(ids), new VolumeCalls(), new NetworkCalls(ids, state), new ImageCalls(state, streams),
-                new UsageCalls(state, new UsageQuery(state, this::queryAgent, () -> state.nowMillis() * 1_000_000)),
-                new ImportCalls(ids, state::nowMillis),
+                new UsageCalls(state, new UsageQuery(state, this::queryAgent, () -> state.nowMillis() * 1_000_000),
+                        new TrafficQuery(this::queryAgent, () -> state.nowMillis() * 1_000_000)),
+                new ImportCalls(ids, state::nowMillis), new DomainCalls(InstantSource.system()),
                 new NodeCalls(decisions, forecaster, new NodeViews(id, leadership, leaderClient, quorum), leadership,
                         membership,
                         leave),

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.Duration;
+import com.google.protobuf.TextFormat;
 import dev.mure.manager.planning.ServiceLogins;
 import dev.mure.v1.Assignment;
 import dev.mure.v1.Assignments;
@@ -25,6 +26,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the task assignments and volume deletions that are sent to an agent. */
 class AssignmentsTest extends DispatcherFixture {
@@ -250,8 +253,9 @@ class AssignmentsTest extends DispatcherFixture {
                 .build());
     }
 
-    @Test
-    void sendsAChangedDrainPeriodForExistingTasks() throws Exception {
+    @ParameterizedTest
+    @ValueSource(strings = {"drain_period { seconds: 30 }", "domains { name: 'a.test' target: 80 tls: OFF }"})
+    void sendsAChangedDrainPeriodForExistingTasks(String endpoint) throws Exception {
         createService("web");
         createTask("t1", "n1");
         try (FakeAgent agent = new FakeAgent(channel).hello("n1")) {
@@ -259,7 +263,7 @@ class AssignmentsTest extends DispatcherFixture {
             Duration period = Duration.newBuilder().setSeconds(30).build();
             state.apply(Mutation.newBuilder()
                     .setPutService(storedService("web").toBuilder()
-                            .setEndpoint(EndpointSpec.newBuilder().setDrainPeriod(period)))
+                            .setEndpoint(TextFormat.parse(endpoint, EndpointSpec.class)))
                     .build());
             assertThat(agent.next().getAssignments().getChanged(0).getDrainPeriod()).isEqualTo(period);
         }

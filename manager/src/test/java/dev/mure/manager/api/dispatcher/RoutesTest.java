@@ -4,10 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
+import dev.mure.manager.planning.certificates.CertificateObjects;
 import dev.mure.v1.AgentMessage;
 import dev.mure.v1.Assignment;
 import dev.mure.v1.Cluster;
 import dev.mure.v1.DesiredState;
+import dev.mure.v1.Domain;
+import dev.mure.v1.DomainCertificate;
 import dev.mure.v1.Hello;
 import dev.mure.v1.IngressPort;
 import dev.mure.v1.ManagerMessage;
@@ -334,6 +337,26 @@ class RoutesTest extends DispatcherFixture {
     private List<Long> acknowledgedIndexes() {
         return reportRequests.stream().flatMap(report -> report.getObservedList().stream())
                 .filter(NodeObservations::hasRoutesTaken).map(NodeObservations::getRoutesTaken).toList();
+    }
+
+    @Test
+    void sendsAChallengeOnlyToAgentsThatServeDomainsAndForwardsTheirAcks() throws Exception {
+        Service.Builder shop = Service.newBuilder().setId("shop").setName("shop");
+        shop.getEndpointBuilder().addDomainsBuilder().setName("shop.test").setTarget(80).setTls(Domain.Tls.AUTO);
+        state.apply(Mutation.newBuilder().setPutService(shop).build());
+        try (FakeAgent older = connectAgent("n1", 11); FakeAgent newer = connectAgent("n2", 12)) {
+            assertThat(nextRoutes(older).getChangedList()).isEmpty();
+            assertThat(nextRoutes(newer).getChangedList()).extracting(Route::getServiceId)
+                    .containsExactly("host:shop.test", "shop");
+
+            long published = state.apply(CertificateObjects.put("shop.test",
+                    DomainCertificate.newBuilder().setProbeToken("token").build())).index();
+
+            assertThat(nextRoutes(older).getChangedList()).isEmpty();
+            assertThat(nextRoutes(newer).getChanged(0).getHost().getChallengesList()).hasSize(1);
+            acknowledgeRoutes(newer, published);
+            await().untilAsserted(() -> assertThat(acknowledgedIndexes()).contains(published));
+        }
     }
 
     @Test

@@ -10,6 +10,7 @@ import com.google.protobuf.util.Durations;
 import dev.mure.docker.SpecJson;
 import dev.mure.manager.planning.rollout.Rollback;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.spec.domain.DomainText;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.ControlGrpc;
 import dev.mure.v1.FileKind;
@@ -114,6 +115,25 @@ class DockerSpecsTest extends HttpServerFixture {
             assertThat(view().getSpec()).isEqualTo(stored);
             assertThat(view().getRevision()).isEqualTo(1);
         }
+    }
+
+    @Test
+    void labelsSetChangeAndRemoveDomainsAndShares() throws IOException {
+        String labelled = MINIMAL.replace("{}", """
+                {"mure.domain.1":"a.test:80,tls=off","mure.update-shares":"10%"}""");
+        post("/services/create", labelled);
+        assertThat(inspect().get("Spec")).isEqualTo(json(labelled));
+        updateWithMure(spec -> spec.getEndpointBuilder().addDomains(DomainText.parse("own.test:80,tls=off")));
+
+        update(labelled.replace("a.test", "b.test").replace("10%", "20%"));
+        assertThat(service().getEndpoint().getDomainsList()).map(DomainText::address)
+                .containsExactly("b.test", "own.test");
+        assertThat(service().getUpdate().getSharesList()).map(Share::getPercent).containsExactly(20);
+
+        update(MINIMAL);
+        assertThat(service().getEndpoint().getDomainsList()).map(DomainText::address).containsExactly("own.test");
+        assertThat(service().getUpdate().getSharesList()).isEmpty();
+        assertThat(view().getRevision()).isEqualTo(1);
     }
 
     @Test

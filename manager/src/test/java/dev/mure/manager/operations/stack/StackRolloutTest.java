@@ -22,7 +22,10 @@ import dev.mure.manager.planning.ServiceLogins;
 import dev.mure.manager.planning.rollout.RolloutControl;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.spec.SpecLimits;
+import dev.mure.v1.Domain;
+import dev.mure.v1.EndpointSpec;
 import dev.mure.v1.Label;
+import dev.mure.v1.Mutation;
 import dev.mure.v1.NamedObject.KindCase;
 import dev.mure.v1.RegistryLogin;
 import dev.mure.v1.Revision;
@@ -30,6 +33,7 @@ import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.Share;
 import dev.mure.v1.StackServiceView;
 import dev.mure.v1.StackSpec;
+import dev.mure.v1.TrafficVerdict;
 import dev.mure.v1.Transaction;
 import dev.mure.v1.UpdateConfig;
 import dev.mure.v1.UpdateServiceRequest;
@@ -159,6 +163,27 @@ class StackRolloutTest {
 
         assertThat(shop.runToEnd()).isEqualTo(ROLLOUT_STATE_ROLLBACK_COMPLETED);
         assertThat(shop.runningImages()).isEqualTo("db=db:1 proxy=proxy:1 web=web:1,web:1");
+    }
+
+    @Test
+    void aVerdictRollsBackTheStack() throws Exception {
+        UnaryOperator<ServiceSpec.Builder> judged = spec -> spec
+                .setEndpoint(EndpointSpec.newBuilder()
+                        .addDomains(Domain.newBuilder().setName("web.test").setTarget(80).setTls(Domain.Tls.OFF)))
+                .setUpdate(UpdateConfig.newBuilder().addShares(Share.newBuilder().setPercent(10)));
+        shop.service("db", "db:1").service("web", "web:1", judged, "db").deploySuccessfully();
+        shop.service("db", "db:2").service("web", "web:2", judged, "db").deploy();
+        assertThat(shop.runToEnd()).isEqualTo(ROLLOUT_STATE_PAUSED);
+        assertThat(shop.runningImages()).isEqualTo("db=db:2 web=web:1,web:2");
+
+        shop.cluster.commit(Mutation.newBuilder()
+                .setPutRollout(shop.state().rollout(shop.storedService("web").getId()).orElseThrow().toBuilder()
+                        .setVerdict(TrafficVerdict.newBuilder().setOutcome(TrafficVerdict.Outcome.ERRORS)
+                                .setSummary("revision 2 gave 8 of 9 errors"))));
+
+        assertThat(shop.advance(1).runToEnd()).isEqualTo(ROLLOUT_STATE_ROLLBACK_COMPLETED);
+        assertThat(shop.view().getMessage()).contains("shop_web: revision 2 gave 8 of 9 errors");
+        assertThat(shop.runningImages()).isEqualTo("db=db:1 web=web:1");
     }
 
     private void deployUntilCanaryPause() throws RejectedException {

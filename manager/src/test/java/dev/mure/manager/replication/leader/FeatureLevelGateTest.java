@@ -90,7 +90,8 @@ class FeatureLevelGateTest {
         assertThatThrownBy(() -> commitRevision(ContainerSpec.newBuilder().setReadOnly(true).setInit(true),
                 ManagerLevel.of("m2", 0), ManagerLevel.of("m3", 2), ManagerLevel.unreachable("m4")))
                 .isInstanceOf(RejectedException.class)
-                .hasMessage("init, read_only: needs a newer version on m2; m4 does not answer");
+                .hasMessage("init, read_only: needs a newer version on m2; m4 does not answer, and the first use of"
+                        + " a feature checks every manager's version: start or remove it");
         assertThat(decisions.state.revision("web", 1)).isEmpty();
         assertThat(decisions.state.featureLevel()).isEqualTo(FeatureLevel.FIRST);
     }

@@ -9,6 +9,7 @@ import dev.mure.manager.planning.explain.Explanations;
 import dev.mure.manager.planning.explain.RolloutViews;
 import dev.mure.manager.planning.explain.TaskCells;
 import dev.mure.manager.planning.rollout.Rollback;
+import dev.mure.manager.planning.rollout.RolloutControl;
 import dev.mure.manager.planning.rollout.Stage;
 import dev.mure.manager.planning.schedule.ScheduledRuns;
 import dev.mure.manager.state.store.ClusterState;
@@ -161,7 +162,8 @@ public final class ServiceSummaries {
             actions.addAll(RolloutStates.isPaused(rollout)
                     ? List.of(Action.Kind.RESUME, Action.Kind.STEP)
                     : List.of(Action.Kind.PAUSE));
-            if (Stage.upcoming(rollout, rollout.getPolicy(), slots).stream().anyMatch(stage -> stage.slots() < slots)) {
+            if (Stage.upcoming(rollout, rollout.getPolicy(), slots).stream().anyMatch(stage -> stage.holdsUp(slots))
+                    || RolloutControl.isPausedByVerdict(rollout)) {
                 actions.add(Action.Kind.PROMOTE);
             }
         });

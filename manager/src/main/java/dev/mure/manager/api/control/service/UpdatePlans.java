@@ -29,6 +29,7 @@ import dev.mure.v1.UpdateServiceResponse;
 import dev.mure.v1.UpdateServiceResponse.Effect;
 import java.util.List;
 import java.util.Locale;
+import java.util.stream.Collectors;
 
 /**
  * Predicts the effect of a service update, a rollback or a rollout control action. A request that would be rejected is
@@ -124,7 +125,10 @@ final class UpdatePlans {
                     .setToNodeName(nodeName(state, move.toNodeId()))
                     .setOrder(move.order()));
         }
-        if (wave.pause() != Forecast.Pause.NONE) {
+        if (!wave.shares().isEmpty()) {
+            planned.setPause(wave.shares().stream().map(percent -> percent + " %")
+                    .collect(Collectors.joining(", then ", "", " of the requests")));
+        } else if (wave.pause() != Forecast.Pause.NONE) {
             planned.setPause(wave.pause().name().toLowerCase(Locale.ROOT));
         }
         return planned.build();

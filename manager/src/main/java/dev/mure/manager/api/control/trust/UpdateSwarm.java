@@ -5,6 +5,7 @@ import dev.mure.manager.api.control.swarm.SetHostAccess;
 import dev.mure.manager.api.control.swarm.SetTaskHistoryLimit;
 import dev.mure.manager.operations.NextState;
 import dev.mure.manager.operations.RequestChecks;
+import dev.mure.manager.operations.domain.SetDomainSettings;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
@@ -58,6 +59,9 @@ record UpdateSwarm(SwarmUpdate update, JoinTokens tokens, EncryptionKeys keys)
         }
         if (update.hasHostAccess()) {
             steps.add(new SetHostAccess(update.getHostAccess()));
+        }
+        if (update.hasDomainSettings()) {
+            steps.add(new SetDomainSettings(update.getDomainSettings()));
         }
         if (update.hasCertificateLifetime()) {
             steps.add(new SetCertificateLifetime(update.getCertificateLifetime()));

@@ -7,14 +7,18 @@ import dev.mure.manager.operations.ObjectLookup;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.ControlGrpc;
+import dev.mure.v1.GetTrafficRequest;
+import dev.mure.v1.GetTrafficResponse;
 import dev.mure.v1.GetUsageRequest;
 import dev.mure.v1.GetUsageResponse;
+import dev.mure.v1.Service;
 import dev.mure.v1.Task;
+import java.util.Collection;
 import java.util.List;
 
 /**
- * Control API handler for the resource usage of tasks. The state only determines which nodes to query, so it may be
- * stale and no leader is needed.
+ * Control API handler for the resource usage of tasks and the requests to domains. The state only determines which
+ * nodes to query, so it may be stale and no leader is needed.
  */
 public final class UsageCalls implements ControlMethods.MethodGroup {
 
@@ -23,10 +27,12 @@ public final class UsageCalls implements ControlMethods.MethodGroup {
 
     private final AppliedState state;
     private final UsageQuery usageQuery;
+    private final TrafficQuery trafficQuery;
 
-    public UsageCalls(AppliedState state, UsageQuery usageQuery) {
+    public UsageCalls(AppliedState state, UsageQuery usageQuery, TrafficQuery trafficQuery) {
         this.state = state;
         this.usageQuery = usageQuery;
+        this.trafficQuery = trafficQuery;
     }
 
     @Override
@@ -38,6 +44,21 @@ public final class UsageCalls implements ControlMethods.MethodGroup {
                 throw Statuses.interrupted();
             }
         });
+        methods.unary(ControlGrpc.getGetTrafficMethod(), request -> {
+            try {
+                return traffic(request);
+            } catch (InterruptedException e) {
+                throw Statuses.interrupted();
+            }
+        });
+    }
+
+    private GetTrafficResponse traffic(GetTrafficRequest request) throws RejectedException, InterruptedException {
+        ClusterState snapshot = state.current();
+        Collection<Service> services = request.getService().isEmpty()
+                ? snapshot.services()
+                : List.of(ObjectLookup.service(snapshot, request.getService()));
+        return trafficQuery.report(snapshot, services).byRevision();
     }
 
     private GetUsageResponse usage(GetUsageRequest request) throws RejectedException, InterruptedException {

@@ -1,4 +1,4 @@
-/** The actual resource usage of tasks, queried from their nodes on demand and never stored. */
+/** The resource usage of tasks and the requests to domains, queried from the nodes on demand and never stored. */
 @NullMarked
 package dev.mure.manager.api.control.usage;
 

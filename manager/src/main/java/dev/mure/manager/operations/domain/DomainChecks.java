@@ -1,0 +1,129 @@
+package dev.mure.manager.operations.domain;
+
+import dev.mure.docker.StackLabel;
+import dev.mure.manager.planning.certificates.CertificateSource;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.spec.DomainPorts;
+import dev.mure.manager.state.spec.ServiceDomain;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.HostPort;
+import dev.mure.spec.domain.DomainClaims;
+import dev.mure.v1.Domain;
+import dev.mure.v1.EndpointSpec;
+import dev.mure.v1.Revision;
+import dev.mure.v1.Service;
+import dev.mure.v1.ServiceSpec;
+import dev.mure.v1.TaskSpec;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Checks a service's domains and published ports against those of the other services. */
+public final class DomainChecks {
+
+    private DomainChecks() {}
+
+    /**
+     * Checks what a request adds to a service. An unrelated update is not rejected for a conflict that exists already,
+     * for example because an agent was given other ports.
+     *
+     * @param before the stored spec; the default instance for a new service
+     * @param after the requested spec, with its defaults
+     */
+    public static void check(ClusterState state, String serviceId, ServiceSpec before, ServiceSpec after)
+            throws RejectedException {
+        List<Domain> added = after.getEndpoint().getDomainsList().stream()
+                .filter(domain -> !before.getEndpoint().getDomainsList().contains(domain)).toList();
+        checkNewPorts(state, serviceId, before, after);
+        if (added.isEmpty()) {
+            return;
+        }
+        requireFreePorts(state, serviceId, after, added.getFirst());
+        Optional<String> stack = StackLabel.stackOf(after.getLabelsList());
+        for (Domain domain : added) {
+            // The services of a stack are updated one by one, so they could never change the TLS of a shared name.
+            requireNoConflict(domain, others(state, serviceId)
+                    .filter(other -> other.domain().getPath().equals(domain.getPath()) || stack.isEmpty()
+                            || !StackLabel.belongsTo(other.service().getLabelsList(), stack.get())));
+            DomainSecrets.check(state, domain);
+        }
+    }
+
+    /** Checks, in the state that a deployment leads to, that the service agrees with all others about TLS. */
+    public static void checkDeployed(ClusterState state, Service service) throws RejectedException {
+        for (Domain domain : service.getEndpoint().getDomainsList()) {
+            requireNoConflict(domain, others(state, service.getId()));
+        }
+    }
+
+    /** Returns a warning if one of the spec's domains cannot get a certificate yet. */
+    public static Optional<String> warning(ClusterState state, ServiceSpec spec) {
+        return ServiceDomain.requestedIn(spec).stream()
+                .filter(domain -> domain.getTls() == Domain.Tls.AUTO && domain.getCertificate().isEmpty())
+                .filter(_ -> !CertificateSource.settings(state).getAcmeTermsAgreed()).findFirst()
+                .map(domain -> "domain " + domain.getName() + " gets no certificate until you agree to the authority's"
+                        + " terms of service: run '" + CertificateSource.AGREE_COMMAND + "'");
+    }
+
+    private static void requireNoConflict(Domain domain, Stream<ServiceDomain> others) throws RejectedException {
+        for (ServiceDomain other : others.filter(each -> each.domain().getName().equals(domain.getName())).toList()) {
+            DomainClaims claims = new DomainClaims();
+            claims.add(other.service().getName(), List.of(other.domain()));
+            List<DomainClaims.Conflict> conflicts = claims.conflicts(List.of(domain));
+            if (!conflicts.isEmpty()) {
+                throw invalid(conflicts.getFirst().message());
+            }
+        }
+    }
+
+    private static void checkNewPorts(ClusterState state, String serviceId, ServiceSpec before, ServiceSpec after)
+            throws RejectedException {
+        Set<HostPort> published = published(before.getEndpoint(), before.getTask()).collect(Collectors.toSet());
+        List<HostPort> added =
+                published(after.getEndpoint(), after.getTask()).filter(port -> !published.contains(port)).toList();
+        if (added.isEmpty()) {
+            return;
+        }
+        Service self = Service.newBuilder().setName(after.getName()).build();
+        Optional<ServiceDomain> user = Stream.concat(others(state, serviceId),
+                after.getEndpoint().getDomainsList().stream().map(domain -> new ServiceDomain(self, domain)))
+                .findFirst();
+        Optional<HostPort> taken = added.stream().filter(DomainPorts.onNodes(state)::contains).findFirst();
+        if (user.isPresent() && taken.isPresent()) {
+            throw invalid("publish: " + DomainPorts.describeUse(taken.get(), user.get())
+                    + ": choose another port, or use a domain instead");
+        }
+    }
+
+    private static void requireFreePorts(ClusterState state, String serviceId, ServiceSpec after, Domain domain)
+            throws RejectedException {
+        Set<HostPort> needed = DomainPorts.onNodes(state);
+        for (Service service : state.services()) {
+            Stream<HostPort> ports = service.getId().equals(serviceId)
+                    ? published(after.getEndpoint(), after.getTask())
+                    : published(service.getEndpoint(),
+                            state.currentRevision(service).orElseGet(Revision::getDefaultInstance).getTask());
+            Optional<HostPort> taken = ports.filter(needed::contains).findFirst();
+            if (taken.isPresent() && !service.getRemoved()) {
+                throw invalid("domain " + domain.getName() + ": domains need port " + taken.get().number()
+                        + ", which service " + service.getName() + " publishes: remove that port, or give the service"
+                        + " a domain instead");
+            }
+        }
+    }
+
+    private static Stream<ServiceDomain> others(ClusterState state, String serviceId) {
+        return ServiceDomain.all(state).filter(other -> !other.service().getId().equals(serviceId));
+    }
+
+    private static Stream<HostPort> published(EndpointSpec endpoint, TaskSpec task) {
+        return Stream.concat(endpoint.getPortsList().stream().map(HostPort::of),
+                task.getPortsList().stream().map(HostPort::of));
+    }
+
+    private static RejectedException invalid(String message) {
+        return new RejectedException(RejectedException.Kind.INVALID, message);
+    }
+}

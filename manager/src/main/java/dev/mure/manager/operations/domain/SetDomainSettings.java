@@ -1,0 +1,157 @@
+package dev.mure.manager.operations.domain;
+
+import dev.mure.manager.operations.RequestChecks;
+import dev.mure.manager.operations.domain.acme.AcmeKeys;
+import dev.mure.manager.planning.StateTime;
+import dev.mure.manager.planning.certificates.CertificateObjects;
+import dev.mure.manager.planning.certificates.CertificateProgress;
+import dev.mure.manager.planning.certificates.CertificateSource;
+import dev.mure.manager.planning.certificates.Instants;
+import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.DecisionResult;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.node.AddressRange;
+import dev.mure.spec.SpecValidation;
+import dev.mure.trust.Certificates;
+import dev.mure.v1.Cluster;
+import dev.mure.v1.DomainCertificate;
+import dev.mure.v1.DomainSettings;
+import dev.mure.v1.DomainSettingsUpdate;
+import dev.mure.v1.Mutation;
+import java.net.Inet6Address;
+import java.net.InetAddress;
+import java.net.URI;
+import java.net.URISyntaxException;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/** Validates and changes the cluster's settings for domains. */
+public record SetDomainSettings(DomainSettingsUpdate update) implements Decision<Boolean> {
+
+    /** The cluster object is written with every change of leader, so it has to stay small. */
+    private static final int MAX_ROOTS_LENGTH = 16 << 10;
+    private static final int MAX_TRUSTED_PROXIES = 256;
+    private static final int MAX_TEXT_LENGTH = 254;
+    /** Bounds the transaction. Further names are retried when their backoff ends. */
+    private static final int MAX_RETRIED_NAMES = 50;
+    private static final int IPV6_BITS = 128;
+    private static final Pattern EMAIL = Pattern.compile("[\\w.+'-]+@[A-Za-z0-9-]+(?:\\.[A-Za-z0-9-]+)+");
+    private static final Pattern IPV6_RANGE = Pattern.compile("([0-9a-f:.]+)(?:/([0-9]{1,3}))?");
+
+    @Override
+    public DecisionResult<Boolean> decide(ClusterState pending, long nowMillis) throws RejectedException {
+        Cluster cluster = pending.cluster().orElseThrow(() -> new RejectedException(
+                RejectedException.Kind.FAILED_PRECONDITION, "this cluster is not initialised yet"));
+        DomainSettings before = cluster.getDomainSettings();
+        DomainSettings after = applyTo(before);
+        if (after.equals(before)) {
+            return DecisionResult.unchanged(false);
+        }
+        List<Mutation> mutations = new ArrayList<>();
+        mutations.add(Mutation.newBuilder().setPutCluster(cluster.toBuilder().setDomainSettings(after)).build());
+        if (!after.toBuilder().clearTrustedProxies().build().equals(before.toBuilder().clearTrustedProxies().build())) {
+            mutations.addAll(retryFailed(pending, isSameAuthority(before, after), nowMillis));
+        }
+        return new DecisionResult<>(mutations, Optional.empty(), true);
+    }
+
+    private DomainSettings applyTo(DomainSettings before) throws RejectedException {
+        DomainSettings.Builder settings = before.toBuilder();
+        if (update.hasAcmeDirectory()) {
+            settings.setAcmeDirectory(checkDirectory(update.getAcmeDirectory()));
+            settings.setAcmeTermsAgreed(before.getAcmeTermsAgreed() && isSameAuthority(before, settings.build()));
+        }
+        if (update.hasAcmeTermsAgreed()) {
+            settings.setAcmeTermsAgreed(update.getAcmeTermsAgreed());
+        }
+        if (update.hasAcmeEmail()) {
+            settings.setAcmeEmail(checkEmail(update.getAcmeEmail()));
+        }
+        if (update.hasAcmeRoots()) {
+            settings.setAcmeRoots(normalizeRoots(update.getAcmeRoots()));
+        }
+        if (update.getSetTrustedProxies()) {
+            settings.clearTrustedProxies().addAllTrustedProxies(normalizeProxies(update.getTrustedProxiesList()));
+        }
+        return settings.build();
+    }
+
+    private static boolean isSameAuthority(DomainSettings first, DomainSettings second) {
+        return CertificateSource.directory(first).equals(CertificateSource.directory(second));
+    }
+
+    /** Cancels the backoffs, because the new settings may be the fix. An authority's delay binds no other one. */
+    private static List<Mutation> retryFailed(ClusterState state, boolean sameAuthority, long nowMillis) {
+        Instant now = Instants.of(StateTime.wallTime(state, nowMillis));
+        return CertificateObjects.all(state).stream().flatMap(object -> {
+            DomainCertificate record = object.getCertificate();
+            DomainCertificate next = new CertificateProgress(
+                    sameAuthority ? record : record.toBuilder().clearNextOrder().clearFailedOrders().build(), now)
+                    .retryNow();
+            return CertificateStore.put(state, object.getName(), next).stream();
+        }).limit(MAX_RETRIED_NAMES).toList();
+    }
+
+    private static String checkDirectory(String url) throws RejectedException {
+        RequestChecks.require(url.isEmpty() || (url.length() <= MAX_TEXT_LENGTH && isHttpsUrl(url)),
+                "acme-directory: expected an https URL without credentials, such as "
+                        + CertificateSource.DEFAULT_DIRECTORY);
+        return url;
+    }
+
+    private static boolean isHttpsUrl(String text) {
+        try {
+            URI url = new URI(text);
+            return "https".equals(url.getScheme()) && url.getHost() != null && url.getUserInfo() == null;
+        } catch (URISyntaxException e) {
+            return false;
+        }
+    }
+
+    private static String checkEmail(String email) throws RejectedException {
+        RequestChecks.require(email.isEmpty() || (email.length() <= MAX_TEXT_LENGTH && EMAIL.matcher(email).matches()),
+                "acme-email: " + SpecValidation.quote(email) + " is invalid: expected one address such as"
+                        + " admin@example.com");
+        return email;
+    }
+
+    /** Retains only the certificates, because readers see the settings and the file may have had more in it. */
+    private static String normalizeRoots(String pem) throws RejectedException {
+        RequestChecks.require(pem.length() <= MAX_ROOTS_LENGTH,
+                "acme-roots: is larger than 16 KiB: give only the roots of the authority's own server");
+        List<X509Certificate> roots = AcmeKeys.parseRoots(pem);
+        RequestChecks.require(pem.isEmpty() || !roots.isEmpty(), "acme-roots: expected only certificates, in PEM");
+        return roots.stream().map(Certificates::encoded).map(Certificates::toPem).collect(Collectors.joining());
+    }
+
+    private static List<String> normalizeProxies(List<String> ranges) throws RejectedException {
+        RequestChecks.require(ranges.size() <= MAX_TRUSTED_PROXIES,
+                "trusted-proxy: at most " + MAX_TRUSTED_PROXIES + " are allowed: combine addresses into ranges");
+        List<String> normalized =
+                ranges.stream().map(range -> range.strip().toLowerCase(Locale.ROOT)).distinct().sorted().toList();
+        for (String range : normalized) {
+            RequestChecks.require(AddressRange.parse(range).isPresent() || isIpv6Range(range),
+                    "trusted-proxy: " + SpecValidation.quote(range) + " is invalid: expected an address, or a range"
+                            + " such as 10.0.0.0/8 or 2001:db8::/32");
+        }
+        return normalized;
+    }
+
+    private static boolean isIpv6Range(String text) {
+        Matcher range = IPV6_RANGE.matcher(text);
+        try {
+            return range.matches() && InetAddress.ofLiteral(range.group(1)) instanceof Inet6Address
+                    && (range.group(2) == null || Integer.parseInt(range.group(2)) <= IPV6_BITS);
+        } catch (IllegalArgumentException e) {
+            return false;
+        }
+    }
+}

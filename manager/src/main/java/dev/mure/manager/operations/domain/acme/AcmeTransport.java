@@ -1,0 +1,92 @@
+package dev.mure.manager.operations.domain.acme;
+
+import java.io.IOException;
+import java.net.URI;
+import java.net.URL;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.security.GeneralSecurityException;
+import java.security.KeyStore;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManagerFactory;
+import org.shredzone.acme4j.Session;
+import org.shredzone.acme4j.connector.Connection;
+import org.shredzone.acme4j.connector.DefaultConnection;
+import org.shredzone.acme4j.connector.NetworkSettings;
+import org.shredzone.acme4j.provider.GenericAcmeProvider;
+
+/**
+ * The HTTP client of one ACME session. Trusts the configured roots, and records Retry-After for every kind of response,
+ * which acme4j does only for some.
+ */
+final class AcmeTransport extends GenericAcmeProvider implements AutoCloseable {
+
+    private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(15);
+    /** Bounds a session, because acme4j has no timeout for reading a response body. */
+    private static final Duration SESSION_TIMEOUT = Duration.ofMinutes(3);
+
+    private final HttpClient http;
+    private final CompletableFuture<Boolean> closed = new CompletableFuture<>();
+    private Instant retryAfter = Instant.EPOCH;
+
+    /** @param roots PEM; empty for the public roots */
+    AcmeTransport(String roots) {
+        HttpClient.Builder builder = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1)
+                .connectTimeout(CONNECT_TIMEOUT).followRedirects(HttpClient.Redirect.NORMAL);
+        HttpClient client = (roots.isEmpty() ? builder : builder.sslContext(trusting(roots))).build();
+        var _ = closed.completeOnTimeout(true, SESSION_TIMEOUT.toSeconds(), TimeUnit.SECONDS)
+                .thenRun(client::shutdownNow);
+        http = client;
+    }
+
+    private static SSLContext trusting(String roots) {
+        try {
+            KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
+            store.load(null, null);
+            for (X509Certificate root : AcmeKeys.parseRoots(roots)) {
+                store.setCertificateEntry("root-" + store.size(), root);
+            }
+            TrustManagerFactory trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
+            trust.init(store);
+            SSLContext context = SSLContext.getInstance("TLS");
+            context.init(null, trust.getTrustManagers(), null);
+            return context;
+        } catch (GeneralSecurityException | IOException e) {
+            throw new IllegalStateException("every JDK has TLS and an in-memory key store", e);
+        }
+    }
+
+    @Override
+    public HttpClient createHttpClient(NetworkSettings settings) {
+        return http;
+    }
+
+    @Override
+    public Connection connect(URI server, NetworkSettings settings, HttpClient client) {
+        return new DefaultConnection(createHttpConnector(settings, client)) {
+            @Override
+            protected void sendRequest(Session session, URL url, Consumer<HttpRequest.Builder> request)
+                    throws IOException {
+                retryAfter = Instant.EPOCH;
+                super.sendRequest(session, url, request);
+                retryAfter = getRetryAfter().orElse(Instant.EPOCH);
+            }
+        };
+    }
+
+    /** Returns the time of the last response's Retry-After header; the epoch if it has none. */
+    Instant retryAfter() {
+        return retryAfter;
+    }
+
+    @Override
+    public void close() {
+        closed.complete(true);
+    }
+}

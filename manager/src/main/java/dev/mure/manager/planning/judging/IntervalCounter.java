@@ -1,0 +1,66 @@
+package dev.mure.manager.planning.judging;
+
+import dev.mure.v1.RequestCounts;
+import dev.mure.v1.RequestsCounted;
+import dev.mure.v1.RevisionRequests;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** Turns the nodes' totals for one service into the requests between two queries. Not thread-safe. */
+final class IntervalCounter {
+
+    /** The requests to the new revision and to all others during one interval. */
+    record Interval(RequestCounts ofNew, RequestCounts ofOld) {}
+
+    private final String serviceId;
+    private final long newRevision;
+    /** The service's counters in the previous responses, by node id. */
+    private Map<String, List<RevisionRequests>> previous = Map.of();
+
+    IntervalCounter(String serviceId, long newRevision) {
+        this.serviceId = serviceId;
+        this.newRevision = newRevision;
+    }
+
+    /**
+     * Returns the requests since the previous call; empty if no node responded both times. Other nodes are left out,
+     * because their requests may be from any time.
+     */
+    Optional<Interval> next(Map<String, RequestsCounted> responses) {
+        Map<String, List<RevisionRequests>> current = new HashMap<>();
+        responses.forEach((nodeId, response) -> current.put(nodeId,
+                response.getRevisionsList().stream().filter(counts -> counts.getServiceId().equals(serviceId))
+                        .toList()));
+        RequestCounts ofNew = RequestCounts.getDefaultInstance();
+        RequestCounts ofOld = RequestCounts.getDefaultInstance();
+        boolean measured = false;
+        for (Map.Entry<String, List<RevisionRequests>> node : current.entrySet()) {
+            List<RevisionRequests> before = previous.get(node.getKey());
+            if (before == null) {
+                continue;
+            }
+            measured = true;
+            for (RevisionRequests counter : node.getValue()) {
+                if (counter.getRevision() == newRevision) {
+                    ofNew = RequestArithmetic.sum(ofNew, increase(before, counter));
+                } else {
+                    ofOld = RequestArithmetic.sum(ofOld, increase(before, counter));
+                }
+            }
+        }
+        previous = current;
+        return measured ? Optional.of(new Interval(ofNew, ofOld)) : Optional.empty();
+    }
+
+    /** A counter that the node did not have before has started at 0 during the interval. */
+    private static RequestCounts increase(List<RevisionRequests> before, RevisionRequests counter) {
+        return before.stream()
+                .filter(earlier -> earlier.getRevision() == counter.getRevision()
+                        && earlier.getCounterId() == counter.getCounterId())
+                .findFirst()
+                .map(earlier -> RequestArithmetic.increase(earlier.getJudged(), counter.getJudged()))
+                .orElse(counter.getJudged());
+    }
+}

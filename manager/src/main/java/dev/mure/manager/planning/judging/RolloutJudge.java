@@ -1,0 +1,166 @@
+package dev.mure.manager.planning.judging;
+
+import dev.mure.manager.planning.RolloutStates;
+import dev.mure.manager.planning.traffic.ServiceRoutes;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.Mutation;
+import dev.mure.v1.PauseCause;
+import dev.mure.v1.RequestsCounted;
+import dev.mure.v1.Rollout;
+import dev.mure.v1.Route;
+import dev.mure.v1.TrafficVerdict;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalDouble;
+
+/**
+ * Scores the judged rollouts from the nodes' request counts, and finds the verdicts that are due. The scores are in
+ * memory only, so a new leader starts over. Not thread-safe.
+ */
+public final class RolloutJudge {
+
+    /** With fewer intervals, not even a total failure could have been caught. */
+    private static final int MIN_INTERVALS = 3;
+
+    /**
+     * A verdict to commit.
+     *
+     * @param rollout the rollout as it was judged
+     */
+    public record Ruling(Rollout rollout, TrafficVerdict verdict) {
+
+        /** Returns the mutation that records the verdict; none if the rollout has moved on in the meantime. */
+        public List<Mutation> mutations(ClusterState pending) {
+            return pending.rollout(rollout.getServiceId())
+                    .filter(current -> isWatched(pending, current)
+                            && RolloutKey.of(current).equals(RolloutKey.of(rollout))
+                            && Verdicts.currentStage(current) == verdict.getStage())
+                    .filter(current -> Verdicts.isFailing(verdict)
+                            || current.getCanaryUntilClockMillis() == rollout.getCanaryUntilClockMillis())
+                    .map(current -> current.toBuilder().setVerdict(verdict))
+                    .map(judged -> Mutation.newBuilder().setPutRollout(judged).build())
+                    .stream()
+                    .toList();
+        }
+    }
+
+    /** Identifies a rollout. A resume after a failure changes the start time, and so resets the scores. */
+    private record RolloutKey(String serviceId, long revision, long startedMillis) {
+
+        static RolloutKey of(Rollout rollout) {
+            return new RolloutKey(rollout.getServiceId(), rollout.getToRevision(), rollout.getStartedClockMillis());
+        }
+    }
+
+    private Map<RolloutKey, Trial> trials = Map.of();
+
+    /** Returns the rollouts whose responses are being compared. */
+    public static List<Rollout> watchedRollouts(ClusterState state) {
+        return state.services().stream()
+                .filter(service -> service.getEndpoint().getDomainsCount() > 0)
+                .flatMap(service -> state.rollout(service.getId()).stream())
+                .filter(rollout -> isWatched(state, rollout))
+                .toList();
+    }
+
+    /** Like failures of tasks, verdicts count during a planned pause, but not after a user or a failure has paused. */
+    private static boolean isWatched(ClusterState state, Rollout rollout) {
+        return state.service(rollout.getServiceId()).filter(service -> RolloutStates.isJudged(service, rollout))
+                .isPresent()
+                && (RolloutStates.isInProgress(rollout) || rollout.getPauseCause() == PauseCause.PAUSE_CAUSE_CANARY
+                        || rollout.getPauseCause() == PauseCause.PAUSE_CAUSE_STAGE);
+    }
+
+    /**
+     * Scores the interval since the previous call.
+     *
+     * @param responses the counts of the services of all {@link #watchedRollouts}, by the id of each node that
+     *     responded
+     */
+    public List<Ruling> observe(ClusterState state, Map<String, RequestsCounted> responses, long nowMillis) {
+        Map<RolloutKey, Trial> continued = new HashMap<>();
+        List<Ruling> rulings = new ArrayList<>();
+        for (Rollout rollout : watchedRollouts(state)) {
+            RolloutKey key = RolloutKey.of(rollout);
+            Trial trial = trials.containsKey(key) ? trials.get(key) : new Trial(rollout);
+            continued.put(key, trial);
+            trial.score(rollout, routingShare(state, rollout), responses)
+                    .flatMap(comparison -> dueVerdict(rollout, comparison, nowMillis))
+                    .ifPresent(verdict -> rulings.add(new Ruling(rollout, verdict)));
+        }
+        trials = continued;
+        return rulings;
+    }
+
+    private static OptionalDouble routingShare(ClusterState state, Rollout rollout) {
+        return ServiceRoutes.of(state, rollout.getServiceId()).filter(Route::hasShare).stream()
+                .mapToDouble(route -> route.getShare().getFraction())
+                .findAny();
+    }
+
+    private static Optional<TrafficVerdict> dueVerdict(Rollout rollout, RevisionComparison comparison, long nowMillis) {
+        TrafficVerdict recorded = rollout.getVerdict();
+        if (Verdicts.isFailing(recorded) && Verdicts.coversCurrentStage(rollout)) {
+            return Optional.empty();
+        }
+        Optional<TrafficVerdict> failing = Verdicts.failing(rollout, comparison);
+        if (failing.isPresent() || comparison.isWorsening()) {
+            return failing;
+        }
+        boolean due = (Verdicts.currentStage(rollout) > 0 && RolloutStates.hasCanaryWait(rollout))
+                ? isStageOver(rollout, nowMillis)
+                : isInterimVerdictDue(rollout, comparison);
+        return due ? Optional.of(Verdicts.passing(rollout, comparison)) : Optional.empty();
+    }
+
+    private static boolean isStageOver(Rollout rollout, long nowMillis) {
+        long until = rollout.getCanaryUntilClockMillis();
+        return until > 0 && nowMillis >= until && !Verdicts.coversCurrentStage(rollout);
+    }
+
+    /**
+     * True if a rollout that does not wait for its verdict should get one now, in case it moves on. The verdict is
+     * renewed whenever the requests have doubled. It replaces neither a failing verdict nor that of the last stage.
+     */
+    private static boolean isInterimVerdictDue(Rollout rollout, RevisionComparison comparison) {
+        TrafficVerdict recorded = rollout.getVerdict();
+        if (!comparison.hasEnoughRequests() || comparison.intervals() < MIN_INTERVALS
+                || Verdicts.isFailing(recorded)) {
+            return false;
+        }
+        return Verdicts.coversCurrentStage(rollout)
+                ? comparison.requests().ofNew() >= 2 * recorded.getNewRequests()
+                : Verdicts.currentStage(rollout) > 0 || recorded.getOutcome() != TrafficVerdict.Outcome.PASSED;
+    }
+
+    /** The scores of one rollout. Each stage has its own. */
+    private static final class Trial {
+
+        private final IntervalCounter counter;
+        private RevisionComparison comparison = RevisionComparison.EMPTY;
+        private int stage;
+        private OptionalDouble previousShare = OptionalDouble.empty();
+
+        Trial(Rollout rollout) {
+            counter = new IntervalCounter(rollout.getServiceId(), rollout.getToRevision());
+        }
+
+        /** Returns the comparison including the latest interval; empty if no node has measured that interval. */
+        Optional<RevisionComparison> score(Rollout rollout, OptionalDouble share,
+                Map<String, RequestsCounted> responses) {
+            if (stage != Verdicts.currentStage(rollout)) {
+                stage = Verdicts.currentStage(rollout);
+                comparison = RevisionComparison.EMPTY;
+            }
+            OptionalDouble steadyShare = share.equals(previousShare) ? share : OptionalDouble.empty();
+            previousShare = share;
+            Optional<RevisionComparison> next = counter.next(responses)
+                    .map(interval -> comparison.after(interval.ofNew(), interval.ofOld(), steadyShare));
+            comparison = next.orElse(comparison);
+            return next;
+        }
+    }
+}

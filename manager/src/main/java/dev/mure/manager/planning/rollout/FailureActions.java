@@ -1,0 +1,90 @@
+package dev.mure.manager.planning.rollout;
+
+import dev.mure.manager.planning.RolloutStates;
+import dev.mure.manager.planning.StateTime;
+import dev.mure.manager.planning.judging.Verdicts;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.PauseCause;
+import dev.mure.v1.Revision;
+import dev.mure.v1.Rollout;
+import dev.mure.v1.Service;
+import dev.mure.v1.Task;
+import dev.mure.v1.TrafficVerdict;
+import dev.mure.v1.UpdateConfig.FailureAction;
+import java.util.Optional;
+
+/**
+ * Takes a rollout's failure action. Each method returns the rollback that replaces the rollout, if there is one; a
+ * pause is recorded in the draft.
+ */
+record FailureActions(ClusterState state, Service service, UpdatePolicy policy, RolloutDraft progress, long nowMillis) {
+
+    /** Acts on a newly counted failure, if it exceeds the tolerated ratio. */
+    Optional<Rollout> onFailedTask(Task failed) {
+        return actsOnFailures()
+                && policy.exceedsFailureRatio(progress.failureCount(), progress.rollout().getSlotsTotal())
+                        ? rollBackOrPause(PauseCause.PAUSE_CAUSE_FAILURE,
+                                RolloutTransitions.dueToFailureOf(failed.getId()))
+                        : Optional.empty();
+    }
+
+    /** Acts on a verdict against the new revision. Latency only pauses, because a slow node looks the same. */
+    Optional<Rollout> onVerdict() {
+        TrafficVerdict verdict = progress.rollout().getVerdict();
+        if (!Verdicts.isFailing(verdict) || !RolloutStates.isJudged(service, progress.rollout())
+                || !actsOnFailures()) {
+            return Optional.empty();
+        }
+        progress.rollout().setFailure(Verdicts.toFailure(verdict));
+        String reason = "because " + verdict.getSummary();
+        return verdict.getOutcome() == TrafficVerdict.Outcome.SLOW
+                ? pause(PauseCause.PAUSE_CAUSE_FAILURE, reason)
+                : rollBackOrPause(PauseCause.PAUSE_CAUSE_FAILURE, reason);
+    }
+
+    /**
+     * Acts on an expired progress deadline.
+     *
+     * @param blocker the condition that the rollout was waiting for; empty if unknown
+     */
+    Optional<Rollout> onMissedDeadline(String blocker) {
+        return rollBackOrPause(PauseCause.PAUSE_CAUSE_NO_PROGRESS,
+                RolloutTransitions.withoutProgress(policy.progressDeadlineMillis(), blocker));
+    }
+
+    /**
+     * True if failures trigger the failure action. They do not while the rollout is paused by a user or already paused
+     * by a failure, but they do during a canary or stage pause, when the rollout is still monitored.
+     */
+    private boolean actsOnFailures() {
+        return policy.failureAction() != FailureAction.CONTINUE
+                && (RolloutStates.isInProgress(progress.rollout().buildPartial())
+                        || switch (progress.rollout().getPauseCause()) {
+                            case PAUSE_CAUSE_CANARY, PAUSE_CAUSE_STAGE -> true;
+                            default -> false;
+                        });
+    }
+
+    /** Rolls back if the policy requires it and a target revision exists, and pauses otherwise. */
+    private Optional<Rollout> rollBackOrPause(PauseCause cause, String reason) {
+        Rollout.Builder rollout = progress.rollout();
+        boolean shouldRollBack = policy.failureAction() == FailureAction.ROLLBACK
+                && !RolloutStates.isRollback(rollout.buildPartial());
+        Optional<Revision> target = shouldRollBack ? Rollback.target(state, service) : Optional.empty();
+        if (target.isEmpty()) {
+            return pause(cause, shouldRollBack ? reason + "; there is no stable revision to roll back to" : reason);
+        }
+        Service rolledBack = service.toBuilder().setRevision(target.get().getNumber()).build();
+        return Optional.of(RolloutStart.forRollback(state, service, rolledBack, Optional.of(progress.build()),
+                "update rolled back " + reason, nowMillis)
+                .toBuilder()
+                .setStartedAt(rollout.getStartedAt())
+                .setFailure(rollout.getFailure())
+                .build());
+    }
+
+    private Optional<Rollout> pause(PauseCause cause, String reason) {
+        RolloutTransitions.pause(progress.rollout(), cause, reason, StateTime.wallTime(state, nowMillis));
+        return Optional.empty();
+    }
+}

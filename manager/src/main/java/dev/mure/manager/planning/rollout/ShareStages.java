@@ -1,0 +1,185 @@
+package dev.mure.manager.planning.rollout;
+
+import dev.mure.manager.planning.RolloutStates;
+import dev.mure.manager.planning.StateTime;
+import dev.mure.manager.planning.judging.Verdicts;
+import dev.mure.manager.planning.storage.LocalVolumes;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.TaskStates;
+import dev.mure.v1.Cluster;
+import dev.mure.v1.PauseCause;
+import dev.mure.v1.Rollout;
+import dev.mure.v1.Service;
+import dev.mure.v1.SlotProgress;
+import dev.mure.v1.UpdateConfig.Order;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+
+/**
+ * Implements the stages by share of requests, for one step of a rollout. Both revisions must serve during such a stage,
+ * so one slot retains its old task: if its turn comes, it is updated start-first and runs both tasks.
+ */
+final class ShareStages {
+
+    private final ClusterState state;
+    private final Service service;
+    private final UpdatePolicy policy;
+    private final List<SlotTransition> transitions;
+    private final RolloutDraft progress;
+    private final long nowMillis;
+    /** Chosen once, because the transitions do not reflect the stops that this step plans. */
+    private final Optional<Integer> retainingSlot;
+
+    ShareStages(ClusterState state, Service service, UpdatePolicy policy, List<SlotTransition> transitions,
+            RolloutDraft progress, long nowMillis) {
+        this.state = state;
+        this.service = service;
+        this.policy = policy;
+        this.transitions = transitions;
+        this.progress = progress;
+        this.nowMillis = nowMillis;
+        this.retainingSlot = remain() && mayOverlap() ? chooseRetainingSlot() : Optional.empty();
+    }
+
+    private boolean remain() {
+        return !RolloutStates.remainingShares(progress.rollout()).isEmpty();
+    }
+
+    /** Two tasks share their data only on request. */
+    private boolean mayOverlap() {
+        return policy.config().getOrder() == Order.START_FIRST || state.currentRevision(service)
+                .filter(revision -> LocalVolumes.hasPersistentData(revision.getTask()))
+                .isEmpty();
+    }
+
+    /** Prefers a slot that needs no extra task for this, and otherwise the slot that would be updated last. */
+    private Optional<Integer> chooseRetainingSlot() {
+        return transitions.stream()
+                .filter(transition -> transition.serving().stream().anyMatch(TaskStates::isRunning))
+                .max(Comparator.comparing((SlotTransition transition) -> !progress.started(transition.number()))
+                        .thenComparing(transition -> progress.find(transition.number())
+                                .filter(slot -> slot.getOrder() == Order.START_FIRST)
+                                .isPresent())
+                        .thenComparing(transition -> !isHealthy(transition))
+                        .thenComparing(SlotPriority.comparator(state, progress)))
+                .map(SlotTransition::number);
+    }
+
+    private boolean isHealthy(SlotTransition transition) {
+        return progress.find(transition.number()).filter(SlotProgress.Builder::getGood).isPresent();
+    }
+
+    /** True if the slot's old task must keep serving. */
+    boolean retainsOldTask(int slot) {
+        return retainingSlot.equals(Optional.of(slot)) && remain();
+    }
+
+    /** Switches the retaining slot to start-first, once it has a lane. */
+    void enforceStartFirst() {
+        retainingSlot.filter(slot -> retainsOldTask(slot) && progress.started(slot))
+                .flatMap(progress::find)
+                .ifPresent(slot -> slot.setOrder(Order.START_FIRST).clearOrderReason());
+    }
+
+    /**
+     * Queues a slot for another update if it has lost its healthy new task without a failure, for example with its
+     * node. The restart policy does not replace that task, because the old task still holds the slot.
+     */
+    void requeueLostSlots() {
+        if (remain()) {
+            transitions.stream()
+                    .filter(transition -> !transition.serving().isEmpty() && transition.successor().isEmpty()
+                            && isHealthy(transition))
+                    .forEach(transition -> progress.requeue(transition.number()));
+        }
+    }
+
+    /**
+     * Records whether the current stage's share is in effect. That is the case once its slots have settled, provided
+     * that an old task is left.
+     */
+    boolean updateReached() {
+        Rollout.Builder rollout = progress.rollout();
+        List<Integer> shares = RolloutStates.remainingShares(rollout);
+        boolean reached = !shares.isEmpty() && hasUpdatedSlotsFor(shares.getFirst());
+        if (reached && rollout.getShareSinceClockMillis() == 0) {
+            rollout.setShareSinceClockMillis(Math.max(1, nowMillis));
+        } else if (!reached && rollout.getShareSinceClockMillis() > 0) {
+            // The time in the stage does not count against the progress deadline.
+            rollout.clearShareSinceClockMillis().clearCanaryUntilClockMillis();
+            progress.recordProgress(nowMillis, policy);
+        }
+        return reached;
+    }
+
+    private boolean hasUpdatedSlotsFor(int percent) {
+        List<SlotTransition> dirty = transitions.stream().filter(SlotTransition::isDirty).toList();
+        return !dirty.isEmpty()
+                && transitions.stream().noneMatch(transition -> progress.isInProgress(transition.number()))
+                && (progress.started() >= Stage.ofShare(percent, policy.slots()).slots()
+                        || dirty.stream().allMatch(transition -> progress.started(transition.number())));
+    }
+
+    /**
+     * Ends the stage that has been reached: by a pause if the policy has no wait, and otherwise after the wait and the
+     * verdict.
+     *
+     * @return the time of the next check, if the stage lasts until then
+     */
+    OptionalLong pauseOrPass() {
+        Rollout.Builder rollout = progress.rollout();
+        long monitoredUntil = progress.lastSettledMillis() + policy.monitorMillis();
+        if (policy.canaryWaitMillis() == 0) {
+            rollout.clearCanaryUntilClockMillis();
+            if (nowMillis < monitoredUntil) {
+                return OptionalLong.of(monitoredUntil);
+            }
+            RolloutTransitions.pause(rollout, PauseCause.PAUSE_CAUSE_CANARY,
+                    "at a share of " + RolloutStates.remainingShares(rollout).getFirst()
+                            + " % of the requests: promote, resume or abort it",
+                    StateTime.wallTime(state, nowMillis));
+            return OptionalLong.empty();
+        }
+        boolean judged = RolloutStates.isJudged(service, rollout);
+        // A new leader has lost the scores, so it repeats the wait.
+        long leaderSince = judged ? state.cluster().map(Cluster::getLeaderSinceClockMillis).orElse(0L) : 0;
+        long until = Math.max(monitoredUntil,
+                Math.max(rollout.getShareSinceClockMillis(), leaderSince) + policy.canaryWaitMillis());
+        rollout.setCanaryUntilClockMillis(until);
+        if (nowMillis < until) {
+            return OptionalLong.of(until);
+        }
+        if (!judged || Verdicts.coversCurrentStage(rollout.buildPartial())) {
+            pass(rollout);
+            progress.recordProgress(nowMillis, policy);
+        }
+        return OptionalLong.empty();
+    }
+
+    private static void pass(Rollout.Builder rollout) {
+        rollout.setPassedShares(rollout.getPassedShares() + 1).clearShareSinceClockMillis()
+                .clearCanaryUntilClockMillis();
+    }
+
+    /**
+     * Passes the stage if it was only waiting for the user who resumes the rollout. Any other stage is repeated, so a
+     * resume never cuts a wait short or skips a verdict.
+     */
+    static void onResume(Rollout paused, Rollout.Builder resumed) {
+        boolean approved = paused.getShareSinceClockMillis() > 0 && !RolloutStates.hasCanaryWait(paused)
+                && (paused.getPauseCause() == PauseCause.PAUSE_CAUSE_CANARY
+                        || (paused.getPauseCause() == PauseCause.PAUSE_CAUSE_REQUEST && !paused.hasFailure()));
+        if (approved) {
+            pass(resumed);
+            return;
+        }
+        resumed.clearShareSinceClockMillis();
+        boolean outdated = Verdicts.isFailing(paused.getVerdict())
+                || (paused.getVerdict().getStage() > 0 && Verdicts.coversCurrentStage(paused));
+        if (outdated && !RolloutStates.isRollback(paused)) {
+            resumed.clearVerdict();
+        }
+    }
+}

@@ -1,0 +1,68 @@
+package dev.mure.manager.operations.domain;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.TextFormat;
+import dev.mure.manager.planning.certificates.CertificateSource;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.v1.DomainSettings;
+import dev.mure.v1.DomainSettingsUpdate;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class SetDomainSettingsTest {
+
+    private final DomainFixture cluster = new DomainFixture();
+
+    private DomainSettings update(String text) throws Exception {
+        cluster.decide(new SetDomainSettings(TextFormat.parse(text, DomainSettingsUpdate.class)));
+        return CertificateSource.settings(cluster.state());
+    }
+
+    @ParameterizedTest
+    @CsvSource(quoteCharacter = '"', textBlock = """
+            acme_directory: 'http://ca.test/dir',          acme-directory
+            acme_directory: 'https://ann:pass@ca.test/',   acme-directory
+            acme_directory: 'https:// ca',                 acme-directory
+            acme_email: 'ann',                             acme-email
+            acme_email: 'ann@a.test?subject=x',            acme-email
+            acme_roots: 'roots.pem',                       acme-roots
+            trusted_proxies: '10',                         trusted-proxy
+            trusted_proxies: '10.0.0.0/33',                trusted-proxy
+            trusted_proxies: '::1/129',                    trusted-proxy
+            trusted_proxies: '::ffff:10.0.0.1/128',        trusted-proxy
+            trusted_proxies: 'proxy.test',                 trusted-proxy
+            """)
+    void rejectsAnInvalidValue(String text, String setting) {
+        assertThatThrownBy(() -> update("set_trusted_proxies: true " + text)).isInstanceOf(RejectedException.class)
+                .hasMessageStartingWith(setting + ": ");
+    }
+
+    @Test
+    void sortsTheProxies() throws Exception {
+        assertThat(update("set_trusted_proxies: true trusted_proxies: ['2001:DB8::/32', '10.0.0.1', '10.0.0.1']")
+                .getTrustedProxiesList()).containsExactly("10.0.0.1", "2001:db8::/32");
+    }
+
+    @Test
+    void theAgreementHoldsForOneAuthority() throws Exception {
+        update("acme_terms_agreed: true");
+
+        assertThat(update("acme_directory: '" + CertificateSource.DEFAULT_DIRECTORY + "'").getAcmeTermsAgreed())
+                .isTrue();
+        assertThat(update("acme_directory: 'https://a.test/dir'").getAcmeTermsAgreed()).isFalse();
+        assertThat(update("acme_directory: 'https://b.test/dir' acme_terms_agreed: true").getAcmeTermsAgreed())
+                .isTrue();
+    }
+
+    @Test
+    void neverStoresAKeyAmongTheRoots() throws Exception {
+        String pem = cluster.certificateFor("ca.test").toStringUtf8().replace("\n", "\\n");
+
+        assertThatThrownBy(() -> update("acme_roots: '" + pem + "'")).hasMessageContaining("only certificates");
+        assertThat(update("acme_roots: '" + pem.substring(0, pem.indexOf("-----BEGIN PRIVATE")) + "'").getAcmeRoots())
+                .startsWith("-----BEGIN CERTIFICATE-----");
+    }
+}

@@ -1,0 +1,206 @@
+package dev.mure.manager.planning.judging;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.util.Durations;
+import dev.mure.manager.planning.Scenario;
+import dev.mure.manager.planning.explain.Explanations;
+import dev.mure.manager.planning.explain.ManagerObservations;
+import dev.mure.manager.planning.explain.RolloutViews;
+import dev.mure.manager.planning.rollout.RolloutControl;
+import dev.mure.v1.Explanation;
+import dev.mure.v1.Share;
+import dev.mure.v1.TrafficVerdict.Outcome;
+import dev.mure.v1.UpdateConfig;
+import dev.mure.v1.UpdateConfig.FailureAction;
+import java.util.List;
+import java.util.Map;
+import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests judged rollouts from the request counts to their effects, with the real planners. */
+class RolloutJudgeTest {
+
+    private static final String COMPLETED = "completed: update completed";
+    private static final String UPDATING = "updating: update in progress";
+    private static final String BLAMED = "revision 2 got 10 % of the requests and gave 60 of 60 errors";
+
+    private final Scenario web = Scenario.nodes(3);
+    private final JudgedScenario traffic = new JudgedScenario(web);
+
+    private void update(int replicas, UnaryOperator<UpdateConfig.Builder> policy) {
+        web.create("v1", replicas).domain().settle().advance(5_000)
+                .updatePolicy(update -> policy.apply(update.setMinHealthy(Durations.fromMillis(1))))
+                .update("v2").settle().advance(1).settle();
+    }
+
+    /** Starts an update with one stage of 10 %. */
+    private void updateByShare(int replicas, int waitSeconds, FailureAction action) {
+        update(replicas, policy -> policy.addShares(Share.newBuilder().setPercent(10))
+                .setCanaryWait(Durations.fromSeconds(waitSeconds)).setFailureAction(action));
+    }
+
+    private List<String> waits() {
+        return new RolloutViews(web.state(), web.now()).of(web.service(), web.rollout()).getWaitingForList();
+    }
+
+    private List<String> explanations() {
+        return new Explanations(web.state(), web.now(), ManagerObservations.HEALTHY).of(web.service()).stream()
+                .map(Explanation::getSummary).toList();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 4})
+    void errorsRollBack(int replicas) {
+        updateByShare(replicas, 600, FailureAction.ROLLBACK);
+
+        assertThat(traffic.errorRate(2, 0.2).run(15).update()).as("two intervals").isEqualTo(UPDATING);
+        assertThat(traffic.run(15).update()).isEqualTo("rollback_completed: rollback completed");
+        assertThat(web.countRunning("v1")).isEqualTo(replicas);
+        assertThat(web.countRunning("v2")).isZero();
+        assertThat(web.rollout().getVerdict().getSummary()).isEqualTo(BLAMED);
+        assertThat(explanations()).containsExactly("rolled back to revision 1: " + BLAMED);
+    }
+
+    @Test
+    void aStageShorterThanTheRuleNeedsLastsWhileTheScoreRises() {
+        updateByShare(1, 1, FailureAction.PAUSE);
+
+        assertThat(traffic.errorRate(2, 0.2).run(20).update()).isEqualTo("paused: update paused because " + BLAMED);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', value = {
+        "1000|0|PASSED|revision 2 got 10 % of the requests and gave no errors",
+        "1000|1|PASSED|revision 2 got 10 % of the requests and gave 500 of 5000 errors",
+        "10|0|NOT_JUDGED|too few requests to judge: revision 2 got 5 of the 100 needed"})
+    void aStagePassesWithoutEvidenceAgainstTheNewRevision(int requests, double errorRate, Outcome outcome,
+            String summary) {
+        updateByShare(1, 30, FailureAction.ROLLBACK);
+
+        traffic.requestsPerInterval(requests).errorRate(1, errorRate).errorRate(2, errorRate).run(40);
+
+        assertThat(web.update()).isEqualTo(COMPLETED);
+        assertThat(web.rollout().getVerdict().getOutcome()).isEqualTo(outcome);
+        assertThat(web.rollout().getVerdict().getSummary()).isEqualTo(summary);
+    }
+
+    @Test
+    void latencyOnlyPauses() {
+        updateByShare(2, 600, FailureAction.ROLLBACK);
+
+        assertThat(traffic.latency(1, 40).latency(2, 100).run(40).update()).isEqualTo(
+                "paused: update paused because revision 2 got 10 % of the requests and gave 600 of 600 slow responses");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, 20", "100, 140"})
+    void toleratesFastOrSlightlySlowerResponses(int oldMillis, int newMillis) {
+        updateByShare(2, 60, FailureAction.ROLLBACK);
+
+        assertThat(traffic.latency(1, oldMillis).latency(2, newMillis).run(80).update()).isEqualTo(COMPLETED);
+    }
+
+    @Test
+    void aStageDoesNotPassWhileNoNodeResponds() {
+        updateByShare(1, 30, FailureAction.PAUSE);
+
+        assertThat(traffic.responding(false).run(900).update()).isEqualTo(UPDATING);
+        assertThat(waits()).containsExactly("stage: revision 2 gets 10 % of the requests, and waits for its verdict");
+        assertThat(traffic.responding(true).run(10).update()).isEqualTo(COMPLETED);
+    }
+
+    @Test
+    void aNewLeaderRepeatsTheWaitAndIgnoresEarlierRequests() {
+        updateByShare(1, 30, FailureAction.PAUSE);
+        traffic.run(15);
+        traffic.errorRate(2, 1).run(10);
+
+        assertThat(traffic.leaderChange().errorRate(2, 0).run(25).update()).isEqualTo(UPDATING);
+        assertThat(traffic.run(5).update()).isEqualTo(COMPLETED);
+        assertThat(web.rollout().getVerdict().getAllErrors()).isZero();
+    }
+
+    @Test
+    void aResumeRepeatsTheStageAndAPromotionOverrulesTheVerdict() {
+        updateByShare(2, 0, FailureAction.PAUSE);
+        assertThat(traffic.run(30).update()).startsWith("paused: update paused at a share of 10 %");
+        assertThat(web.rollout().getVerdict().getOutcome()).isEqualTo(Outcome.PASSED);
+
+        traffic.errorRate(2, 0.2).run(15);
+        assertThat(explanations()).containsExactly(
+                "paused: " + BLAMED + ": roll back, resume to judge it again, or promote to overrule the verdict");
+
+        web.advance(1).resume();
+        assertThat(traffic.run(15).rollout().hasVerdict()).as("a fresh score").isFalse();
+        assertThat(traffic.shares()).containsEntry(2L, 0.1);
+        assertThat(traffic.run(5).update()).isEqualTo("paused: update paused because " + BLAMED);
+
+        web.control(RolloutControl.promote(web.state(), web.service(), web.now()));
+        assertThat(traffic.run(20).update()).isEqualTo(COMPLETED);
+        assertThat(web.rollout().getVerdict().getSummary()).isEqualTo("not judged: promoted although " + BLAMED);
+        assertThat(web.service().getUpdate().getNoJudge()).as("the next update is judged again").isFalse();
+    }
+
+    @Test
+    void theActionContinueOnlyRecordsTheVerdict() {
+        updateByShare(1, 60, FailureAction.CONTINUE);
+
+        assertThat(traffic.errorRate(2, 0.2).run(55).update()).isEqualTo(UPDATING);
+        assertThat(traffic.run(5).update()).isEqualTo(COMPLETED);
+        assertThat(web.rollout().getVerdict().getSummary()).isEqualTo(BLAMED);
+    }
+
+    @Test
+    void anOrdinaryUpdateIsJudgedByItsActualShare() {
+        update(4, policy -> policy.setDelay(Durations.fromSeconds(60)));
+
+        assertThat(traffic.errorRate(2, 0.2).run(20).update()).isEqualTo(
+                "paused: update paused because revision 2 got 25 % of the requests and gave 150 of 150 errors");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', value = {
+        "0|10|not judged: revision 2 served too little beside an older one;"
+                + " --update-shares holds an update for a verdict",
+        "30|65|revision 2 got 50 % of the requests and gave no errors"})
+    void anOrdinaryUpdateDoesNotWaitForItsVerdict(int delaySeconds, int seconds, String summary) {
+        update(2, policy -> policy.setDelay(Durations.fromSeconds(delaySeconds)));
+
+        assertThat(traffic.run(seconds).update()).isEqualTo(COMPLETED);
+        assertThat(web.rollout().getVerdict().getSummary()).isEqualTo(summary);
+    }
+
+    @Test
+    void noJudgeEndsStagesOnTimeAlone() {
+        update(1, policy -> policy.addShares(Share.newBuilder().setPercent(10)).setNoJudge(true)
+                .setCanaryWait(Durations.fromSeconds(30)));
+
+        assertThat(RolloutJudge.watchedRollouts(web.state())).isEmpty();
+        assertThat(traffic.errorRate(2, 1).run(30).update()).isEqualTo(COMPLETED);
+        assertThat(web.rollout().hasVerdict()).isFalse();
+    }
+
+    @Test
+    void aRollbackWithdrawsTheRequestsAndIsNotJudged() {
+        updateByShare(4, 600, FailureAction.PAUSE);
+
+        web.control(RolloutControl.abort(web.state(), web.service(), web.now()));
+
+        assertThat(traffic.shares()).isEqualTo(Map.of(1L, 1.0, 2L, 0.0));
+        assertThat(RolloutJudge.watchedRollouts(web.state())).isEmpty();
+    }
+
+    @Test
+    void aRulingDoesNotApplyToAnotherStageOrRollout() {
+        updateByShare(1, 0, FailureAction.PAUSE);
+        RolloutJudge.Ruling ruling = new RolloutJudge.Ruling(web.rollout(), Verdicts.assumed(web.rollout()));
+        assertThat(ruling.mutations(web.state())).hasSize(1);
+
+        assertThat(ruling.mutations(web.advance(5_000).resume().state())).isEmpty();
+        assertThat(ruling.mutations(web.settle().update("v3").settle().state())).isEmpty();
+    }
+}

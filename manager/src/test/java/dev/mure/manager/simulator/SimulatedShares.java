@@ -1,0 +1,147 @@
+package dev.mure.manager.simulator;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mure.manager.planning.CurrentSpec;
+import dev.mure.manager.planning.EffectiveTaskState;
+import dev.mure.manager.planning.RolloutStates;
+import dev.mure.manager.planning.judging.RolloutJudge;
+import dev.mure.manager.planning.storage.LocalVolumes;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.TaskStates;
+import dev.mure.v1.Domain;
+import dev.mure.v1.RequestCounts;
+import dev.mure.v1.RequestsCounted;
+import dev.mure.v1.RevisionRequests;
+import dev.mure.v1.Rollout;
+import dev.mure.v1.Service;
+import dev.mure.v1.Share;
+import dev.mure.v1.Task;
+import dev.mure.v1.TaskState;
+import dev.mure.v1.UpdateConfig;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.TreeMap;
+
+/**
+ * Gives services domains and share stages in every fourth history, and sends requests to their tasks, which the real
+ * judge scores. Checks I26: a share stage retains an old task, and one with a wait ends only with its verdict. Uses its
+ * own random source, so that other histories do not depend on it.
+ */
+final class SimulatedShares {
+
+    private final Random random;
+    private final boolean enabled;
+    /** The counters of the only node that gets requests, by service id and revision. */
+    private final Map<String, RevisionRequests.Builder> counters = new TreeMap<>();
+
+    SimulatedShares(long seed) {
+        enabled = seed % 4 == 3;
+        random = new Random(seed * 31);
+    }
+
+    /** Usually gives the service a domain, and then usually replaces its stages with shares. */
+    void randomize(Service.Builder service) {
+        if (!enabled || service.hasJob()) {
+            return;
+        }
+        service.getEndpointBuilder().clearDomains();
+        if (random.nextInt(8) == 0) {
+            return;
+        }
+        service.getEndpointBuilder().addDomainsBuilder().setName(service.getId() + ".test").setTarget(80)
+                .setTls(Domain.Tls.OFF);
+        UpdateConfig.Builder update = service.getUpdateBuilder().setNoJudge(random.nextInt(8) == 0);
+        if (random.nextInt(4) > 0) {
+            update.clearCanary().clearPauseAfter().clearCanaryWait();
+            for (int percent = 1 + random.nextInt(60); percent < 100; percent += 1 + random.nextInt(90)) {
+                update.addShares(Share.newBuilder().setPercent(percent));
+            }
+            if (random.nextInt(3) > 0) {
+                update.getCanaryWaitBuilder().setSeconds(1 + random.nextInt(4));
+            }
+        }
+    }
+
+    /** Favors single replicas, whose slot runs both revisions. */
+    int replicas(int proposed) {
+        return enabled && random.nextBoolean() ? 1 : proposed;
+    }
+
+    /** Returns true if the leader has rollouts to judge. */
+    boolean isJudging(ClusterState state) {
+        return enabled && !RolloutJudge.watchedRollouts(state).isEmpty();
+    }
+
+    /** Sends requests to every running task, and returns the node's response, which is sometimes missing. */
+    Map<String, RequestsCounted> count(ClusterState state) {
+        state.tasks().stream().filter(task -> isServing(state, task)).forEach(this::sendRequests);
+        RequestsCounted.Builder response = RequestsCounted.newBuilder();
+        counters.values().forEach(response::addRevisions);
+        return random.nextInt(8) == 0 ? Map.of() : Map.of("node", response.build());
+    }
+
+    /** A third of the revisions fail half of their requests. */
+    private void sendRequests(Task task) {
+        RequestCounts.Builder counts = counters.computeIfAbsent(task.getServiceId() + "/" + task.getRevision(),
+                _ -> RevisionRequests.newBuilder().setServiceId(task.getServiceId()).setRevision(task.getRevision()))
+                .getJudgedBuilder();
+        int requests = random.nextInt(100);
+        counts.setRequests(counts.getRequests() + requests);
+        if (Math.floorMod(task.getServiceId().hashCode() + task.getRevision(), 3) == 0) {
+            counts.setErrors(counts.getErrors() + requests / 2);
+        }
+    }
+
+    private static boolean isServing(ClusterState state, Task task) {
+        return TaskStates.isRunning(task) && EffectiveTaskState.holdsSlot(state, task);
+    }
+
+    /** Checks a transaction that no user requested. */
+    static void check(ClusterState before, ClusterState after) {
+        for (Service service : after.services()) {
+            Optional<Rollout> previous = before.rollout(service.getId());
+            Optional<Rollout> rollout =
+                    after.rollout(service.getId()).filter(update -> update.getToRevision() == service.getRevision());
+            if (rollout.isEmpty() || service.getRemoved()) {
+                continue;
+            }
+            if (previous.filter(update -> update.getToRevision() == service.getRevision()
+                    && update.getPassedShares() < rollout.get().getPassedShares()).isPresent()) {
+                checkPassed(after, service, rollout.get());
+            }
+            if (!RolloutStates.remainingShares(rollout.get()).isEmpty()) {
+                checkOldTaskRetained(before, after, service);
+            }
+        }
+    }
+
+    private static void checkPassed(ClusterState state, Service service, Rollout rollout) {
+        assertThat(RolloutStates.hasCanaryWait(rollout)).as("a stage without a wait passes by itself").isTrue();
+        if (service.getEndpoint().getDomainsCount() > 0 && !rollout.getPolicy().getNoJudge()) {
+            assertThat(rollout.getVerdict().getStage()).as("stage of the verdict").isEqualTo(rollout.getPassedShares());
+            assertThat(state.clockMillis() - state.cluster().orElseThrow().getLeaderSinceClockMillis())
+                    .as("time for which the leader has judged")
+                    .isGreaterThanOrEqualTo(rollout.getPolicy().getCanaryWait().getSeconds() * 1_000);
+        }
+    }
+
+    /** The last old task may fail, be scaled away or have to leave its node, but the rollout never stops it. */
+    private static void checkOldTaskRetained(ClusterState before, ClusterState after, Service service) {
+        CurrentSpec current = new CurrentSpec(after, service);
+        List<Task> oldTasks = before.tasksOfService(service.getId()).stream()
+                .filter(task -> !current.isUpToDate(task) && isServing(before, task))
+                .flatMap(task -> after.task(task.getId()).stream())
+                .toList();
+        boolean allReplaced = !oldTasks.isEmpty() && oldTasks.stream()
+                .allMatch(task -> TaskStates.isRunning(task) && !EffectiveTaskState.isLost(after, task)
+                        && task.getDesired().getState() == TaskState.TASK_STATE_SHUTDOWN
+                        && after.tasksOfSlot(service.getId(), task.getSlot()).stream()
+                                .filter(TaskStates::isDesired).allMatch(current::isUpToDate));
+        boolean hasData = LocalVolumes.hasPersistentData(after.currentRevision(service).orElseThrow().getTask());
+        assertThat(allReplaced && !hasData).as("the last old task of %s stops during a share stage", service.getId())
+                .isFalse();
+    }
+}

@@ -18,7 +18,7 @@
     </exec>
     <exec executable="${jdk}/bin/jlink" failonerror="true">
       <arg value="--add-modules" />
-      <arg value="java.base,java.logging,java.management,java.naming,java.xml,java.security.jgss,jdk.crypto.ec,jdk.httpserver,jdk.management,jdk.jfr,jdk.net,jdk.unsupported" />
+      <arg value="java.base,java.logging,java.management,java.naming,java.net.http,java.xml,java.security.jgss,jdk.crypto.ec,jdk.httpserver,jdk.management,jdk.jfr,jdk.net,jdk.unsupported" />
       <arg value="--strip-debug" />
       <arg value="--no-header-files" />
       <arg value="--no-man-pages" />

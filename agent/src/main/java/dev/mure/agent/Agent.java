@@ -23,6 +23,7 @@ import dev.mure.agent.streams.TaskStreams;
 import dev.mure.agent.task.SupervisionSettings;
 import dev.mure.agent.task.TaskRegistry;
 import dev.mure.agent.traffic.IngressProxy;
+import dev.mure.agent.traffic.ports.HttpPorts;
 import dev.mure.agent.traffic.tunnel.LocalTaskDialer;
 import dev.mure.agent.traffic.tunnel.TunnelOptions;
 import dev.mure.features.FeatureLevel;
@@ -95,6 +96,7 @@ final class Agent {
     private final int imageCleanupPercent;
     private final List<GenericResource> resources;
     private final TunnelOptions tunnelOptions;
+    private final HttpPorts domainPorts;
     private final Optional<DockerSocketProxy> dockerProxy;
     private final Optional<ManagerStarter> managerStarter;
     private final SecureRandom random = new SecureRandom();
@@ -114,7 +116,7 @@ final class Agent {
     Agent(AgentEnrolment enrolment, ContainerRuntime runtime, Optional<DockerNetworks> engineNetworks,
             ClusterFile cluster,
             Path stateDirectory, int imageCleanupPercent, List<GenericResource> resources, TunnelOptions tunnelOptions,
-            Optional<DockerSocketProxy> dockerProxy, Optional<ManagerUnit> managerUnit) {
+            HttpPorts domainPorts, Optional<DockerSocketProxy> dockerProxy, Optional<ManagerUnit> managerUnit) {
         this.enrolment = enrolment;
         this.nodeId = enrolment.nodeId();
         this.nodeName = enrolment.nodeName();
@@ -126,6 +128,7 @@ final class Agent {
         this.imageCleanupPercent = imageCleanupPercent;
         this.resources = List.copyOf(resources);
         this.tunnelOptions = tunnelOptions;
+        this.domainPorts = domainPorts;
         this.dockerProxy = dockerProxy;
         this.managerStarter = managerUnit.map(
                 unit -> new ManagerStarter(unit, enrolment.directory(), this::managers, HostCommandRunner.onHost()));
@@ -174,13 +177,14 @@ final class Agent {
             NodeDescription hostDescription = describeHost();
             IngressProxy ingress = new IngressProxy(nodeId, tls,
                     new LocalTaskDialer(tasks::servingContainer, runtime::endpoint, tasks::enginePorts), tunnelOptions,
-                    this::managers, networks.returnPath());
+                    domainPorts, this::managers, networks.returnPath());
             streams.killLeftovers();
             OverlayNetworks overlays = new OverlayNetworks(networks::ensureBridge);
             SessionClient session = new SessionClient(nodeId, nodeName,
                     () -> describeNode(hostDescription, engine.description(), ingress, networks), joinAddresses,
                     cluster,
-                    tasks, outbox, new QueryHandler(runtime, streams, pushedImages, tasks), images, pushedImages,
+                    tasks, outbox, new QueryHandler(runtime, streams, pushedImages, tasks, ingress::countRequests),
+                    images, pushedImages,
                     new RouteAssembler(ingress, networks, overlays),
                     address -> dial(sslContext, address), settings, new Random(),
                     standing -> onNodeStanding(standing, renewal, leaver), engine::problem, networks::containers);
@@ -344,6 +348,8 @@ final class Agent {
                 .addAllGenericResources(resources)
                 .setMureVersion(MureVersion.CURRENT)
                 .setFeatureLevel(FeatureLevel.CURRENT)
+                .setHttpPort(domainPorts.http())
+                .setHttpsPort(domainPorts.https())
                 .setProcess(RandomId.next(random))
                 .build();
     }

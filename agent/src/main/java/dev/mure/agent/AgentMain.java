@@ -110,7 +110,8 @@ public final class AgentMain {
             Agent agent =
                     new Agent(enrolment, options.openRuntime(stateDir, nodeId, socket), options.openEngineNetworks(),
                             cluster, stateDir, options.imageCleanup(),
-                            options.genericResources(), options.tunnelOptions(), proxy, managerUnit);
+                            options.genericResources(), options.tunnelOptions(), options.domainPorts(), proxy,
+                            managerUnit);
             return run(new AgentProcess(directory, agent, options.keepConnections()), lock.get(), err);
         } catch (FileSystemException e) {
             err.println("mure agent: " + dataDir + ": " + e.getFile() + ": "

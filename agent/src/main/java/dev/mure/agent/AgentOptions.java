@@ -8,6 +8,7 @@ import dev.mure.agent.runtime.docker.DockerFiles;
 import dev.mure.agent.runtime.docker.DockerNetworks;
 import dev.mure.agent.runtime.docker.DockerRuntime;
 import dev.mure.agent.runtime.process.ProcessRuntime;
+import dev.mure.agent.traffic.ports.HttpPorts;
 import dev.mure.agent.traffic.tunnel.TunnelOptions;
 import dev.mure.features.MureVersion;
 import dev.mure.node.DataDirectory;
@@ -20,6 +21,7 @@ import dev.mure.trust.JoinToken;
 import dev.mure.trust.JoinTokenOption;
 import dev.mure.v1.GenericResource;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.URI;
 import java.net.UnknownHostException;
 import java.nio.file.Files;
@@ -29,6 +31,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -59,7 +62,9 @@ final class AgentOptions {
     private static final Pattern PERCENT_PATTERN = Pattern.compile("[1-9][0-9]?");
     private static final Set<String> WILDCARD_ADDRESSES = Set.of("0.0.0.0", "::");
     private static final String OFF = "off";
-    private static final String KEEP_CONNECTIONS_VARIABLE = "MURE_KEEP_CONNECTIONS";
+    private static final Pattern INTERFACE_PATTERN = Pattern.compile("[A-Za-z][\\w.@-]{0,14}");
+    private static final String EXPECTED_PORT = "a number from 1 to 65535";
+    private static final Duration DEFAULT_KEEP_CONNECTIONS = Duration.ofSeconds(3);
     private static final String TCP_SCHEME = "tcp://";
 
     @Option(names = "--data-dir", paramLabel = "DIR",
@@ -90,6 +95,20 @@ final class AgentOptions {
             description = "Listen address for connections from other agents. Default: port 7373, on loopback if"
                     + " --advertise is a loopback address, else on all addresses")
     private @Nullable String listen;
+
+    @Option(names = "--http-addr", paramLabel = "ADDRESS",
+            description = "IP address or interface on which this node serves domains. Default: $MURE_HTTP_ADDR, else"
+                    + " all addresses")
+    private @Nullable String httpAddress;
+
+    @Option(names = "--http-port", paramLabel = "PORT",
+            description = "Port for HTTP to domains; open only while the cluster has a domain. Default:"
+                    + " $MURE_HTTP_PORT, else 80")
+    private @Nullable String httpPort;
+
+    @Option(names = "--https-port", paramLabel = "PORT",
+            description = "Port for HTTPS to domains. Default: $MURE_HTTPS_PORT, else 443")
+    private @Nullable String httpsPort;
 
     @Option(names = "--token", paramLabel = "TOKEN",
             description = "Join token, needed once. Other users of the machine can see the command line, so prefer"
@@ -172,6 +191,7 @@ final class AgentOptions {
                     + "' (expected: a whole number from 1 to 99, or off)");
         }
         Duration _ = keepConnections();
+        HttpPorts _ = domainPorts();
         List<GenericResource> _ = genericResources();
         try {
             Optional<JoinToken> _ = token();
@@ -202,15 +222,49 @@ final class AgentOptions {
 
     /** Returns how long connections that are open when the agent stops may continue. */
     Duration keepConnections() {
-        String value = keepConnections != null
-                ? keepConnections
-                : environment.getOrDefault(KEEP_CONNECTIONS_VARIABLE, "3s");
+        return setting("--keep-connections", keepConnections, "MURE_KEEP_CONNECTIONS", GoDuration.EXPECTED,
+                GoDuration::parse).orElse(DEFAULT_KEEP_CONNECTIONS);
+    }
+
+    /** Returns the address and ports on which this node serves domains. */
+    HttpPorts domainPorts() {
+        HttpPorts ports = new HttpPorts(
+                setting("--http-addr", httpAddress, "MURE_HTTP_ADDR", "an IP address or the name of an interface",
+                        AgentOptions::parseBindAddress).orElse(""),
+                setting("--http-port", httpPort, "MURE_HTTP_PORT", EXPECTED_PORT, AgentOptions::parsePort)
+                        .orElse(HttpPorts.STANDARD.http()),
+                setting("--https-port", httpsPort, "MURE_HTTPS_PORT", EXPECTED_PORT, AgentOptions::parsePort)
+                        .orElse(HttpPorts.STANDARD.https()));
+        if (ports.http() == ports.https()) {
+            throw usageError("--http-port and --https-port are both " + ports.http() + ": give two different ports");
+        }
+        return ports;
+    }
+
+    private static String parseBindAddress(String text) {
+        if (text.isEmpty() || WILDCARD_ADDRESSES.contains(text)) {
+            return "";
+        }
+        return INTERFACE_PATTERN.matcher(text).matches() ? text : InetAddress.ofLiteral(text).getHostAddress();
+    }
+
+    private static int parsePort(String text) {
+        int port = Integer.parseInt(text);
+        if (port < 1 || port > 0xFFFF) {
+            throw new IllegalArgumentException(EXPECTED_PORT);
+        }
+        return port;
+    }
+
+    /** Parses an option or, without it, its environment variable. Empty if neither is set. */
+    private <T> Optional<T> setting(String option, @Nullable String given, String variable, String expected,
+            Function<String, T> parser) {
+        String value = given != null ? given : environment.get(variable);
         try {
-            return GoDuration.parse(value);
+            return Optional.ofNullable(value).map(parser);
         } catch (IllegalArgumentException e) {
-            throw usageError("Invalid value for "
-                    + (keepConnections != null ? "option '--keep-connections'" : "$" + KEEP_CONNECTIONS_VARIABLE)
-                    + ": '" + value + "' (expected: " + GoDuration.EXPECTED + ")");
+            throw usageError("Invalid value for " + (given != null ? "option '" + option + "'" : "$" + variable) + ": '"
+                    + value + "' (expected: " + expected + ")");
         }
     }
 

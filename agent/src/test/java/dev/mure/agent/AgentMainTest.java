@@ -84,6 +84,9 @@ class AgentMainTest {
             --runtime process --listen 10.0.0.1   | Invalid value for option '--listen': '10.0.0.1' (expected: HOST:PORT)
             --runtime process --token secret      | --token: not a join token (expected: MURETKN-1-…
             --runtime process --keep-connections 5 | Invalid value for option '--keep-connections': '5' (expected: a duration such as 10s,
+            --runtime process --https-port 70000  | Invalid value for option '--https-port': '70000' (expected: a number from 1 to 65535)
+            --runtime process --http-port 443     | --http-port and --https-port are both 443: give two different ports
+            --runtime process --http-addr 1.2.3.4:80 | Invalid value for option '--http-addr': '1.2.3.4:80' (expected: an IP address or
             --runtime process --name a/b          | Invalid value for option '--name': 'a/b'
             """)
     void reportsUsageErrorsInOneLine(String arguments, String message) {

@@ -170,6 +170,14 @@ record PortFirewall(SortedMap<Port, List<String>> open, SortedMap<Port, Forward>
                 preservesClientAddress |= keepsClientAddress(port);
             }
         }
+        // Only an agent can terminate TLS, so the clients of domains are held and never forwarded.
+        for (IngressPort port : locator.domainPorts(routes)) {
+            List<String> addresses =
+                    port.getOnlyAt().isEmpty() ? List.of() : addresses(locator.hostAddresses(port.getOnlyAt()));
+            if (port.getOnlyAt().isEmpty() || !addresses.isEmpty()) {
+                open.put(Port.of(port), addresses);
+            }
+        }
         return new PortFirewall(open, forwards, returnPath && preservesClientAddress);
     }
 

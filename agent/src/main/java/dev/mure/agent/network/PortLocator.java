@@ -1,5 +1,6 @@
 package dev.mure.agent.network;
 
+import dev.mure.agent.routes.RouteTable;
 import dev.mure.v1.IngressPort;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -14,6 +15,11 @@ public interface PortLocator {
      * node. May block.
      */
     Optional<InetSocketAddress> taskAddress(String taskId, IngressPort port) throws InterruptedException;
+
+    /** Returns the ports on which this node serves the domains in the routes; none if there is no domain. */
+    default List<IngressPort> domainPorts(RouteTable routes) {
+        return List.of();
+    }
 
     /** Returns the host's addresses that match an IP address or an interface name; an empty string matches all. */
     List<InetAddress> hostAddresses(String addressOrInterface);

@@ -4,7 +4,9 @@ import dev.mure.agent.files.TaskFile;
 import dev.mure.node.registry.StoredLogin;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.IngressPort;
+import dev.mure.v1.PortConfig;
 import dev.mure.v1.TaskSpec;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
@@ -15,7 +17,7 @@ import java.util.Optional;
  * @param imageDigest {@code sha256:…}; pins the image in the spec's repository, overriding the tag
  * @param files the spec's secrets and configs, with their content
  * @param login credentials for the image's registry; empty to use the node's own
- * @param endpointPorts the container ports to which published ports are proxied
+ * @param endpointPorts the container ports that the agent connects to: for published ports, domains and probes
  * @param attachments the attachments to the spec's networks
  * @param name the container's human-readable name
  */
@@ -53,6 +55,17 @@ public record ContainerRequest(String taskId, String serviceId, String serviceNa
         return new ContainerRequest(taskId, serviceId, serviceName, revision, slot,
                 task.toBuilder().setContainer(container).build(), imageDigest, files, login, endpointPorts,
                 attachments, name);
+    }
+
+    /** Returns a copy whose endpoint ports include this TCP port. */
+    public ContainerRequest withEndpointPort(int target) {
+        List<IngressPort> ports = new ArrayList<>(endpointPorts);
+        if (ports.stream()
+                .noneMatch(port -> port.getTargetPort() == target && port.getProtocol() != PortConfig.Protocol.UDP)) {
+            ports.add(IngressPort.newBuilder().setTargetPort(target).setProtocol(PortConfig.Protocol.TCP).build());
+        }
+        return new ContainerRequest(taskId, serviceId, serviceName, revision, slot, task, imageDigest, files, login,
+                ports, attachments, name);
     }
 
     public ContainerRequest withoutLogDriver() {

@@ -8,6 +8,7 @@ import dev.mure.agent.streams.TaskStreams;
 import dev.mure.agent.task.TaskRegistry;
 import dev.mure.v1.AgentAnswer;
 import dev.mure.v1.AgentQuestion;
+import dev.mure.v1.CountRequests;
 import dev.mure.v1.DescribeImage;
 import dev.mure.v1.FailureKind;
 import dev.mure.v1.ImageDetails;
@@ -15,12 +16,14 @@ import dev.mure.v1.ImageFound;
 import dev.mure.v1.LookUpImage;
 import dev.mure.v1.OpenStream;
 import dev.mure.v1.PathList;
+import dev.mure.v1.RequestsCounted;
 import dev.mure.v1.StreamOpened;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.function.Function;
 
 /** Handles the queries that managers send to this node. */
 public final class QueryHandler {
@@ -29,9 +32,11 @@ public final class QueryHandler {
     private final TaskStreams streams;
     private final PushedImageStore pushedImages;
     private final UsageCollector usageCollector;
+    private final Function<CountRequests, RequestsCounted> requestCounter;
 
     public QueryHandler(ContainerRuntime runtime, TaskStreams streams, PushedImageStore pushedImages,
-            TaskRegistry tasks) {
+            TaskRegistry tasks, Function<CountRequests, RequestsCounted> requestCounter) {
+        this.requestCounter = requestCounter;
         this.runtime = runtime;
         this.streams = streams;
         this.pushedImages = pushedImages;
@@ -59,6 +64,8 @@ public final class QueryHandler {
                 case FIND_MISSING_PATHS -> runtime.sharesFileSystem()
                         ? response.setMissingPaths(missingPaths(query.getFindMissingPaths())).build()
                         : response.setError("the container engine is on another host").build();
+                case COUNT_REQUESTS ->
+                        response.setRequestsCounted(requestCounter.apply(query.getCountRequests())).build();
                 case KIND_NOT_SET -> response.setError("this agent is too old for the query").build();
             };
         } catch (ContainerRuntimeException e) {

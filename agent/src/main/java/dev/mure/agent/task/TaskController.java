@@ -11,6 +11,7 @@ import dev.mure.agent.runtime.NetworkAccess;
 import dev.mure.agent.runtime.NodeScope;
 import dev.mure.agent.runtime.images.PushedImageProvider;
 import dev.mure.agent.task.TaskAction.Action;
+import dev.mure.agent.task.probe.TaskProber;
 import dev.mure.v1.Assignment;
 import dev.mure.v1.ContainerStatus;
 import dev.mure.v1.DesiredState;
@@ -44,6 +45,7 @@ final class TaskController {
     private final ContainerRuntime runtime;
     private final SupervisionSettings settings;
     private final TaskStatusReporter reporter;
+    private final TaskProber prober;
     private final Predicate<String> mayStartAfter;
     private final Thread supervisor;
     private final Semaphore events = new Semaphore(0);
@@ -95,6 +97,7 @@ final class TaskController {
         this.settings = settings;
         this.mayStartAfter = mayStartAfter;
         reporter = new TaskStatusReporter(taskId, runtime, statuses, hasSuccessor);
+        prober = new TaskProber(scope, runtime, settings.maxRetryDelay(), events::release);
         this.container = container;
         existing = found;
         present = !(container instanceof ContainerState.Absent);
@@ -205,6 +208,7 @@ final class TaskController {
         lock.lock();
         try {
             closed = true;
+            prober.stop();
             watcher.ifPresent(ContainerWatcher::close);
         } finally {
             lock.unlock();
@@ -262,6 +266,7 @@ final class TaskController {
                 throw new InterruptedException();
             }
             watchIfRunning();
+            probeWhileRunning();
             TaskAction step = TaskStateMachine.next(snapshot());
             step.report().ifPresent(report -> {
                 observed = report.state();
@@ -293,7 +298,9 @@ final class TaskController {
     }
 
     private ContainerHealth health() {
-        return existing.map(ExistingContainer::health).orElseGet(ContainerHealth.None::new);
+        return assignment.getSpec().getContainer().getHealth().hasProbe()
+                ? prober.health()
+                : existing.map(ExistingContainer::health).orElseGet(ContainerHealth.None::new);
     }
 
     private static boolean mayBeRunning(ContainerState container) {
@@ -505,6 +512,15 @@ final class TaskController {
                     ContainerWatcher.ofRunning(existing.get().container(), pid, existing.get().health(), runtime,
                             settings,
                             new WatcherListener()));
+        }
+    }
+
+    private void probeWhileRunning() {
+        if (container instanceof ContainerState.Running && existing.isPresent()) {
+            prober.start(existing.get().container(), assignment.getSpec().getContainer().getHealth(),
+                    observed == TaskState.TASK_STATE_RUNNING);
+        } else if (!mayBeRunning(container)) {
+            prober.stop();
         }
     }
 

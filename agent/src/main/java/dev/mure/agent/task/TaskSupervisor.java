@@ -13,6 +13,7 @@ import dev.mure.agent.runtime.NodeScope;
 import dev.mure.agent.runtime.RegistryLogins;
 import dev.mure.agent.runtime.images.PushedImageProvider;
 import dev.mure.agent.task.TaskAction.Action;
+import dev.mure.agent.task.probe.TaskProber;
 import dev.mure.node.Deadline;
 import dev.mure.v1.Assignment;
 import dev.mure.v1.TaskState;
@@ -146,7 +147,7 @@ final class TaskSupervisor implements Runnable {
     /** Loads a pushed image whenever the engine lacks it: a prune may remove it at any time, even just after a load. */
     private ExistingContainer prepare() throws ContainerRuntimeException, InterruptedException {
         for (int loads = 0;; loads++) {
-            ContainerRequest request = request();
+            ContainerRequest request = TaskProber.adapt(request());
             try {
                 return runtime.prepare(scope, request,
                         problem -> task.onPrepareProgress(TaskController.PREPARING, problem));

@@ -7,6 +7,8 @@ import dev.mure.agent.routes.RouteTable;
 import dev.mure.agent.traffic.connections.ConnectionLimiter;
 import dev.mure.agent.traffic.connections.FileDescriptorBudget;
 import dev.mure.agent.traffic.datagrams.FlowLimiter;
+import dev.mure.agent.traffic.http.HttpProxy;
+import dev.mure.agent.traffic.ports.HttpPorts;
 import dev.mure.agent.traffic.ports.LoadBalancer;
 import dev.mure.agent.traffic.ports.LocalAddresses;
 import dev.mure.agent.traffic.ports.PortListeners;
@@ -26,8 +28,10 @@ import dev.mure.agent.traffic.tunnel.TunnelTls;
 import dev.mure.node.LocalSubnets;
 import dev.mure.trust.NodeTls;
 import dev.mure.v1.ClosedPort;
+import dev.mure.v1.CountRequests;
 import dev.mure.v1.IngressPort;
 import dev.mure.v1.PortConfig;
+import dev.mure.v1.RequestsCounted;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.epoll.EpollServerSocketChannel;
@@ -48,8 +52,8 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * Serves this node's published ports and its tunnel server for other agents. The last received routes stay in effect
- * while no manager is reachable.
+ * Serves this node's published ports, the domains, and its tunnel server for other agents. The last received routes
+ * stay in effect while no manager is reachable.
  */
 public final class IngressProxy implements RouteListener, PortLocator, AutoCloseable {
 
@@ -72,6 +76,11 @@ public final class IngressProxy implements RouteListener, PortLocator, AutoClose
     private final PortListeners listeners;
     private final ConnectionLimiter connectionLimiter;
     private final FlowLimiter flowLimiter;
+    private final HttpPorts domainPorts;
+    /** Not a supplier, whose return type would be loaded with the lambda. */
+    private final Runnable createHttpProxy;
+    /** Created with the first domain, so that a cluster without domains loads none of its classes. */
+    private volatile Optional<HttpProxy> httpProxy = Optional.empty();
 
     /**
      * Creates the proxy without opening any port.
@@ -81,14 +90,15 @@ public final class IngressProxy implements RouteListener, PortLocator, AutoClose
      *     client's address
      */
     public IngressProxy(String nodeId, NodeTls tls, LocalTaskDialer localDialer, TunnelOptions options,
-            Supplier<List<String>> managers,
-            TransparentReturnPath returnPath) {
-        this(nodeId, tls, localDialer, options, managers, returnPath, FileDescriptorBudget.ofThisProcess());
+            HttpPorts domainPorts, Supplier<List<String>> managers, TransparentReturnPath returnPath) {
+        this(nodeId, tls, localDialer, options, domainPorts, managers, returnPath,
+                FileDescriptorBudget.ofThisProcess());
     }
 
     IngressProxy(String nodeId, NodeTls tls, LocalTaskDialer localDialer, TunnelOptions options,
-            Supplier<List<String>> managers,
-            TransparentReturnPath returnPath, FileDescriptorBudget budget) {
+            HttpPorts domainPorts, Supplier<List<String>> managers, TransparentReturnPath returnPath,
+            FileDescriptorBudget budget) {
+        this.domainPorts = domainPorts;
         this.localDialer = localDialer;
         connectionLimiter = new ConnectionLimiter(budget.maxConnections());
         flowLimiter = new FlowLimiter(budget);
@@ -109,8 +119,13 @@ public final class IngressProxy implements RouteListener, PortLocator, AutoClose
                 .map(group -> new TcpProxy(group, EpollServerSocketChannel.class, loadBalancer,
                         new TransparentDialer(localDialer, returnPath, LocalSubnets::of), connectionLimiter))
                 .orElse(tcpProxy);
+        createHttpProxy = () -> httpProxy =
+                Optional.of(new HttpProxy(loops, domainPorts, loadBalancer, taskDialer, connectionLimiter, budget));
         listeners = new PortListeners(this::desiredPorts, binding -> {
             PublishedPort port = binding.port();
+            if (port.servesDomains()) {
+                return httpProxy.orElseThrow().listen(binding);
+            }
             return port.isUdp()
                     ? udpProxy.listen(binding)
                     : (port.preservesClientAddress() ? transparentProxy : tcpProxy).listen(binding);
@@ -122,22 +137,27 @@ public final class IngressProxy implements RouteListener, PortLocator, AutoClose
      * either direction.
      */
     private Set<PublishedPort> desiredPorts() {
-        Set<PublishedPort> desired = new HashSet<>(loadBalancer.table().ports().keySet());
-        desired.removeAll(engineOwnedPorts());
+        Set<PublishedPort> desired = routedPorts();
+        engineOwnedPorts(desired).forEach(desired::remove);
         return desired;
     }
 
-    private List<PublishedPort> engineOwnedPorts() {
+    private Set<PublishedPort> routedPorts() {
+        PortTable table = loadBalancer.table();
+        Set<PublishedPort> ports = new HashSet<>(table.ports().keySet());
+        ports.addAll(domainPorts.neededBy(table.routes()));
+        return ports;
+    }
+
+    private List<PublishedPort> engineOwnedPorts(Set<PublishedPort> ports) {
         Set<Integer> tcp = localDialer.enginePorts(PortConfig.Protocol.TCP);
         Set<Integer> udp = localDialer.enginePorts(PortConfig.Protocol.UDP);
-        return loadBalancer.table().ports().keySet().stream()
-                .filter(port -> (port.isUdp() ? udp : tcp).contains(port.number()))
-                .toList();
+        return ports.stream().filter(port -> (port.isUdp() ? udp : tcp).contains(port.number())).toList();
     }
 
     /** Releases the ports that the container engine is about to bind for a task. Blocks briefly. */
     public void releaseEnginePorts() throws InterruptedException {
-        if (!engineOwnedPorts().isEmpty()) {
+        if (!engineOwnedPorts(routedPorts()).isEmpty()) {
             listeners.reconcileNow();
         }
     }
@@ -187,21 +207,43 @@ public final class IngressProxy implements RouteListener, PortLocator, AutoClose
 
     @Override
     public CompletableFuture<Void> applyRoutes(RouteTable routes) {
+        if (httpProxy.isEmpty() && !domainPorts.neededBy(routes).isEmpty()) {
+            createHttpProxy.run();
+        }
+        if (httpProxy.isPresent()) {
+            httpProxy.get().applyRoutes(routes); // First, so that a task has its counter before its first request.
+        }
         CompletableFuture<Void> applied = loadBalancer.applyRoutes(PortTable.of(routes));
         listeners.requestReconcile();
         return applied;
     }
 
-    /** Stops accepting connections on published ports. */
+    @Override
+    public List<IngressPort> domainPorts(RouteTable routes) {
+        return domainPorts.neededBy(routes).stream()
+                .map(port -> IngressPort.newBuilder().setProtocol(port.protocol()).setPublishedPort(port.number())
+                        .setOnlyAt(port.bindAddress()).build())
+                .toList();
+    }
+
+    /** Returns the counts of the requests to domains that this node has proxied. */
+    public RequestsCounted countRequests(CountRequests query) {
+        return httpProxy.isPresent() ? httpProxy.get().countRequests(query) : RequestsCounted.getDefaultInstance();
+    }
+
+    /** Stops accepting connections on published ports, and has the clients of domains reconnect. */
     public void closePorts() throws InterruptedException {
         listeners.closeAndAwait();
+        if (httpProxy.isPresent()) {
+            httpProxy.get().drain();
+        }
     }
 
     /** Stops accepting connections from other agents too. Established connections are proxied until {@link #close}. */
     public void stopAccepting(Duration timeout) throws InterruptedException {
         tunnelListeners.close();
         connectionLimiter.shutDown(timeout);
-        tunnelServer.closeNonRelaying();
+        tunnelServer.shutDown();
     }
 
     /** Returns the number of proxied connections. */
@@ -219,6 +261,9 @@ public final class IngressProxy implements RouteListener, PortLocator, AutoClose
     public void close() {
         listeners.close();
         tunnelListeners.close();
+        if (httpProxy.isPresent()) {
+            httpProxy.get().close();
+        }
         var _ = loops.shutdownGracefully(0, 1, TimeUnit.SECONDS);
         transparentLoops.ifPresent(group -> {
             var _ = group.shutdownGracefully(0, 1, TimeUnit.SECONDS);

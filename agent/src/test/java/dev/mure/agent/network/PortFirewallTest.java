@@ -37,6 +37,13 @@ class PortFirewallTest {
         }
 
         @Override
+        public List<IngressPort> domainPorts(RouteTable routes) {
+            return routes.services().values().stream().filter(route -> route.getDomainsCount() > 0)
+                    .map(_ -> IngressPort.newBuilder().setPublishedPort(443).build())
+                    .toList();
+        }
+
+        @Override
         public List<InetAddress> hostAddresses(String onlyAt) {
             return onlyAt.isEmpty() || onlyAt.equals("eth0")
                     ? List.of(InetAddress.ofLiteral("192.0.2.1"), InetAddress.ofLiteral("2001:db8::1"))
@@ -120,6 +127,16 @@ class PortFirewallTest {
                 .contains("table inet mure_ports {\n", "elements = { 8080 timeout 60s }")
                 .doesNotContain("chain answers", "table ip mure_ports {");
         assertThat(of(true, WEB_UDP).render()).doesNotContain("timeout 60s");
+    }
+
+    @Test
+    void holdsTheClientsOfDomainsAndNeverForwardsThemToATask() throws InterruptedException {
+        Route.Builder route = Route.newBuilder().setServiceId("web")
+                .addTargets(RouteTarget.newBuilder().setTaskId("task0").setNodeId("node1"));
+        route.addDomainsBuilder();
+        PortFirewall firewall = of(true, route.build());
+        assertThat(firewall.forwards()).isEmpty();
+        assertThat(firewall.render()).contains("elements = { 443 timeout 60s }");
     }
 
     @Test

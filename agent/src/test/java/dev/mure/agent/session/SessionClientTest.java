@@ -29,6 +29,7 @@ import dev.mure.v1.ImageFound;
 import dev.mure.v1.LookUpImage;
 import dev.mure.v1.NodeDescription;
 import dev.mure.v1.OpenStream;
+import dev.mure.v1.RequestsCounted;
 import dev.mure.v1.Routes;
 import dev.mure.v1.SendBlobs;
 import dev.mure.v1.StatusReport;
@@ -378,7 +379,7 @@ class SessionClientTest {
             SessionClient client = new SessionClient("node", "worker",
                     () -> description, List.of(join), file, registry, outbox,
                     new QueryHandler(runtime, new TaskStreams(runtime, () -> new NodeScope("cluster", "node"), dialer),
-                            pushedImages, registry),
+                            pushedImages, registry, _ -> RequestsCounted.getDefaultInstance()),
                     cleanup, pushedImages, new RouteAssembler(routeTable -> routeListener.apply(routeTable)), dialer,
                     settings,
                     new Random(1), _ -> {}, () -> "", Optional::empty);

@@ -6,6 +6,7 @@ import dev.mure.agent.network.TransparentReturnPath;
 import dev.mure.agent.routes.RouteAssembler;
 import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.traffic.connections.FileDescriptorBudget;
+import dev.mure.agent.traffic.ports.HttpPorts;
 import dev.mure.agent.traffic.tunnel.LocalTaskDialer;
 import dev.mure.agent.traffic.tunnel.TunnelOptions;
 import dev.mure.node.NodeAddress;
@@ -20,9 +21,9 @@ import dev.mure.v1.Route;
 import dev.mure.v1.RouteTarget;
 import dev.mure.v1.Routes;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.net.Socket;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -40,7 +41,7 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 public final class TestNodes implements AutoCloseable {
 
-    static final int TARGET_PORT = 80;
+    public static final int TARGET_PORT = 80;
     private static final String CLUSTER = "0cluster00000000000000000";
     static final Duration TIMEOUT = Duration.ofSeconds(20);
 
@@ -66,13 +67,22 @@ public final class TestNodes implements AutoCloseable {
     }
 
     /** Returns an ingress port with a free published port, so that each test has its own. */
-    static IngressPort port() throws IOException {
-        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            return IngressPort.newBuilder()
-                    .setTargetPort(TARGET_PORT)
-                    .setPublishedPort(socket.getLocalPort())
-                    .setOnlyAt("127.0.0.1")
-                    .build();
+    static IngressPort port() {
+        return IngressPort.newBuilder()
+                .setTargetPort(TARGET_PORT)
+                .setPublishedPort(freePort())
+                .setOnlyAt("127.0.0.1")
+                .build();
+    }
+
+    /** Binds without listening: a process that another test starts just then would inherit a listening socket. */
+    private static int freePort() {
+        try (Socket socket = new Socket()) {
+            socket.setReuseAddress(true);
+            socket.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+            return socket.getLocalPort();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
@@ -96,6 +106,7 @@ public final class TestNodes implements AutoCloseable {
         final String id;
         public final IngressProxy proxy;
         public final RouteAssembler routes;
+        public final HttpPorts httpPorts = new HttpPorts("127.0.0.1", freePort(), freePort());
         private final Map<String, InetSocketAddress> tasks = new ConcurrentHashMap<>();
         volatile Set<Integer> enginePorts = Set.of();
         /** Called before each lookup of a task's address. */
@@ -110,7 +121,7 @@ public final class TestNodes implements AutoCloseable {
             }, _ -> enginePorts),
                     new TunnelOptions(Optional.of("127.0.0.1"), Optional.empty(),
                             Optional.of(new NodeAddress("127.0.0.1", 0))),
-                    List::of, returnPath, budget);
+                    httpPorts, List::of, returnPath, budget);
             routes = new RouteAssembler(proxy);
             proxy.start();
         }

@@ -11,14 +11,14 @@ import java.util.concurrent.atomic.AtomicInteger;
 /** A TCP server on the loopback interface, with a thread per connection. */
 public final class TestServer implements AutoCloseable {
 
-    interface Handler {
+    public interface Handler {
         void handle(Socket client) throws Exception;
     }
 
     private final ServerSocket socket = new ServerSocket(0, 1_000, InetAddress.getLoopbackAddress());
     private final AtomicInteger requestCount = new AtomicInteger();
 
-    TestServer(Handler handler) throws IOException {
+    public TestServer(Handler handler) throws IOException {
         Thread.ofVirtual().name("server").start(() -> {
             while (!socket.isClosed()) {
                 try {

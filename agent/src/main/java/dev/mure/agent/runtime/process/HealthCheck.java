@@ -2,6 +2,7 @@ package dev.mure.agent.runtime.process;
 
 import com.google.protobuf.Duration;
 import dev.mure.agent.runtime.ContainerRuntimeException;
+import dev.mure.agent.runtime.health.HealthTimings;
 import dev.mure.v1.HealthConfig;
 import java.util.List;
 import java.util.stream.Stream;
@@ -10,12 +11,10 @@ import java.util.stream.Stream;
  * The health check settings of a task, with Docker's defaults. All times are in nanoseconds.
  *
  * @param test the program and its arguments; empty for no check
- * @param interval the time between two checks
- * @param retries the number of consecutive failures that make the task unhealthy
- * @param startPeriod the time after the start in which failures do not count, until a check has succeeded
- * @param startInterval the time between two checks during the start period
  */
-record HealthCheck(List<String> test, long interval, long timeout, int retries, long startPeriod, long startInterval) {
+record HealthCheck(List<String> test, long interval, long timeout, int retries, long startPeriod, long startInterval)
+        implements
+            HealthTimings {
 
     static final HealthCheck NONE = new HealthCheck(List.of(), 0, 0, 0, 0, 0);
 

@@ -3,6 +3,8 @@ package dev.mure.agent.runtime.process;
 import dev.mure.agent.runtime.ContainerHealth;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.ContainerState;
+import dev.mure.agent.runtime.health.HealthCheckResult;
+import dev.mure.agent.runtime.health.HealthCheckState;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

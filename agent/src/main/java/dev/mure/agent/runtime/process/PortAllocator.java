@@ -2,7 +2,8 @@ package dev.mure.agent.runtime.process;
 
 import java.io.IOException;
 import java.net.DatagramSocket;
-import java.net.ServerSocket;
+import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 
@@ -29,8 +30,14 @@ final class PortAllocator {
         throw new IllegalStateException("no free port from " + FIRST_PORT + " to " + (FIRST_PORT + PORT_COUNT - 1));
     }
 
+    /**
+     * Binds without listening. A process that another thread is starting holds a copy of every open socket for a
+     * moment, and the copy of a listening socket would keep the task from binding the port.
+     */
     private static boolean isFree(int port) {
-        try (ServerSocket _ = new ServerSocket(port); DatagramSocket _ = new DatagramSocket(port)) {
+        try (Socket tcp = new Socket(); DatagramSocket _ = new DatagramSocket(port)) {
+            tcp.setReuseAddress(true);
+            tcp.bind(new InetSocketAddress(port));
             return true;
         } catch (IOException e) {
             return false;

@@ -77,19 +77,20 @@ record ProcessPlan(String clusterId, String nodeId, String taskId, String servic
         }
         Map<String, String> userEnv = new LinkedHashMap<>();
         putAll(userEnv, spec.getEnvList());
-        EndpointPorts endpoints = EndpointPorts
-                .choose(request.endpointPorts().stream().map(IngressPort::getTargetPort).distinct().toList(), userEnv,
-                        freePort);
+        // Skip ports without a published number: the agent cannot find out which port the process chose.
+        List<DirectPort> direct = request.task().getPortsList().stream().filter(port -> port.getPublishedPort() != 0)
+                .map(DirectPort::of)
+                .toList();
+        // Domains and probes use a port that is published in host mode as it is.
+        EndpointPorts endpoints = EndpointPorts.choose(request.endpointPorts().stream()
+                .filter(port -> port.getPublishedPort() != 0
+                        || direct.stream().noneMatch(own -> own.target() == port.getTargetPort()))
+                .map(IngressPort::getTargetPort).distinct().toList(), userEnv, freePort);
         return new ProcessPlan(scope.clusterId(), scope.nodeId(), request.taskId(), request.serviceName(),
                 request.revision(), request.slot(), spec.getImage(), command(spec, image),
                 environment(scope, request, image, taskDirectory, endpoints.variables()), directory(spec, image),
                 stopSignal(spec, image),
-                HealthCheck.of(spec.getHealth(), image.healthcheck()),
-                // Skip ports without a published number: the agent cannot find out which port the process chose.
-                request.task().getPortsList().stream().filter(port -> port.getPublishedPort() != 0)
-                        .map(DirectPort::of)
-                        .toList(),
-                endpoints.own(), List.of());
+                HealthCheck.of(spec.getHealth(), image.healthcheck()), direct, endpoints.own(), List.of());
     }
 
     /** Returns a copy with additional environment variables. */

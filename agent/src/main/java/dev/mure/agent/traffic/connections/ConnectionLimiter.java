@@ -6,12 +6,16 @@ import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Counts the proxied connections and enforces their maximum. Thread-safe. */
+/** Counts the proxied connections, and limits the sockets that they use. Thread-safe. */
 public final class ConnectionLimiter {
 
     private static final Logger log = LoggerFactory.getLogger(ConnectionLimiter.class);
 
-    private final int maxConnections;
+    /** One to the client, and one to the task. */
+    private static final int SOCKETS_PER_CONNECTION = 2;
+
+    private final int maxSockets;
+    private int sockets;
     private int openCount;
     /**
      * True if connections were rejected since the count was last at most half the maximum. Suppresses repeated
@@ -23,19 +27,14 @@ public final class ConnectionLimiter {
     private boolean shuttingDown;
 
     public ConnectionLimiter(int maxConnections) {
-        this.maxConnections = maxConnections;
+        maxSockets = SOCKETS_PER_CONNECTION * maxConnections;
     }
 
     /** Counts a new connection. Returns false if the maximum is reached. */
     public synchronized boolean tryAcquire() {
-        if (openCount >= maxConnections) {
-            if (!saturated) {
-                log.warn("Connection limit reached: forwarding {} connections; rejecting new ones", openCount);
-            }
-            saturated = true;
+        if (!tryAcquireSockets(SOCKETS_PER_CONNECTION)) {
             return false;
         }
-        saturated &= openCount > maxConnections / 2;
         openCount++;
         connecting++;
         return true;
@@ -53,8 +52,40 @@ public final class ConnectionLimiter {
     }
 
     public synchronized void release() {
+        sockets -= SOCKETS_PER_CONNECTION;
         openCount--;
         notifyAll();
+    }
+
+    /** Counts an HTTP client, which has no socket to a task of its own. Returns false if the maximum is reached. */
+    public synchronized boolean tryAcquireHttpClient() {
+        boolean admitted = tryAcquireSockets(1);
+        openCount += admitted ? 1 : 0;
+        return admitted;
+    }
+
+    public synchronized void releaseHttpClient() {
+        sockets--;
+        openCount--;
+        notifyAll();
+    }
+
+    /** Counts sockets that a shutdown does not wait for. Returns false if the maximum is reached. */
+    public synchronized boolean tryAcquireSockets(int count) {
+        if (sockets + count > maxSockets) {
+            if (!saturated) {
+                log.warn("Connection limit reached: forwarding {} connections; rejecting new ones", openCount);
+            }
+            saturated = true;
+            return false;
+        }
+        saturated &= sockets > maxSockets / 2;
+        sockets += count;
+        return true;
+    }
+
+    public synchronized void releaseSockets(int count) {
+        sockets -= count;
     }
 
     public synchronized boolean isShuttingDown() {

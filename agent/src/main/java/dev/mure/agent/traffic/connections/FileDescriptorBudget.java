@@ -36,6 +36,15 @@ public record FileDescriptorBudget(int limit) {
         return limit / 8 * 3;
     }
 
+    /** With {@link #maxHttpTaskConnections}, leaves a sixth of {@link #maxConnections} to published ports. */
+    public int maxHttpClients() {
+        return limit / 2;
+    }
+
+    public int maxHttpTaskConnections() {
+        return limit / 8;
+    }
+
     public int maxFlows() {
         return limit / 8;
     }

@@ -37,6 +37,17 @@ public final class ProxyChannels {
         return connection;
     }
 
+    /** Returns the memory that the buffers of all proxied connections occupy. */
+    public static long bufferBytes() {
+        return PooledByteBufAllocator.DEFAULT.metric().usedDirectMemory();
+    }
+
+    /** Resets a connection that was just accepted, and has no event loop yet. */
+    public static void resetUnregistered(Channel connection) {
+        connection.config().setOption(ChannelOption.SO_LINGER, 0);
+        connection.unsafe().closeForcibly();
+    }
+
     /** Closes a connection normally, after both sides have finished sending. */
     public static void close(Channel connection) {
         var _ = connection.close();

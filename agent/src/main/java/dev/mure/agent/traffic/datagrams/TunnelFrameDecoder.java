@@ -4,6 +4,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
 import dev.mure.agent.traffic.connections.HalfClose;
+import dev.mure.agent.traffic.connections.TunnelNotice;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.ByteToMessageDecoder;
@@ -17,6 +18,8 @@ import java.util.List;
  */
 public final class TunnelFrameDecoder extends ByteToMessageDecoder {
 
+    /** In place of a length. */
+    static final int SHUTDOWN_NOTICE = -1;
     private static final int LENGTH_BYTES = 4;
     private static final int MAX_MESSAGE_BYTES = 4 << 10;
 
@@ -52,6 +55,11 @@ public final class TunnelFrameDecoder extends ByteToMessageDecoder {
             out.add(in.readRetainedSlice(length));
         } else if (in.readableBytes() >= LENGTH_BYTES) {
             int length = in.getInt(in.readerIndex());
+            if (length == SHUTDOWN_NOTICE && !datagramMode) {
+                in.skipBytes(LENGTH_BYTES);
+                out.add(TunnelNotice.SHUTDOWN);
+                return;
+            }
             if (length < 0 || (expectingMessage && length > MAX_MESSAGE_BYTES)
                     || (datagramMode && !Datagram.isValidLength(length))) {
                 throw new CorruptedFrameException("a frame of " + length + " bytes");

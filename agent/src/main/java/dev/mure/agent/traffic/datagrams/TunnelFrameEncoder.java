@@ -2,6 +2,7 @@ package dev.mure.agent.traffic.datagrams;
 
 import com.google.protobuf.MessageLite;
 import dev.mure.agent.traffic.connections.HalfClose;
+import dev.mure.agent.traffic.connections.TunnelNotice;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
@@ -16,6 +17,9 @@ public final class TunnelFrameEncoder extends ChannelOutboundHandlerAdapter {
         switch (message) {
             case HalfClose _ -> {
                 var _ = context.write(lengthPrefix(context, 0), promise);
+            }
+            case TunnelNotice _ -> {
+                var _ = context.write(lengthPrefix(context, TunnelFrameDecoder.SHUTDOWN_NOTICE), promise);
             }
             case Datagram(int flow, ByteBuf content) -> {
                 var _ = context

@@ -80,7 +80,7 @@ public final class BindAddresses {
             return address.map(InetAddress::getHostAddress).orElse("");
         }
 
-        InetSocketAddress socketAddress() {
+        public InetSocketAddress socketAddress() {
             return address.map(item -> new InetSocketAddress(item, port.number()))
                     .orElseGet(() -> new InetSocketAddress(port.number()));
         }

@@ -7,19 +7,24 @@ import io.netty.channel.EventLoop;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashSet;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Connects traffic from a published port to a task. Tries one task after another, and waits while no task is available
- * but one is expected. Runs on one event loop.
+ * Connects a client, or one of its requests, to a task. Tries one task after another, and waits while no task is
+ * available but one is expected. Runs on one event loop.
  *
  * @param <T> the type of the connection to a task
  */
-final class ConnectRetry<T> {
+public final class ConnectRetry<T> {
 
     private static final Logger log = LoggerFactory.getLogger(ConnectRetry.class);
 
@@ -29,36 +34,55 @@ final class ConnectRetry<T> {
     private static final Duration MAX_RETRY_DELAY = Duration.ofMillis(500);
 
     /** Makes one attempt to connect to a task. */
-    interface Connector<T> {
+    public interface Connector<T> {
 
         CompletableFuture<T> connect(RouteTarget target, int port);
     }
 
     /** The selected task and the connection to it. */
-    record Connected<T>(Selection.Target selection, T connection) {}
+    public record Connected<T>(Selection.Target selection, T connection) {}
 
     private final EventLoop loop;
     private final PublishedPort port;
     private final LoadBalancer loadBalancer;
+    private final Function<Set<String>, Selection> selector;
     private final Connector<T> connector;
-    private final CompletableFuture<Connected<T>> result = new CompletableFuture<>();
+    private final Consumer<Optional<Connected<T>>> onResult;
     private final Deadline deadline = Deadline.after(TIMEOUT);
     private final Set<String> tried = new HashSet<>();
     private Duration retryDelay = MIN_RETRY_DELAY;
 
-    private ConnectRetry(EventLoop loop, PublishedPort port, LoadBalancer loadBalancer, Connector<T> connector) {
+    private ConnectRetry(EventLoop loop, PublishedPort port, LoadBalancer loadBalancer,
+            Function<Set<String>, Selection> selector, Connector<T> connector,
+            Consumer<Optional<Connected<T>>> onResult) {
         this.loop = loop;
         this.port = port;
         this.loadBalancer = loadBalancer;
+        this.selector = selector;
         this.connector = connector;
+        this.onResult = onResult;
     }
 
     /** Starts connecting. The future fails if no task accepts. */
     static <T> CompletableFuture<Connected<T>> start(EventLoop loop, PublishedPort port, LoadBalancer loadBalancer,
             Connector<T> connector) {
-        ConnectRetry<T> retry = new ConnectRetry<>(loop, port, loadBalancer, connector);
-        retry.tryNext();
-        return retry.result;
+        CompletableFuture<Connected<T>> result = new CompletableFuture<>();
+        start(loop, port, loadBalancer, tried -> loadBalancer.select(port, tried), connector,
+                connected -> connected.ifPresentOrElse(result::complete,
+                        () -> result.completeExceptionally(new IOException("no task is available"))));
+        return result;
+    }
+
+    /**
+     * Starts connecting to a task that the caller selects.
+     *
+     * @param selector selects with the load balancer, given the ids of the tasks that have not accepted
+     * @param onResult gets an empty result if no task accepts; the attempt counts as in flight until it returns
+     */
+    public static <T> void start(EventLoop loop, PublishedPort port, LoadBalancer loadBalancer,
+            Function<Set<String>, Selection> selector, Connector<T> connector,
+            Consumer<Optional<Connected<T>>> onResult) {
+        new ConnectRetry<>(loop, port, loadBalancer, selector, connector, onResult).tryNext();
     }
 
     private void tryNext() {
@@ -66,7 +90,7 @@ final class ConnectRetry<T> {
             fail();
             return;
         }
-        switch (loadBalancer.select(port, tried)) {
+        switch (selector.apply(tried)) {
             case Selection.Target selection -> {
                 var _ = connector.connect(selection.target(), selection.port())
                         .whenComplete((connection, failure) -> onAttemptFinished(selection, connection, failure));
@@ -77,18 +101,22 @@ final class ConnectRetry<T> {
     }
 
     private void fail() {
-        result.completeExceptionally(new IOException("no task is available"));
+        onResult.accept(Optional.empty());
     }
 
     private void onAttemptFinished(Selection.Target selection, T connection, Throwable failure) {
         if (failure == null) {
-            result.complete(new Connected<>(selection, connection));
-            loadBalancer.onConnected(selection);
+            try {
+                onResult.accept(Optional.of(new Connected<>(selection, connection)));
+            } finally {
+                loadBalancer.onConnected(selection);
+            }
             return;
         }
         if (loadBalancer.onFailed(selection)) {
+            Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
             log.info("Port {}: task {} does not accept connections: {}", port, selection.target().getTaskId(),
-                    failure.getMessage());
+                    Objects.requireNonNullElse(cause, failure).getMessage());
         }
         tried.add(selection.target().getTaskId());
         tryNext();

@@ -1,7 +1,9 @@
 package dev.mure.agent.traffic.ports;
 
 import dev.mure.agent.traffic.ports.PortTable.Destination;
+import dev.mure.v1.IngressPort;
 import dev.mure.v1.PortConfig;
+import dev.mure.v1.Route;
 import dev.mure.v1.RouteTarget;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -14,10 +16,12 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Function;
+import java.util.function.Predicate;
 
 /**
- * Selects the task for each new connection, and tracks connection attempts in flight: a task that has left the routes
- * is stopped only when no attempt to it is in flight. Thread-safe; does not block.
+ * Selects the task for each new connection or request, and tracks connection attempts in flight: a task that has
+ * left the routes is stopped only when no attempt to it is in flight. Thread-safe; does not block.
  */
 public final class LoadBalancer {
 
@@ -27,7 +31,7 @@ public final class LoadBalancer {
     private static final int MAX_WAITING = 5_000;
 
     /** The result of selecting a task. */
-    sealed interface Selection {
+    public sealed interface Selection {
 
         /** Connect to this task. {@link #onConnected} or {@link #onFailed} must follow. */
         record Target(String serviceId, RouteTarget target, int port) implements Selection {}
@@ -100,31 +104,54 @@ public final class LoadBalancer {
         lock.lock();
         try {
             Destination destination = table.ports().get(port);
-            if (destination == null) {
-                return new Selection.Unavailable();
-            }
-            String serviceId = destination.route().getServiceId();
-            long now = System.nanoTime();
-            penalizedUntil.values().removeIf(until -> until - now < 0);
-            Optional<RouteTarget> target = TargetSelector.select(destination.route().getTargetsList(),
-                    roundRobinCounters.merge(serviceId, 1, Integer::sum),
-                    candidate -> !tried.contains(candidate.getTaskId()) && isReachable(candidate, destination),
-                    candidate -> penalizedUntil.containsKey(candidate.getTaskId()));
-            if (target.isEmpty()) {
-                target = destination.route().getAwayList().stream()
-                        .filter(away -> !tried.contains(away.getTaskId())
-                                && !destination.port().getClientAddressKept()
-                                && destination.port().getProtocol() != PortConfig.Protocol.UDP)
-                        .findFirst();
-            }
-            if (target.isEmpty()) {
-                return isTaskExpected(destination) ? new Selection.Wait() : new Selection.Unavailable();
-            }
-            inFlight.merge(new TaskKey(serviceId, target.get().getTaskId()), 1, Integer::sum);
-            return new Selection.Target(serviceId, target.get(), destination.port().getTargetPort());
+            return destination == null ? new Selection.Unavailable() : select(destination, tried, Optional.empty());
         } finally {
             lock.unlock();
         }
+    }
+
+    /**
+     * Selects the task for a request to a domain.
+     *
+     * @param tried the ids of the tasks that have not accepted it
+     * @param preferred tests for the tasks that get the request if any of them can
+     */
+    public Selection select(String serviceId, int targetPort, Set<String> tried,
+            Optional<Predicate<RouteTarget>> preferred) {
+        IngressPort port = IngressPort.newBuilder().setTargetPort(targetPort).build();
+        lock.lock();
+        try {
+            Route route = table.routes().services().get(serviceId);
+            return route == null ? new Selection.Unavailable() : select(new Destination(route, port), tried, preferred);
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    private Selection select(Destination destination, Set<String> tried, Optional<Predicate<RouteTarget>> preferred) {
+        String serviceId = destination.route().getServiceId();
+        if (!penalizedUntil.isEmpty()) {
+            long now = System.nanoTime();
+            penalizedUntil.values().removeIf(until -> until - now < 0);
+        }
+        int counter = roundRobinCounters.merge(serviceId, 1, Integer::sum);
+        List<RouteTarget> targets = destination.route().getTargetsList();
+        Function<List<RouteTarget>, Optional<RouteTarget>> selectAmong = candidates -> TargetSelector.select(candidates,
+                counter, candidate -> !tried.contains(candidate.getTaskId()) && isReachable(candidate, destination),
+                candidate -> penalizedUntil.containsKey(candidate.getTaskId()));
+        Optional<RouteTarget> target = preferred.map(filter -> targets.stream().filter(filter).toList())
+                .flatMap(selectAmong)
+                .or(() -> selectAmong.apply(targets))
+                .or(() -> destination.route().getAwayList().stream()
+                        .filter(away -> !tried.contains(away.getTaskId())
+                                && !destination.port().getClientAddressKept()
+                                && destination.port().getProtocol() != PortConfig.Protocol.UDP)
+                        .findFirst());
+        if (target.isEmpty()) {
+            return isTaskExpected(destination) ? new Selection.Wait() : new Selection.Unavailable();
+        }
+        inFlight.merge(new TaskKey(serviceId, target.get().getTaskId()), 1, Integer::sum);
+        return new Selection.Target(serviceId, target.get(), destination.port().getTargetPort());
     }
 
     /** Returns true if an earlier selection is still valid under the current routes. */
@@ -216,6 +243,9 @@ public final class LoadBalancer {
     }
 
     private List<PendingDrain> removeCompleted() {
+        if (pendingDrains.isEmpty()) {
+            return List.of();
+        }
         List<PendingDrain> completed = pendingDrains.stream().filter(pending -> pending.tasks.isEmpty()).toList();
         pendingDrains.removeAll(completed);
         return completed;

@@ -10,9 +10,13 @@ import dev.mure.v1.PortConfig.Protocol;
  * @param protocol TCP or UDP
  * @param bindAddress an IP address or an interface name; empty for all addresses
  * @param preservesClientAddress true if the tasks must see the clients' source addresses
+ * @param servesDomains true for one of the {@link HttpPorts}, which belong to no single service
  */
 public record PublishedPort(PortConfig.Protocol protocol, String bindAddress, int number,
-        boolean preservesClientAddress) {
+        boolean preservesClientAddress, boolean servesDomains) {
+    public PublishedPort(PortConfig.Protocol protocol, String bindAddress, int number, boolean preservesClientAddress) {
+        this(protocol, bindAddress, number, preservesClientAddress, false);
+    }
 
     static PublishedPort of(IngressPort port) {
         return new PublishedPort(port.getProtocol() == Protocol.UDP ? Protocol.UDP : Protocol.TCP, port.getOnlyAt(),

@@ -1,6 +1,7 @@
 package dev.mure.agent.traffic.ports;
 
 import dev.mure.agent.traffic.connections.ProxyChannels;
+import dev.mure.agent.traffic.connections.TunnelNotice;
 import dev.mure.agent.traffic.datagrams.FlowEndpoint;
 import dev.mure.agent.traffic.tunnel.DatagramTunnelPool;
 import dev.mure.agent.traffic.tunnel.LocalTaskDialer;
@@ -33,7 +34,15 @@ public final class TaskDialer implements TcpProxy.Dialer {
 
     @Override
     public CompletableFuture<Channel> connect(Channel client, RouteTarget target, int port) {
-        EventLoop loop = client.eventLoop();
+        return connect(client.eventLoop(), target, port, false);
+    }
+
+    /** Connects for HTTP requests. The channel may deliver a {@link TunnelNotice}. */
+    public CompletableFuture<Channel> connectForRequests(EventLoop loop, RouteTarget target, int port) {
+        return connect(loop, target, port, true);
+    }
+
+    private CompletableFuture<Channel> connect(EventLoop loop, RouteTarget target, int port, boolean withNotices) {
         if (isLocal(target)) {
             return localDialer.connect(loop, target.getTaskId(), port);
         }
@@ -41,7 +50,10 @@ public final class TaskDialer implements TcpProxy.Dialer {
             return meshDialer.connect(loop, target, port);
         }
         CompletableFuture<Channel> connection = new CompletableFuture<>();
-        var _ = tunnelDialer.connect(loop, target, port).whenComplete((connected, failure) -> {
+        CompletableFuture<Channel> tunnel = withNotices
+                ? tunnelDialer.connectWithNotices(loop, target, port)
+                : tunnelDialer.connect(loop, target, port);
+        var _ = tunnel.whenComplete((connected, failure) -> {
             // Fall back to the mesh only if the agent is down: an agent that rejected the request is up, and would
             // receive the connection again.
             if (failure instanceof ConnectException) {

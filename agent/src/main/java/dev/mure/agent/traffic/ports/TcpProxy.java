@@ -85,8 +85,7 @@ public final class TcpProxy {
                 var _ = client.closeFuture().addListener(_ -> connectionLimiter.release());
                 context.fireChannelRead(connection);
             } else {
-                client.config().setOption(ChannelOption.SO_LINGER, 0);
-                client.unsafe().closeForcibly(); // The channel has no event loop yet.
+                ProxyChannels.resetUnregistered(client);
             }
         }
     }

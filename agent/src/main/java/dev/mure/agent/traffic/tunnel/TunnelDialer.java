@@ -58,6 +58,11 @@ public final class TunnelDialer {
         return connect(loop, target, PassageRequest.newBuilder().setTargetPort(port));
     }
 
+    /** Opens a tunnelled TCP connection on which the other agent announces its shutdown. */
+    public CompletableFuture<Channel> connectWithNotices(EventLoop loop, RouteTarget target, int port) {
+        return connect(loop, target, PassageRequest.newBuilder().setTargetPort(port).setShutdownNotice(true));
+    }
+
     /** Opens a tunnel for UDP flows to a task. */
     CompletableFuture<Channel> connectForDatagrams(EventLoop loop, RouteTarget target, int port) {
         return connect(loop, target, PassageRequest.newBuilder().setDatagramPort(port));

@@ -6,6 +6,7 @@ import dev.mure.agent.traffic.connections.IdleTracker;
 import dev.mure.agent.traffic.connections.ProxyChannels;
 import dev.mure.agent.traffic.connections.TcpKeepAlive;
 import dev.mure.agent.traffic.connections.TcpRelay;
+import dev.mure.agent.traffic.connections.TunnelNotice;
 import dev.mure.agent.traffic.datagrams.FlowLimiter;
 import dev.mure.agent.traffic.datagrams.TunnelFrameDecoder;
 import dev.mure.agent.traffic.datagrams.TunnelFrameEncoder;
@@ -23,6 +24,7 @@ import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslHandler;
+import io.netty.util.AttributeKey;
 import io.netty.util.ReferenceCountUtil;
 import io.netty.util.concurrent.GlobalEventExecutor;
 import java.io.IOException;
@@ -47,6 +49,9 @@ public final class TunnelServer {
     /** Longer than agents keep idle connections in their pools. */
     private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(60);
     private static final int MAX_IDLE_CONNECTIONS = 2_000;
+
+    /** Set on a connection while the agent at its other end wants a {@link TunnelNotice}. */
+    private static final AttributeKey<Boolean> WANTS_NOTICE = AttributeKey.valueOf("wants-shutdown-notice");
 
     private final EventLoopGroup loops;
     private final SslContext tls;
@@ -95,9 +100,20 @@ public final class TunnelServer {
         return bound.channel();
     }
 
-    /** Closes all tunnel connections except those that are relaying a TCP connection. */
-    public void closeNonRelaying() {
-        connections.stream().filter(connection -> !isRelaying(connection)).forEach(ProxyChannels::close);
+    /**
+     * Closes all tunnel connections except those that are relaying a TCP connection. Those that carry HTTP requests get
+     * a notice, because they would otherwise stay in use until this process exits.
+     */
+    public void shutDown() {
+        for (Channel connection : connections) {
+            connection.eventLoop().execute(() -> {
+                if (!isRelaying(connection)) {
+                    ProxyChannels.close(connection);
+                } else if (Boolean.TRUE.equals(connection.attr(WANTS_NOTICE).get())) {
+                    var _ = connection.writeAndFlush(TunnelNotice.SHUTDOWN);
+                }
+            });
+        }
     }
 
     private static boolean isRelaying(Channel connection) {
@@ -168,6 +184,7 @@ public final class TunnelServer {
             var _ = localDialer.connect(channel.eventLoop(), request.getTaskId(), request.getTargetPort())
                     .whenComplete((task, failure) -> {
                         if (failure == null && channel.isActive()) {
+                            channel.attr(WANTS_NOTICE).set(request.getShutdownNotice());
                             startRelay(channel, task);
                             connectionLimiter.onConnectFinished();
                             return;

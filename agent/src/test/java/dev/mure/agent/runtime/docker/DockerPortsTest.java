@@ -3,22 +3,28 @@ package dev.mure.agent.runtime.docker;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
+import dev.mure.agent.runtime.ContainerHealth;
 import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerRequest;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.ContainerState;
 import dev.mure.agent.runtime.ExistingContainer;
 import dev.mure.agent.runtime.NodeScope;
+import dev.mure.agent.task.probe.SampleProbes;
+import dev.mure.agent.task.probe.TaskProber;
 import dev.mure.v1.ContainerSpec;
+import dev.mure.v1.HealthConfig;
 import dev.mure.v1.PortConfig;
 import dev.mure.v1.TaskSpec;
 import java.net.ConnectException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.Semaphore;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -70,6 +76,27 @@ class DockerPortsTest {
         assertThatExceptionOfType(ConnectException.class)
                 .isThrownBy(() -> new Socket(endpoint.getAddress(), endpoint.getPort()).close())
                 .withMessageContaining("refused");
+    }
+
+    /** The test image has no server, so a refused connection is the proof. */
+    @Test
+    void aProbeReachesAnUnpublishedPort() throws Exception {
+        HealthConfig health = SampleProbes.withStartPeriod("").toBuilder().clearStartPeriod().build();
+        ContainerRequest base = request(List.of());
+        ContainerRef container = runtime
+                .prepare(scope, TaskProber.adapt(base.withSpec(base.spec().toBuilder().setHealth(health).build())))
+                .container();
+        runtime.start(container);
+        Semaphore changes = new Semaphore(0);
+        TaskProber prober = new TaskProber(scope, runtime, Duration.ofMillis(10), changes::release);
+
+        prober.start(container, health, false);
+        try {
+            changes.acquire();
+            assertThat(prober.health()).isEqualTo(new ContainerHealth.Unhealthy("TCP on port 80: Connection refused"));
+        } finally {
+            prober.stop();
+        }
     }
 
     @Test

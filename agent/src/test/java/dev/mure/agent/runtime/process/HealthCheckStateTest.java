@@ -3,6 +3,8 @@ package dev.mure.agent.runtime.process;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.agent.runtime.ContainerHealth;
+import dev.mure.agent.runtime.health.HealthCheckResult;
+import dev.mure.agent.runtime.health.HealthCheckState;
 import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;

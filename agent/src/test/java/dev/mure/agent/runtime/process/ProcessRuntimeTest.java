@@ -16,19 +16,25 @@ import dev.mure.agent.runtime.LogRetention;
 import dev.mure.agent.runtime.NeighbourContainer;
 import dev.mure.agent.runtime.NetworkAttachments;
 import dev.mure.agent.runtime.NodeScope;
+import dev.mure.agent.task.probe.SampleProbes;
+import dev.mure.agent.task.probe.ScriptedServer;
+import dev.mure.agent.task.probe.TaskProber;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.HealthConfig;
 import dev.mure.v1.IngressPort;
 import dev.mure.v1.PortConfig;
+import dev.mure.v1.TaskSpec;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -380,6 +386,35 @@ class ProcessRuntimeTest extends ContainerRuntimeContract {
         awaitOutput(container, "at " + endpoint.getPort());
         assertThat(runtime.endpoint(container, PortConfig.Protocol.TCP, 81)).isEmpty();
         assertThat(openTracked(scope).endpoint(container, PortConfig.Protocol.TCP, 80)).contains(endpoint);
+    }
+
+    /** The test's server stands in for the process, at the port that the process would listen on. */
+    @ParameterizedTest(name = "in host mode: {0}")
+    @ValueSource(booleans = {false, true})
+    void aProbeReachesThePortOfTheProcessAndReplacesTheCheckOfTheImage(boolean hostMode) throws Exception {
+        HealthConfig health = SampleProbes.withStartPeriod("/up");
+        Semaphore changes = new Semaphore(0);
+        TaskProber prober = new TaskProber(scope, runtime, Duration.ofMillis(10), changes::release);
+        try (ScriptedServer server = new ScriptedServer(ScriptedServer.OK)) {
+            ContainerRequest base = request(RUN_UNTIL_STOPPED, ContainerSpec.newBuilder());
+            TaskSpec.Builder task = base.task().toBuilder();
+            task.getContainerBuilder().setImage("checked:1").setHealth(health);
+            if (hostMode) {
+                task.addPortsBuilder().setTargetPort(80).setPublishedPort(server.address().getPort());
+            } else {
+                task.getContainerBuilder().addEnv("PORT=" + server.address().getPort());
+            }
+            ContainerRef container = runtime.prepare(scope, TaskProber.adapt(new ContainerRequest(base.taskId(),
+                    base.serviceId(), base.serviceName(), 1, 1, task.build(), Optional.empty()))).container();
+            assertThat(runtime.start(container).health()).isEqualTo(new ContainerHealth.None());
+
+            prober.start(container, health, false);
+            changes.acquire();
+
+            assertThat(prober.health()).isEqualTo(new ContainerHealth.Healthy());
+        } finally {
+            prober.stop();
+        }
     }
 
     @Test

@@ -1,4 +1,4 @@
-package dev.mure.agent.runtime.process;
+package dev.mure.agent.runtime.health;
 
 import dev.mure.agent.runtime.ContainerHealth;
 
@@ -7,10 +7,10 @@ import dev.mure.agent.runtime.ContainerHealth;
  *
  * @param failures consecutive failures, excluding failures in the start period
  */
-record HealthCheckState(ContainerHealth health, int failures) {
+public record HealthCheckState(ContainerHealth health, int failures) {
 
     /** Returns the state before the first check. */
-    static HealthCheckState initial() {
+    public static HealthCheckState initial() {
         return new HealthCheckState(new ContainerHealth.Starting(), 0);
     }
 
@@ -19,24 +19,25 @@ record HealthCheckState(ContainerHealth health, int failures) {
      *
      * @param ageNanos the time from the start of the task to the start of the check
      */
-    HealthCheckState after(HealthCheckResult result, long ageNanos, HealthCheck check) {
+    public HealthCheckState after(HealthCheckResult result, long ageNanos, HealthTimings timings) {
         if (result.succeeded()) {
             return new HealthCheckState(new ContainerHealth.Healthy(), 0);
         }
-        if (isInStartPeriod(ageNanos, check)) {
+        if (isInStartPeriod(ageNanos, timings)) {
             return this;
         }
         int newFailures = failures + 1;
         return new HealthCheckState(
-                newFailures >= check.retries() ? new ContainerHealth.Unhealthy(result.output()) : health, newFailures);
+                newFailures >= timings.retries() ? new ContainerHealth.Unhealthy(result.output()) : health,
+                newFailures);
     }
 
     /** Returns the time from the end of a check, or from the start of the task, to the next check. */
-    long delayNanos(long ageNanos, HealthCheck check) {
-        return isInStartPeriod(ageNanos, check) ? check.startInterval() : check.interval();
+    public long delayNanos(long ageNanos, HealthTimings timings) {
+        return isInStartPeriod(ageNanos, timings) ? timings.startInterval() : timings.interval();
     }
 
-    private boolean isInStartPeriod(long ageNanos, HealthCheck check) {
-        return health instanceof ContainerHealth.Starting && ageNanos < check.startPeriod();
+    private boolean isInStartPeriod(long ageNanos, HealthTimings timings) {
+        return health instanceof ContainerHealth.Starting && ageNanos < timings.startPeriod();
     }
 }

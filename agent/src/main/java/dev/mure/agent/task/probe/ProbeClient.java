@@ -1,0 +1,138 @@
+package dev.mure.agent.task.probe;
+
+import dev.mure.agent.runtime.health.HealthCheckResult;
+import dev.mure.node.Deadline;
+import dev.mure.node.template.GoDuration;
+import dev.mure.v1.HealthProbe;
+import java.io.BufferedInputStream;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.InetSocketAddress;
+import java.net.ProtocolException;
+import java.net.Proxy;
+import java.net.Socket;
+import java.net.SocketTimeoutException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Performs one probe, on a connection of its own. Needs no HTTP library, because it reads only the status line. Follows
+ * no redirect.
+ */
+final class ProbeClient {
+
+    private static final Pattern STATUS_LINE = Pattern.compile("HTTP/1\\.[01] ([1-9][0-9]{2})(?: .*)?", Pattern.DOTALL);
+    private static final int MAX_BYTES = 64 << 10;
+    private static final Duration DISCARD_TIMEOUT = Duration.ofMillis(250);
+
+    private final Socket socket;
+    private final InputStream in;
+    private Deadline deadline;
+    private int bytesRead;
+
+    private ProbeClient(Socket socket, Deadline deadline) throws IOException {
+        this.socket = socket;
+        this.in = new BufferedInputStream(socket.getInputStream());
+        this.deadline = deadline;
+    }
+
+    /**
+     * Probes the address. On a virtual thread, an interrupt ends the probe as a failure.
+     *
+     * @param timeout for the whole probe, however slowly the response arrives
+     */
+    static HealthCheckResult probe(HealthProbe probe, InetSocketAddress address, Duration timeout) {
+        Deadline deadline = Deadline.after(timeout);
+        try (Socket socket = new Socket(Proxy.NO_PROXY)) {
+            socket.connect(address, remainingMillis(deadline));
+            if (!probe.getHttpPath().isEmpty()) {
+                int status = new ProbeClient(socket, deadline).get(probe);
+                if (status >= 400) {
+                    return failure(probe, "status " + status);
+                }
+            }
+            return new HealthCheckResult(true, "");
+        } catch (SocketTimeoutException e) {
+            return failure(probe, "no response within " + GoDuration.format(timeout));
+        } catch (IOException e) {
+            return failure(probe, String.valueOf(e.getMessage()));
+        }
+    }
+
+    static HealthCheckResult failure(HealthProbe probe, String reason) {
+        return new HealthCheckResult(false, (probe.getHttpPath().isEmpty() ? "TCP" : "GET " + probe.getHttpPath())
+                + " on port " + probe.getPort() + ": " + reason);
+    }
+
+    /** Returns the final status. Sends the Host header that a command inside the container would. */
+    private int get(HealthProbe probe) throws IOException {
+        socket.getOutputStream().write(("GET " + probe.getHttpPath() + " HTTP/1.1\r\nHost: localhost:" + probe.getPort()
+                + "\r\nUser-Agent: mure-probe\r\nAccept: */*\r\nConnection: close\r\n\r\n")
+                .getBytes(StandardCharsets.US_ASCII));
+        int status = readStatus();
+        while (status < 200) {
+            skipHeaders();
+            status = readStatus();
+        }
+        discardRest();
+        return status;
+    }
+
+    private int readStatus() throws IOException {
+        Matcher line = STATUS_LINE.matcher(readLine());
+        if (!line.matches()) {
+            throw new ProtocolException("the response is not HTTP/1.1");
+        }
+        return Integer.parseInt(line.group(1));
+    }
+
+    private void skipHeaders() throws IOException {
+        String line;
+        do {
+            line = readLine();
+        } while (!line.isEmpty());
+    }
+
+    private String readLine() throws IOException {
+        StringBuilder line = new StringBuilder();
+        for (int next = read(); next != '\n'; next = read()) {
+            if (next < 0) {
+                throw new EOFException("the connection was closed without an HTTP response");
+            }
+            line.append((char) next);
+        }
+        return line.toString().strip();
+    }
+
+    /** Closing with unread data resets the connection, which many servers log as an error. */
+    private void discardRest() {
+        deadline = Deadline.after(DISCARD_TIMEOUT);
+        try {
+            int next;
+            do {
+                next = read();
+            } while (next >= 0);
+        } catch (IOException _) {
+            // The status has decided the probe.
+        }
+    }
+
+    private int read() throws IOException {
+        if (++bytesRead > MAX_BYTES) {
+            throw new ProtocolException("no final status in the first " + MAX_BYTES + " bytes of the response");
+        }
+        socket.setSoTimeout(remainingMillis(deadline));
+        return in.read();
+    }
+
+    /** Never returns 0, which a socket takes for no timeout. */
+    private static int remainingMillis(Deadline deadline) throws SocketTimeoutException {
+        if (deadline.isExpired()) {
+            throw new SocketTimeoutException();
+        }
+        return Math.clamp(deadline.remaining().toMillis(), 1, Integer.MAX_VALUE);
+    }
+}

@@ -1,0 +1,121 @@
+package dev.mure.agent.traffic.http;
+
+import dev.mure.agent.routes.RouteTable;
+import dev.mure.v1.Domain;
+import dev.mure.v1.HostRoute;
+import dev.mure.v1.HttpChallenge;
+import dev.mure.v1.Route;
+import io.netty.handler.ipfilter.IpFilterRuleType;
+import io.netty.handler.ipfilter.IpSubnetFilterRule;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/** An immutable snapshot of all domains, by host name. */
+final class HostTable {
+    static final HostTable EMPTY = new HostTable(Map.of(), Set.of());
+
+    /**
+     * Everything that is served under one name.
+     *
+     * @param sites ordered by path, the longest first
+     */
+    record VirtualHost(HostRoute route, List<Site> sites, List<IpSubnetFilterRule> trustedProxies) {
+        boolean trusts(InetSocketAddress peer) {
+            for (IpSubnetFilterRule proxy : trustedProxies) {
+                if (proxy.matches(peer)) {
+                    return true;
+                }
+            }
+            return false;
+        }
+
+        boolean hasPaths() {
+            return !sites.getFirst().domain().getPath().isEmpty();
+        }
+
+        Optional<Site> site(String canonicalPath) {
+            return sites.stream().filter(site -> site.matches(canonicalPath)).findFirst();
+        }
+
+        Optional<String> challengeResponse(String token) {
+            return route.getChallengesList().stream().filter(challenge -> challenge.getToken().equals(token))
+                    .findFirst().map(HttpChallenge::getResponse);
+        }
+
+        /** Omits the route, which holds a private key. */
+        @Override
+        public String toString() {
+            return route.getName();
+        }
+    }
+
+    private final Map<String, VirtualHost> hosts;
+    private final Set<String> taskIds;
+
+    private HostTable(Map<String, VirtualHost> hosts, Set<String> taskIds) {
+        this.hosts = hosts;
+        this.taskIds = taskIds;
+    }
+
+    static HostTable of(RouteTable routes) {
+        Map<String, HostRoute> hostRoutes = routes.services().values().stream().filter(Route::hasHost)
+                .map(Route::getHost).collect(Collectors.toMap(HostRoute::getName, host -> host));
+        Map<String, List<Site>> sites = new HashMap<>();
+        Set<String> taskIds = new HashSet<>();
+        for (Route route : routes.services().values()) {
+            for (Domain domain : route.getDomainsList()) {
+                HostRoute host = hostRoutes.getOrDefault(domain.getName(), HostRoute.getDefaultInstance());
+                sites.computeIfAbsent(domain.getName(), _ -> new ArrayList<>()).add(Site.of(route, domain, host));
+            }
+            if (route.getDomainsCount() > 0) {
+                route.getTargetsList().forEach(target -> taskIds.add(target.getTaskId()));
+            }
+        }
+        Map<List<String>, List<IpSubnetFilterRule>> parsedRanges = new HashMap<>();
+        Map<String, VirtualHost> hosts = new HashMap<>();
+        sites.forEach((name, ofName) -> {
+            HostRoute host = hostRoutes.getOrDefault(name, HostRoute.getDefaultInstance());
+            ofName.sort(Comparator.comparingInt(site -> -site.domain().getPath().length()));
+            hosts.put(name, new VirtualHost(host, ofName,
+                    parsedRanges.computeIfAbsent(host.getTrustedProxiesList(), HostTable::parseRanges)));
+        });
+        return new HostTable(hosts, taskIds);
+    }
+
+    /** The managers have validated the ranges. */
+    private static List<IpSubnetFilterRule> parseRanges(List<String> ranges) {
+        return ranges.stream().map(range -> {
+            String[] parts = range.split("/");
+            InetAddress address = InetAddress.ofLiteral(parts[0]);
+            int bits = address.getAddress().length * Byte.SIZE;
+            return new IpSubnetFilterRule(address, parts.length > 1 ? Math.min(bits, Integer.parseInt(parts[1])) : bits,
+                    IpFilterRuleType.ACCEPT);
+        }).toList();
+    }
+
+    /** Finds a lower-case name, or else the wildcard that covers it. */
+    Optional<VirtualHost> find(String name) {
+        VirtualHost exact = hosts.get(name);
+        int dot = name.indexOf('.');
+        return Optional.ofNullable(exact != null || dot < 1 ? exact : hosts.get('*' + name.substring(dot)));
+    }
+
+    Collection<VirtualHost> hosts() {
+        return hosts.values();
+    }
+
+    /** True if new requests may be routed to the task. */
+    boolean hasTarget(String taskId) {
+        return taskIds.contains(taskId);
+    }
+}

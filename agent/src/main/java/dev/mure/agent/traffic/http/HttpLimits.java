@@ -1,0 +1,32 @@
+package dev.mure.agent.traffic.http;
+
+import java.time.Duration;
+
+/** The limits of the ports that face the internet. docs/domains.md states them. */
+final class HttpLimits {
+    static final int CONNECTIONS = 20_000;
+    static final int HANDSHAKES = 1_000;
+    static final int STREAMS_PER_CONNECTION = 100;
+    static final int PIPELINED_REQUESTS = 32;
+    static final int REQUEST_LINE_BYTES = 16 << 10;
+    static final int HEADER_BYTES = 32 << 10;
+    static final int HEADER_FIELDS = 200;
+    static final int RESPONSE_HEADER_BYTES = 64 << 10;
+    /** Streams that a client may cancel within {@link #RESET_WINDOW}. */
+    static final int RESETS = 1_000;
+    static final Duration RESET_WINDOW = Duration.ofSeconds(10);
+    /** Unread data per HTTP/2 stream. Netty's default of 64 KiB makes uploads over long distances crawl. */
+    static final int WINDOW_BYTES = 1 << 20;
+    /** For the TLS handshake, and again for a request's head from its first byte. */
+    static final Duration HEAD_TIMEOUT = Duration.ofSeconds(10);
+    /** Longer than the 60 s of common load balancers, so that they close an idle connection first. */
+    static final Duration IDLE_TIMEOUT = Duration.ofSeconds(75);
+    /** For a request that makes no progress, unless its domain sets another; also for a client that does not read. */
+    static final Duration SILENCE_TIMEOUT = Duration.ofSeconds(60);
+    /** For discarding the body of a request that already has its response. Closing at once could destroy that. */
+    static final Duration LINGER_TIMEOUT = Duration.ofSeconds(5);
+    /** For requests that are on their way when the agent stops. Shorter than the default of --keep-connections. */
+    static final Duration DRAIN_GRACE = Duration.ofSeconds(2);
+
+    private HttpLimits() {}
+}

@@ -1,0 +1,434 @@
+package dev.mure.agent.traffic.http;
+
+import dev.mure.agent.traffic.http.RequestRouter.Routing;
+import dev.mure.agent.traffic.ports.ConnectRetry;
+import dev.mure.agent.traffic.ports.LoadBalancer.Selection;
+import dev.mure.v1.Domain;
+import dev.mure.v1.RouteTarget;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.handler.codec.http.DefaultFullHttpRequest;
+import io.netty.handler.codec.http.DefaultFullHttpResponse;
+import io.netty.handler.codec.http.DefaultHttpRequest;
+import io.netty.handler.codec.http.EmptyHttpHeaders;
+import io.netty.handler.codec.http.FullHttpRequest;
+import io.netty.handler.codec.http.FullHttpResponse;
+import io.netty.handler.codec.http.HttpContent;
+import io.netty.handler.codec.http.HttpHeaders;
+import io.netty.handler.codec.http.HttpMethod;
+import io.netty.handler.codec.http.HttpObject;
+import io.netty.handler.codec.http.HttpRequest;
+import io.netty.handler.codec.http.HttpResponse;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import io.netty.handler.codec.http.HttpStatusClass;
+import io.netty.handler.codec.http.HttpUtil;
+import io.netty.handler.codec.http.HttpVersion;
+import io.netty.handler.codec.http.LastHttpContent;
+import io.netty.util.ReferenceCountUtil;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * One request and its response: routes the request, sends it to a task, and streams both bodies with backpressure. Runs
+ * on the client's event loop.
+ */
+final class ProxyExchange {
+    private static final Logger accessLog = LoggerFactory.getLogger("access");
+    private static final Set<HttpMethod> RETRYABLE = Set.of(HttpMethod.GET, HttpMethod.HEAD, HttpMethod.OPTIONS);
+    /** Few, because the request may be what crashes the tasks. */
+    private static final int MAX_NEW_CONNECTIONS = 2;
+
+    private enum State {
+        /** No task has the request yet. */
+        CONNECTING, AWAITING_RESPONSE, RESPONDING, UPGRADED, ENDED
+    }
+
+    private final Downstream client;
+    private final ProxyContext proxy;
+    private final HttpRequest request;
+    private final boolean hasBody;
+    private final RequestBodyBuffer body = new RequestBodyBuffer();
+    private final long startNanos = System.nanoTime();
+    /** The amount charged to the budget; 0 if the budget had no room, or once it is released. */
+    private long cost;
+    private State state = State.CONNECTING;
+    private boolean connecting;
+    private boolean requestComplete;
+    private boolean webSocket;
+    private Routing.@Nullable Forward route;
+    private Optional<Visitor> visitor = Optional.empty();
+    private @Nullable Upstream upstream;
+    private @Nullable RequestAttempt attempt;
+    private int newConnections;
+    private boolean taskKeepsAlive;
+    private int status;
+    private long responseBytes;
+
+    ProxyExchange(Downstream client, HttpRequest request) {
+        this.client = client;
+        this.request = request;
+        proxy = client.connection.proxy;
+        hasBody = request.decoderResult().isFailure() || (!(request instanceof FullHttpRequest)
+                && (HttpUtil.isTransferEncodingChunked(request) || HttpUtil.getContentLength(request, 0L) > 0));
+        requestComplete = !hasBody;
+        long estimate = HttpBudget.costOf(request);
+        cost = proxy.budget.heap.tryAcquire(estimate) ? estimate : 0;
+    }
+
+    HttpRequest request() {
+        return request;
+    }
+
+    boolean isAdmitted() {
+        return cost > 0;
+    }
+
+    boolean isRequestComplete() {
+        return requestComplete;
+    }
+
+    // --- The request
+
+    void start() {
+        client.timer.suspend();
+        if (!isAdmitted()) {
+            respond(LocalResponses.error(HttpResponseStatus.SERVICE_UNAVAILABLE));
+            return;
+        }
+        switch (proxy.router.route(request, proxy.hosts(), client.connection.peer, client.connection.tls)) {
+            case Routing.Respond(FullHttpResponse response) -> respond(response);
+            case Routing.Forward forward -> {
+                route = forward;
+                forward.site().passwords().ifPresentOrElse(this::authenticate, this::forward);
+            }
+        }
+    }
+
+    private Site site() {
+        return Objects.requireNonNull(route).site();
+    }
+
+    private void authenticate(Map<String, String> passwords) {
+        var _ = proxy.authenticator.check(request.headers(), passwords).whenCompleteAsync((access, failure) -> {
+            if (state != State.CONNECTING) {
+                return;
+            }
+            switch (failure == null ? access : BasicAuthenticator.Access.DENIED) {
+                case GRANTED -> forward();
+                case DENIED -> respond(LocalResponses.unauthorized(site()));
+                case OVERLOADED -> respond(LocalResponses.error(HttpResponseStatus.TOO_MANY_REQUESTS));
+            }
+        }, client.channel.eventLoop());
+    }
+
+    private void forward() {
+        HttpHeaders headers = request.headers();
+        webSocket = !hasBody && site().domain().getProtocol() != Domain.Protocol.H2C
+                && ProxyHeaders.isWebSocketUpgrade(headers);
+        visitor = site().domain().getSticky() ? Optional.of(Visitor.of(headers)) : Optional.empty();
+        ProxyHeaders.prepareRequest(headers, Objects.requireNonNull(route), client.connection.peerAddress);
+        if (webSocket) {
+            ProxyHeaders.addWebSocketUpgrade(headers);
+        }
+        if (!hasBody && !isRetryable() && !HttpUtil.isContentLengthSet(request)) {
+            HttpUtil.setContentLength(request, 0); // Some servers demand it.
+        }
+        connect(isRetryable() ? UpstreamPool.Reuse.ANY : UpstreamPool.Reuse.RECENT);
+    }
+
+    private boolean isRetryable() {
+        return !hasBody && RETRYABLE.contains(request.method());
+    }
+
+    private void connect(UpstreamPool.Reuse reuse) {
+        Site site = site();
+        Optional<Predicate<RouteTarget>> revisions = site.drawRevisions(visitor);
+        UpstreamPool pool = proxy.pool(client.channel);
+        connecting = true;
+        ConnectRetry.start(client.channel.eventLoop(), client.connection.port, proxy.loadBalancer,
+                tried -> state == State.CONNECTING
+                        ? proxy.loadBalancer.select(site.route().getServiceId(), site.domain().getTarget(), tried,
+                                revisions)
+                        : new Selection.Unavailable(),
+                (target, port) -> pool.acquire(target, port, site.domain().getProtocol(), reuse),
+                this::onConnected);
+    }
+
+    private void onConnected(Optional<ConnectRetry.Connected<Upstream>> connected) {
+        connecting = false;
+        if (state != State.CONNECTING) {
+            connected.ifPresent(unused -> unused.connection().release());
+            releaseCost();
+        } else if (connected.isEmpty()) {
+            respond(LocalResponses.error(HttpResponseStatus.SERVICE_UNAVAILABLE));
+        } else {
+            send(connected.get().connection(), connected.get().selection().target());
+        }
+    }
+
+    private void send(Upstream task, RouteTarget target) {
+        state = State.AWAITING_RESPONSE;
+        upstream = task;
+        attempt = new RequestAttempt(proxy.counters.of(target), visitor);
+        newConnections += task.isReused() ? 0 : 1;
+        task.attach(this);
+        client.timer.restart(site().timeout());
+        String uri = Objects.requireNonNull(route).target().uri();
+        task.write(hasBody
+                ? new DefaultHttpRequest(HttpVersion.HTTP_1_1, request.method(), uri, request.headers())
+                : new DefaultFullHttpRequest(HttpVersion.HTTP_1_1, request.method(), uri, Unpooled.EMPTY_BUFFER,
+                        request.headers(), EmptyHttpHeaders.INSTANCE));
+        flushRequest();
+        task.channel().flush();
+    }
+
+    /** Takes over a part of the request's body. {@link #flushRequest} sends it. */
+    void onRequestContent(HttpContent content) {
+        if (content.decoderResult().isFailure()) {
+            content.release();
+            fail(HttpResponseStatus.BAD_REQUEST);
+        } else if (requestComplete || state == State.ENDED) {
+            requestComplete |= content instanceof LastHttpContent;
+            content.release();
+        } else {
+            requestComplete = content instanceof LastHttpContent;
+            body.add(content);
+        }
+    }
+
+    /** Takes over bytes that the client has sent after an upgrade. */
+    void onRawBytes(ByteBuf bytes) {
+        if (upstream == null) {
+            bytes.release();
+        } else {
+            upstream.write(bytes);
+        }
+    }
+
+    /** Sends what has arrived if the task can take it, and reads more only if so. */
+    void flushRequest() {
+        if (state == State.ENDED || (!hasBody && state != State.UPGRADED)) {
+            return;
+        }
+        Upstream task = upstream;
+        if (task != null && !body.isEmpty() && (requestComplete || task.channel().isWritable())) {
+            if (state == State.AWAITING_RESPONSE) {
+                client.timer.restart(site().timeout());
+                Objects.requireNonNull(attempt).onRequestSent();
+            }
+            task.write(body.take());
+        }
+        if (task != null) {
+            task.channel().flush();
+        }
+        if (state != State.ENDED) {
+            client.setReading(task == null ? requestComplete : task.channel().isWritable());
+        }
+    }
+
+    // --- The response
+
+    /** Takes over a message from the task. */
+    void onResponsePart(Object part) {
+        if (part instanceof HttpObject object && object.decoderResult().isFailure()) {
+            ReferenceCountUtil.release(part);
+            onBrokenResponse();
+        } else if (part instanceof HttpResponse head && state == State.AWAITING_RESPONSE) {
+            onResponseHead(head);
+        } else if (part instanceof HttpContent content && state == State.RESPONDING) {
+            onResponseContent(content);
+        } else if (part instanceof ByteBuf bytes && state == State.UPGRADED) {
+            responseBytes += bytes.readableBytes();
+            var _ = client.channel.write(bytes);
+        } else {
+            ReferenceCountUtil.release(part); // The end of an interim response.
+        }
+    }
+
+    private void onResponseHead(HttpResponse head) {
+        taskKeepsAlive = HttpUtil.isKeepAlive(head);
+        ProxyHeaders.removeHopByHop(head.headers());
+        if (head.status().codeClass() == HttpStatusClass.INFORMATIONAL) {
+            onInterimResponse(new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, head.status(), Unpooled.EMPTY_BUFFER,
+                    head.headers(), EmptyHttpHeaders.INSTANCE));
+            ReferenceCountUtil.release(head);
+            return;
+        }
+        begin(State.RESPONDING, head);
+        client.prepareResponse(head);
+        if (head instanceof HttpContent whole) {
+            onResponseContent(whole);
+        } else {
+            var _ = client.channel.write(head);
+        }
+    }
+
+    private void onInterimResponse(FullHttpResponse response) {
+        if (!response.status().equals(HttpResponseStatus.SWITCHING_PROTOCOLS)) {
+            if (request.protocolVersion().equals(HttpVersion.HTTP_1_1)) {
+                var _ = client.channel.writeAndFlush(response);
+            }
+        } else if (webSocket) {
+            begin(State.UPGRADED, response);
+            ProxyHeaders.addWebSocketUpgrade(response.headers());
+            var _ = client.channel.writeAndFlush(response);
+            client.switchToRawBytes();
+            if (upstream != null) {
+                upstream.switchToRawBytes();
+            }
+        } else {
+            onBrokenResponse();
+        }
+    }
+
+    private void begin(State next, HttpResponse head) {
+        state = next;
+        status = head.status().code();
+        client.timer.suspend();
+        visitor.ifPresent(known -> known.addCookie(head.headers(), Objects.requireNonNull(route).secure()));
+        if (head.status().codeClass() == HttpStatusClass.SERVER_ERROR || ProxyHeaders.hasGrpcError(head.headers())) {
+            Objects.requireNonNull(attempt).countError();
+        } else {
+            Objects.requireNonNull(attempt).count();
+        }
+    }
+
+    private void onResponseContent(HttpContent content) {
+        responseBytes += content.content().readableBytes();
+        if (!(content instanceof LastHttpContent last)) {
+            var _ = client.channel.write(content);
+            return;
+        }
+        if (ProxyHeaders.hasGrpcError(last.trailingHeaders())) {
+            Objects.requireNonNull(attempt).countError();
+        }
+        boolean sentAll = requestComplete && body.isEmpty();
+        detachUpstream(sentAll ? taskKeepsAlive ? Upstream::release : Upstream::finish : Upstream::abort);
+        end();
+        client.onResponseEnd(client.channel.writeAndFlush(content));
+    }
+
+    void flushResponse() {
+        client.channel.flush();
+    }
+
+    void onClientWritabilityChanged() {
+        if (upstream == null || state == State.AWAITING_RESPONSE) {
+            return;
+        }
+        boolean writable = client.channel.isWritable();
+        if (writable) {
+            client.timer.suspend();
+        } else {
+            client.timer.restart(HttpLimits.SILENCE_TIMEOUT);
+        }
+        upstream.channel().config().setAutoRead(writable);
+    }
+
+    // --- Failures and the end
+
+    /** Handles the end of the task's connection before the end of its response. */
+    void onUpstreamClosed() {
+        if (state == State.UPGRADED) {
+            detachUpstream(Upstream::finish);
+            end();
+            client.onResponseEnd(client.channel.writeAndFlush(Unpooled.EMPTY_BUFFER));
+        } else if (state == State.AWAITING_RESPONSE && isRetryable() && newConnections < MAX_NEW_CONNECTIONS) {
+            // A server may close an idle connection at any time, so only the failure of a new one is its fault.
+            if (!Objects.requireNonNull(upstream).isReused()) {
+                Objects.requireNonNull(attempt).countError();
+            }
+            attempt = null;
+            detachUpstream(Upstream::abort);
+            state = State.CONNECTING;
+            client.timer.suspend();
+            connect(UpstreamPool.Reuse.NONE);
+        } else {
+            onBrokenResponse();
+        }
+    }
+
+    private void onBrokenResponse() {
+        Objects.requireNonNull(attempt).countError();
+        fail(HttpResponseStatus.BAD_GATEWAY);
+    }
+
+    void onTimeout() {
+        boolean waitsForTask = state == State.AWAITING_RESPONSE
+                && (requestComplete || !Objects.requireNonNull(upstream).channel().isWritable());
+        if (waitsForTask) {
+            Objects.requireNonNull(attempt).countError();
+        }
+        fail(waitsForTask ? HttpResponseStatus.GATEWAY_TIMEOUT : HttpResponseStatus.REQUEST_TIMEOUT);
+    }
+
+    /** Responds with the status, or aborts the response if it has begun. */
+    void fail(HttpResponseStatus error) {
+        detachUpstream(Upstream::abort);
+        if (state == State.CONNECTING || state == State.AWAITING_RESPONSE) {
+            respond(LocalResponses.error(error));
+        } else if (state != State.ENDED) {
+            end();
+            client.abort();
+        }
+    }
+
+    private void respond(FullHttpResponse response) {
+        status = response.status().code();
+        responseBytes = response.content().readableBytes();
+        if (request.method().equals(HttpMethod.HEAD)) {
+            response.content().clear();
+        }
+        client.prepareResponse(response);
+        end();
+        client.onResponseEnd(client.channel.writeAndFlush(response));
+    }
+
+    private void detachUpstream(Consumer<Upstream> disposal) {
+        Upstream task = upstream;
+        upstream = null;
+        if (task != null) {
+            task.detach();
+            disposal.accept(task);
+        }
+    }
+
+    private void end() {
+        state = State.ENDED;
+        body.discard();
+        if (route != null && site().domain().getAccessLog()) {
+            // Without the query, which may hold tokens.
+            accessLog.info("{} {} {} {} {} {}B {}ms", client.connection.peerAddress, request.method(),
+                    route.target().host(), route.target().path(), status == 0 ? "-" : status, responseBytes,
+                    TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos));
+        }
+    }
+
+    /** Releases everything, after the response or because the client is gone. Idempotent. */
+    void close() {
+        if (state != State.ENDED) {
+            if (attempt != null && requestComplete) {
+                attempt.count();
+            }
+            detachUpstream(state == State.UPGRADED ? Upstream::finish : Upstream::abort);
+            end();
+        }
+        releaseCost();
+    }
+
+    /** A pending connection attempt still references the request, and releases the cost itself. */
+    private void releaseCost() {
+        if (!connecting) {
+            proxy.budget.heap.release(cost);
+            cost = 0;
+        }
+    }
+}

@@ -1,0 +1,113 @@
+package dev.mure.agent.traffic.http;
+
+import dev.mure.agent.traffic.http.HostTable.VirtualHost;
+import dev.mure.v1.Domain;
+import io.netty.handler.codec.http.FullHttpResponse;
+import io.netty.handler.codec.http.HttpMethod;
+import io.netty.handler.codec.http.HttpRequest;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import io.netty.handler.codec.http.TooLongHttpHeaderException;
+import io.netty.handler.codec.http.TooLongHttpLineException;
+import java.net.InetSocketAddress;
+import java.util.Optional;
+
+/** Decides whether a request is proxied, or answered by the node itself. Pure. */
+final class RequestRouter {
+    private static final String CHALLENGE_PATH = "/.well-known/acme-challenge/";
+    private static final int DEFAULT_HTTPS_PORT = 443;
+
+    /** The decision for a request. */
+    sealed interface Routing {
+        record Respond(FullHttpResponse response) implements Routing {}
+
+        /**
+         * The request goes to a task.
+         *
+         * @param trusted true if the peer is a proxy whose forwarding headers are retained
+         * @param secure true if the client uses HTTPS, to this node or to that proxy
+         */
+        record Forward(Site site, RequestTarget target, boolean trusted, boolean secure) implements Routing {}
+    }
+
+    private final int httpsPort;
+
+    RequestRouter(int httpsPort) {
+        this.httpsPort = httpsPort;
+    }
+
+    /** Routes by the request's own host, not by the TLS handshake: clients reuse a connection for other names. */
+    Routing route(HttpRequest request, HostTable hosts, InetSocketAddress peer, boolean tls) {
+        Optional<HttpResponseStatus> refusal = refusal(request);
+        if (refusal.isPresent()) {
+            return respond(refusal.get());
+        }
+        Optional<RequestTarget> target = RequestTarget.of(request);
+        if (target.isEmpty()) {
+            return respond(HttpResponseStatus.BAD_REQUEST);
+        }
+        Optional<VirtualHost> host = hosts.find(target.get().host());
+        if (host.isEmpty()) {
+            return respond(HttpResponseStatus.NOT_FOUND);
+        }
+        boolean trusted = host.get().trusts(peer);
+        boolean secure = tls || (trusted && request.headers().contains(ProxyHeaders.FORWARDED_PROTO, "https", true));
+        return route(target.get(), host.get(), trusted, secure);
+    }
+
+    private static Optional<HttpResponseStatus> refusal(HttpRequest request) {
+        if (request.decoderResult().isFailure()) {
+            return Optional.of(switch (request.decoderResult().cause()) {
+                case TooLongHttpLineException _ -> HttpResponseStatus.REQUEST_URI_TOO_LONG;
+                case TooLongHttpHeaderException _ -> HttpResponseStatus.REQUEST_HEADER_FIELDS_TOO_LARGE;
+                default -> HttpResponseStatus.BAD_REQUEST;
+            });
+        }
+        if (request.uri().length() > HttpLimits.REQUEST_LINE_BYTES) {
+            return Optional.of(HttpResponseStatus.REQUEST_URI_TOO_LONG);
+        }
+        if (request.headers().size() > HttpLimits.HEADER_FIELDS) {
+            return Optional.of(HttpResponseStatus.REQUEST_HEADER_FIELDS_TOO_LARGE);
+        }
+        return request.method().equals(HttpMethod.CONNECT)
+                ? Optional.of(HttpResponseStatus.NOT_IMPLEMENTED)
+                : Optional.empty();
+    }
+
+    private Routing route(RequestTarget target, VirtualHost host, boolean trusted, boolean secure) {
+        Optional<String> challenge = target.uri().startsWith(CHALLENGE_PATH)
+                ? host.challengeResponse(target.path().substring(CHALLENGE_PATH.length()))
+                : Optional.empty();
+        if (challenge.isPresent()) {
+            return new Routing.Respond(LocalResponses.text(HttpResponseStatus.OK, challenge.get()));
+        }
+        Site site = host.sites().getFirst();
+        if (host.hasPaths()) {
+            Optional<String> path = target.canonicalPath();
+            Optional<Site> match = path.flatMap(host::site);
+            if (match.isEmpty()) {
+                return respond(path.isEmpty() ? HttpResponseStatus.BAD_REQUEST : HttpResponseStatus.NOT_FOUND);
+            }
+            site = match.get();
+        }
+        boolean needsTls = site.domain().getTls() != Domain.Tls.OFF;
+        String redirect = site.domain().getRedirect();
+        if (!redirect.isEmpty() || (needsTls && !secure)) {
+            return new Routing.Respond(LocalResponses.redirect((secure || needsTls ? "https://" : "http://")
+                    + (redirect.isEmpty() ? target.host() : redirect) + port(target, needsTls && !secure)
+                    + (target.uri().startsWith("/") ? target.uri() : "/")));
+        }
+        return new Routing.Forward(site, target, trusted, secure);
+    }
+
+    /** A client that names no port may be behind a router that maps the standard ports to this node's. */
+    private String port(RequestTarget target, boolean switchesToTls) {
+        if (!target.hasPort() || (switchesToTls && httpsPort == DEFAULT_HTTPS_PORT)) {
+            return "";
+        }
+        return switchesToTls ? ":" + httpsPort : target.authority().substring(target.authority().lastIndexOf(':'));
+    }
+
+    private static Routing respond(HttpResponseStatus status) {
+        return new Routing.Respond(LocalResponses.error(status));
+    }
+}

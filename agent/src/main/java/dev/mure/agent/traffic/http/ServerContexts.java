@@ -1,0 +1,78 @@
+package dev.mure.agent.traffic.http;
+
+import com.google.protobuf.ByteString;
+import dev.mure.agent.traffic.http.HostTable.VirtualHost;
+import dev.mure.trust.ServerCredentials;
+import dev.mure.trust.grpc.GrpcTls;
+import io.netty.handler.codec.http2.Http2SecurityUtil;
+import io.netty.handler.ssl.ApplicationProtocolConfig;
+import io.netty.handler.ssl.ApplicationProtocolNames;
+import io.netty.handler.ssl.OpenSsl;
+import io.netty.handler.ssl.OpenSslSessionContext;
+import io.netty.handler.ssl.OpenSslSessionTicketKey;
+import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.SslContextBuilder;
+import io.netty.handler.ssl.SslProvider;
+import io.netty.handler.ssl.SupportedCipherSuiteFilter;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
+import javax.net.ssl.SSLException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Caches a TLS context for each certificate, built at its first handshake. Thread-safe. */
+final class ServerContexts {
+    private static final Logger log = LoggerFactory.getLogger(ServerContexts.class);
+    private static final ApplicationProtocolConfig ALPN = new ApplicationProtocolConfig(
+            ApplicationProtocolConfig.Protocol.ALPN, ApplicationProtocolConfig.SelectorFailureBehavior.NO_ADVERTISE,
+            ApplicationProtocolConfig.SelectedListenerFailureBehavior.ACCEPT, ApplicationProtocolNames.HTTP_2,
+            ApplicationProtocolNames.HTTP_1_1);
+
+    /** By the certificate's PEM. Empty for one that is unusable, so that it is reported once. */
+    private final Map<ByteString, Optional<SslContext>> contexts = new ConcurrentHashMap<>();
+
+    ServerContexts() {
+        if (GrpcTls.PROVIDER == SslProvider.JDK) {
+            log.warn("Native TLS is unavailable; HTTPS for domains will take many times the CPU: {}",
+                    String.valueOf(OpenSsl.unavailabilityCause()));
+        }
+    }
+
+    /** Returns empty while the host has no certificate. */
+    Optional<SslContext> of(VirtualHost host) {
+        ByteString pem = host.route().getCertificate();
+        return pem.isEmpty() ? Optional.empty() : contexts.computeIfAbsent(pem, _ -> build(host, pem));
+    }
+
+    /** Forgets the certificates that are no longer in use. Established connections are unaffected. */
+    void retain(HostTable table) {
+        contexts.keySet()
+                .retainAll(
+                        table.hosts().stream().map(host -> host.route().getCertificate()).collect(Collectors.toSet()));
+    }
+
+    private static Optional<SslContext> build(VirtualHost host, ByteString pem) {
+        try {
+            ServerCredentials credentials = ServerCredentials.parse(pem.toByteArray());
+            SslContext context = SslContextBuilder.forServer(credentials.key(), credentials.chain())
+                    .sslProvider(GrpcTls.PROVIDER)
+                    .protocols("TLSv1.3", "TLSv1.2")
+                    .ciphers(Http2SecurityUtil.CIPHERS, SupportedCipherSuiteFilter.INSTANCE)
+                    .applicationProtocolConfig(ALPN)
+                    // Never consulted, but without it every context would load the system's roots.
+                    .trustManager(credentials.chain())
+                    .build();
+            if (context.sessionContext() instanceof OpenSslSessionContext sessions) {
+                // Clients resume with tickets, whose keys the library rotates. A cache would grow with the clients.
+                sessions.setSessionCacheEnabled(false);
+                sessions.setTicketKeys(new OpenSslSessionTicketKey[0]);
+            }
+            return Optional.of(context);
+        } catch (SSLException | IllegalArgumentException e) {
+            log.warn("Cannot use the certificate of domain {}: {}", host, e.getMessage());
+            return Optional.empty();
+        }
+    }
+}

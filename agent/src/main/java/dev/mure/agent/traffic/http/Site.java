@@ -1,0 +1,81 @@
+package dev.mure.agent.traffic.http;
+
+import dev.mure.trust.PasswordFile;
+import dev.mure.v1.Domain;
+import dev.mure.v1.HostRoute;
+import dev.mure.v1.RequestShare;
+import dev.mure.v1.Route;
+import dev.mure.v1.RouteTarget;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Predicate;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * One domain of a service, prepared for routing requests.
+ *
+ * @param share the division of requests between revisions; empty if every task gets the same share
+ * @param passwords the password hashes by user; empty if the domain needs no password
+ */
+record Site(Route route, Domain domain, Optional<RequestShare> share, Optional<Map<String, String>> passwords,
+        Duration timeout) {
+    private static final Logger log = LoggerFactory.getLogger(Site.class);
+
+    static Site of(Route route, Domain domain, HostRoute host) {
+        Duration timeout = Duration.ofSeconds(domain.getTimeout().getSeconds(), domain.getTimeout().getNanos());
+        return new Site(route, domain, shareOf(route, domain),
+                domain.getBasicAuth().isEmpty() ? Optional.empty() : Optional.of(passwords(domain, host)),
+                timeout.isZero() ? HttpLimits.SILENCE_TIMEOUT : timeout);
+    }
+
+    /** A sticky visitor needs a revision in every update, so its share follows the tasks unless a stage sets it. */
+    private static Optional<RequestShare> shareOf(Route route, Domain domain) {
+        if (route.hasShare()) {
+            return Optional.of(route.getShare());
+        }
+        long newest = route.getTargetsList().stream().mapToLong(RouteTarget::getRevision).max().orElse(0);
+        long count = route.getTargetsList().stream().filter(target -> target.getRevision() == newest).count();
+        return domain.getSticky() && count < route.getTargetsCount()
+                ? Optional.of(RequestShare.newBuilder().setRevision(newest)
+                        .setFraction((double) count / route.getTargetsCount()).build())
+                : Optional.empty();
+    }
+
+    /** Admits nobody if the secret is missing or unreadable. */
+    private static Map<String, String> passwords(Domain domain, HostRoute host) {
+        try {
+            return host.getPasswordsList().stream()
+                    .filter(secret -> secret.getName().equalsIgnoreCase(domain.getBasicAuth()))
+                    .findFirst()
+                    .map(secret -> PasswordFile.parse(secret.getData().toByteArray()))
+                    .orElse(Map.of());
+        } catch (IllegalArgumentException e) {
+            log.warn("Cannot read secret {} of domain {}: {}", domain.getBasicAuth(), domain.getName(), e.getMessage());
+            return Map.of();
+        }
+    }
+
+    /** Draws the revisions that a request should go to; empty if any will do. */
+    Optional<Predicate<RouteTarget>> drawRevisions(Optional<Visitor> visitor) {
+        return share.map(current -> {
+            double draw = visitor.map(known -> known.draw(current.getRevision()))
+                    .orElseGet(() -> ThreadLocalRandom.current().nextDouble());
+            boolean inShare = draw < current.getFraction();
+            return target -> (target.getRevision() == current.getRevision()) == inShare;
+        });
+    }
+
+    boolean matches(String canonicalPath) {
+        String prefix = domain.getPath();
+        return canonicalPath.startsWith(prefix)
+                && (canonicalPath.length() == prefix.length() || canonicalPath.charAt(prefix.length()) == '/');
+    }
+
+    @Override
+    public String toString() {
+        return domain.getName() + domain.getPath();
+    }
+}

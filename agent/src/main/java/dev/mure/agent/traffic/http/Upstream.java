@@ -1,0 +1,115 @@
+package dev.mure.agent.traffic.http;
+
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import io.netty.util.ReferenceCountUtil;
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+
+/** The task's side of an exchange: an HTTP/1 connection or an HTTP/2 stream. Runs on its event loop. */
+abstract class Upstream extends ChannelInboundHandlerAdapter {
+    private final HttpBudget budget;
+    private @Nullable ProxyExchange exchange;
+
+    Upstream(HttpBudget budget) {
+        this.budget = budget;
+    }
+
+    abstract Channel channel();
+
+    /** True if the connection was idle before, so that the task may have closed it just now. */
+    abstract boolean isReused();
+
+    /** Gives the connection back for other requests. */
+    abstract void release();
+
+    /** Ends the connection normally. */
+    abstract void finish();
+
+    /** Ends the connection in the middle of an exchange. */
+    abstract void abort();
+
+    /** Exchanges raw bytes from now on, after a WebSocket handshake. */
+    abstract void switchToRawBytes();
+
+    final void attach(ProxyExchange next) {
+        exchange = next;
+    }
+
+    final void detach() {
+        exchange = null;
+    }
+
+    /** A failure is reported later, because the exchange may be in the middle of a step. */
+    final void write(Object message) {
+        ProxyExchange writer = exchange;
+        var _ = channel().write(message).addListener(written -> {
+            // The task may have responded before it closed, and that response has yet to be read.
+            if (!written.isSuccess() && !(written.cause() instanceof IOException && channel().isActive())) {
+                channel().eventLoop().execute(() -> onWriteFailed(writer));
+            }
+        });
+    }
+
+    private void onWriteFailed(@Nullable ProxyExchange writer) {
+        if (writer != null && writer.equals(exchange)) {
+            onClosed();
+        }
+    }
+
+    /** Handles the end of the connection, or an error on it. */
+    final void onClosed() {
+        if (exchange == null) {
+            abort();
+        } else {
+            exchange.onUpstreamClosed();
+        }
+    }
+
+    final boolean isAttached() {
+        return exchange != null;
+    }
+
+    @Override
+    public final void channelRead(ChannelHandlerContext context, Object message) {
+        if (exchange != null && budget.hasBufferSpace()) {
+            exchange.onResponsePart(message);
+            return;
+        }
+        ReferenceCountUtil.release(message);
+        if (exchange == null) {
+            onUnsolicitedData();
+        } else {
+            exchange.fail(HttpResponseStatus.SERVICE_UNAVAILABLE);
+        }
+    }
+
+    /** Handles data that belongs to no exchange. */
+    abstract void onUnsolicitedData();
+
+    @Override
+    public final void channelReadComplete(ChannelHandlerContext context) {
+        if (exchange != null) {
+            exchange.flushResponse();
+        }
+    }
+
+    @Override
+    public final void channelWritabilityChanged(ChannelHandlerContext context) {
+        if (exchange != null) {
+            exchange.flushRequest();
+        }
+    }
+
+    @Override
+    public final void channelInactive(ChannelHandlerContext context) {
+        onClosed();
+    }
+
+    @Override
+    public final void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+        onClosed();
+    }
+}

@@ -1,0 +1,150 @@
+package dev.mure.agent.traffic.http;
+
+import dev.mure.agent.traffic.ports.TaskDialer;
+import dev.mure.v1.Domain;
+import dev.mure.v1.RouteTarget;
+import io.netty.channel.Channel;
+import io.netty.channel.EventLoop;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/** Opens and retains the connections to tasks of one event loop, on which all methods run. */
+final class UpstreamPool {
+    private static final int MAX_IDLE_PER_TASK = 256;
+    /** Shorter than the keep-alive timeouts of servers, the shortest common one being Gunicorn's 2 s. */
+    private static final long RECENT_NANOS = Duration.ofSeconds(1).toNanos();
+
+    /** The idle connections that a request may use. */
+    enum Reuse {
+        ANY,
+        /** Only those that the task is not about to close, because the request cannot be retried. */
+        RECENT, NONE
+    }
+
+    /** Identified by the task and its port; the rest of the target may change. */
+    record Key(RouteTarget target, int port) {
+        @Override
+        public boolean equals(@Nullable Object other) {
+            return other instanceof Key key && key.port == port && key.target.getTaskId().equals(target.getTaskId());
+        }
+
+        @Override
+        public int hashCode() {
+            return target.getTaskId().hashCode() + port;
+        }
+    }
+
+    private final EventLoop loop;
+    private final TaskDialer dialer;
+    private final HttpBudget budget;
+    private final Predicate<RouteTarget> isRouted;
+    /** The most recently used last. */
+    private final Map<Key, Deque<Http1Upstream>> idle = new HashMap<>();
+    private final Map<Key, CompletableFuture<Http2TaskConnection>> multiplexed = new HashMap<>();
+
+    /**
+     * @param isRouted tests whether a task still gets requests; only then are its connections retained
+     */
+    UpstreamPool(EventLoop loop, TaskDialer dialer, HttpBudget budget, Predicate<RouteTarget> isRouted) {
+        this.loop = loop;
+        this.dialer = dialer;
+        this.budget = budget;
+        this.isRouted = isRouted;
+    }
+
+    TaskDialer dialer() {
+        return dialer;
+    }
+
+    CompletableFuture<Upstream> acquire(RouteTarget target, int port, Domain.Protocol protocol, Reuse reuse) {
+        Key key = new Key(target, port);
+        if (protocol == Domain.Protocol.H2C) {
+            return openStream(key);
+        }
+        Deque<Http1Upstream> connections = idle.get(key);
+        Http1Upstream last = connections == null || reuse == Reuse.NONE ? null : connections.peekLast();
+        if (connections != null && last != null
+                && (reuse == Reuse.ANY || System.nanoTime() - last.idleSinceNanos() < RECENT_NANOS)) {
+            connections.removeLast().onAcquired();
+            return CompletableFuture.completedFuture(last);
+        }
+        return dial(key).thenApply(channel -> new Http1Upstream(this, key, channel, budget));
+    }
+
+    private CompletableFuture<Upstream> openStream(Key key) {
+        CompletableFuture<Http2TaskConnection> connection = multiplexed.get(key);
+        if (connection == null || connection.isCompletedExceptionally()
+                || (connection.isDone() && !connection.resultNow().acceptsRequests())) {
+            connection = dial(key).thenApply(channel -> {
+                var _ = channel.closeFuture().addListener(_ -> onConnectionClosed());
+                return new Http2TaskConnection(channel, budget);
+            });
+            multiplexed.put(key, connection);
+        }
+        return connection.thenCompose(established -> {
+            CompletableFuture<Upstream> stream = established.openStream();
+            if (!isRouted.test(key.target)) {
+                established.retire();
+            }
+            return stream;
+        });
+    }
+
+    private CompletableFuture<Channel> dial(Key key) {
+        if (!budget.tryAcquireTaskConnection()) {
+            return CompletableFuture.failedFuture(new IOException("this node has too many connections to tasks"));
+        }
+        return dialer.connectForRequests(loop, key.target, key.port).whenComplete((_, failure) -> {
+            if (failure != null) {
+                onConnectionClosed();
+            }
+        });
+    }
+
+    void onConnectionClosed() {
+        budget.releaseTaskConnection();
+    }
+
+    /** Retains an idle connection, or returns false if it is not needed. */
+    boolean offer(Key key, Http1Upstream connection) {
+        if (!isRouted.test(key.target)) {
+            return false;
+        }
+        Deque<Http1Upstream> connections = idle.computeIfAbsent(key, _ -> new ArrayDeque<>());
+        return connections.size() < MAX_IDLE_PER_TASK && connections.add(connection);
+    }
+
+    void remove(Key key, Http1Upstream connection) {
+        Deque<Http1Upstream> connections = idle.get(key);
+        if (connections != null) {
+            connections.remove(connection);
+        }
+    }
+
+    /** Closes the idle connections to tasks that have left the routes, which would use up their drain period. */
+    void prune() {
+        for (Key key : List.copyOf(idle.keySet())) {
+            if (!isRouted.test(key.target)) {
+                Objects.requireNonNull(idle.remove(key)).forEach(Http1Upstream::finish);
+            }
+        }
+        for (Key key : List.copyOf(multiplexed.keySet())) {
+            if (!isRouted.test(key.target)) {
+                CompletableFuture<Http2TaskConnection> connection = Objects.requireNonNull(multiplexed.remove(key));
+                // One that is still being opened is retired by its first request.
+                if (connection.isDone() && !connection.isCompletedExceptionally()) {
+                    connection.resultNow().retire();
+                }
+            }
+        }
+    }
+}

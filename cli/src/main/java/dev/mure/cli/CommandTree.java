@@ -8,6 +8,7 @@ import dev.mure.cli.command.access.ForwardCommand;
 import dev.mure.cli.command.completion.CompletionCommand;
 import dev.mure.cli.command.context.ContextCommands;
 import dev.mure.cli.command.doctor.DoctorCommand;
+import dev.mure.cli.command.domain.DomainCommands;
 import dev.mure.cli.command.events.EventsCommand;
 import dev.mure.cli.command.explain.ExplainCommand;
 import dev.mure.cli.command.file.FileCommands;
@@ -48,7 +49,8 @@ final class CommandTree {
     static final String NAME = "mure";
 
     private static final List<String> NOUNS =
-            List.of("service", "stack", "rollout", "exec", "forward", "secret", "config", "network", "volume", "image",
+            List.of("service", "stack", "rollout", "exec", "forward", "secret", "config", "domain", "network", "volume",
+                    "image",
                     "node",
                     "swarm",
                     "context",
@@ -151,6 +153,7 @@ final class CommandTree {
             case "config" -> new FileCommands(FileNoun.CONFIG);
             case "node" -> new NodeCommands();
             case "network" -> new NetworkCommands();
+            case "domain" -> new DomainCommands();
             case "volume" -> new VolumeCommands();
             case "image" -> new ImageCommands();
             case "swarm" -> new SwarmCommands();

@@ -391,6 +391,14 @@ public final class ClusterHarness implements AutoCloseable {
         return directory.path();
     }
 
+    public int httpPort() {
+        return nodeFactory.httpPorts().http();
+    }
+
+    public int httpsPort() {
+        return nodeFactory.httpPorts().https();
+    }
+
     public ProcessImages images() {
         return images;
     }

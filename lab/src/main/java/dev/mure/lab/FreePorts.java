@@ -38,10 +38,11 @@ public final class FreePorts {
     }
 
     /**
-     * Binds without listening. A process that another thread is starting holds a copy of every open socket for a
-     * moment, and the copy of a listening socket would keep the port in use after this method has returned.
+     * Returns true if a server can listen on this loopback port. Binds without listening: a process that another
+     * thread is starting holds a copy of every open socket for a moment, and the copy of a listening socket would keep
+     * the port in use after this method has returned.
      */
-    private static boolean isFree(int port) {
+    public static boolean isFree(int port) {
         try (Socket socket = new Socket()) {
             socket.setReuseAddress(true);
             socket.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));

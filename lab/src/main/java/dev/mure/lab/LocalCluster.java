@@ -118,6 +118,16 @@ public final class LocalCluster implements AutoCloseable {
         harness.restore();
     }
 
+    /** Returns the port on 127.0.0.1 at which the agents serve domains over HTTP, while a service has a domain. */
+    public int httpPort() {
+        return harness.httpPort();
+    }
+
+    /** Returns the counterpart of {@link #httpPort} for HTTPS. */
+    public int httpsPort() {
+        return harness.httpsPort();
+    }
+
     /** Returns the images that agents can run as plain processes. */
     public ProcessImages images() {
         return harness.images();

@@ -19,6 +19,11 @@ public interface Network extends AutoCloseable {
     /** Returns the host of a node, creating it if necessary. */
     Host host(String node);
 
+    /** Returns true if each node has its own network stack, so that its ports conflict with no other host's. */
+    default boolean hasSeparateHosts() {
+        return false;
+    }
+
     /** Registers a port on which a node is going to listen. */
     default void serve(String node, int port) {}
 

@@ -1,6 +1,7 @@
 package dev.mure.lab;
 
 import dev.mure.lab.ClusterShape.Equipment;
+import dev.mure.lab.internal.ClusterHttpPorts;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -20,6 +21,7 @@ final class NodeFactory {
     private final Network network;
     private final Distribution distribution;
     private final ClusterDirectory directory;
+    private final ClusterHttpPorts httpPorts;
     private final Map<String, SmallDisk> disks = new HashMap<>();
     private final Map<String, SteppedClock> clocks = new HashMap<>();
     /** The distributions of nodes that no longer run the initial one. */
@@ -33,6 +35,11 @@ final class NodeFactory {
         this.network = network;
         this.distribution = distribution;
         this.directory = directory;
+        this.httpPorts = ClusterHttpPorts.choose(distribution, network);
+    }
+
+    ClusterHttpPorts httpPorts() {
+        return httpPorts;
     }
 
     /** Creates a manager without starting it. */
@@ -74,7 +81,11 @@ final class NodeFactory {
                 directory.subdirectory(node).toString(),
                 "--name", node));
         command.addAll(flags);
-        Map<String, String> environment = new HashMap<>(nodeDistribution.environment());
+        Map<String, String> environment = new HashMap<>(httpPorts.environment());
+        if (!network.hasSeparateHosts()) {
+            environment.put("MURE_HTTP_ADDR", "127.0.0.1");
+        }
+        environment.putAll(nodeDistribution.environment());
         if (shape.equipment().contains(Equipment.CLOCK)) {
             environment.putAll(clock(node).environment());
         }

@@ -16,7 +16,9 @@ import java.util.regex.Pattern;
  * stand-ins for those in the tutorial.
  * <ul>
  * <li>{@code web:1} to {@code web:4}: serve HTTP on port {@code PORT}; {@code web:4} first prints its secret
- *     {@code password};
+ *     {@code password}. They respond with the status 500 while the file named by {@code FAIL_WHILE} exists;
+ * <li>{@code web:flaky}, {@code web:erring}: the same, but every fifth request, or every request, gets the status
+ *     500. Requests for {@code /health} always succeed;
  * <li>{@code web:broken}: exits immediately with code 1;
  * <li>{@code redis:3.0.6}, {@code redis:3.0.7}: run until they are asked to stop, then exit immediately;
  * <li>{@code redis:bad}: exits immediately with code 1, until {@link TaskControl#repairBadImage} is called;
@@ -50,10 +52,12 @@ public final class ProcessImages {
     ProcessImages(Path directory, Path controlDirectory) {
         this.directory = directory;
         for (int version = 1; version <= 3; version++) {
-            add("web:" + version, webScript(version));
+            add("web:" + version, webScript("web " + version));
         }
-        add("web:4",
-                "read -r password <$CREDENTIALS_DIRECTORY/password; echo The password is $password; " + webScript(4));
+        add("web:4", "read -r password <$CREDENTIALS_DIRECTORY/password; echo The password is $password; "
+                + webScript("web 4"));
+        add("web:flaky", webScript("web flaky"), "FAIL_EVERY=5");
+        add("web:erring", webScript("web erring"), "FAIL_EVERY=1");
         add("web:broken", "echo 'web is broken' >&2; exit 1");
         String controlVariable = "STEERING=" + controlDirectory;
         add("redis:3.0.6", RUN_UNTIL_STOPPED);
@@ -92,12 +96,12 @@ public final class ProcessImages {
      * Returns the web server's script. It uses this program's JVM and jar, because nothing else is certain to exist on
      * the host.
      */
-    private static String webScript(int version) {
+    private static String webScript(String body) {
         Path jar =
                 Path.of(URI.create(DemoWebServer.class.getProtectionDomain().getCodeSource().getLocation().toString()));
         return "exec " + shellQuote(Path.of(System.getProperty("java.home"), "bin", "java"))
                 + " -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:-UsePerfData -Xmx32m -cp " + shellQuote(jar) + " "
-                + DemoWebServer.class.getName() + " 'web " + version + "'";
+                + DemoWebServer.class.getName() + " '" + body + "'";
     }
 
     private static String shellQuote(Path path) {

@@ -20,7 +20,7 @@ public final class FailureReport {
         if (!isKnown(failure)) {
             return lines;
         }
-        lines.add(service + "." + failure.getSlot()
+        lines.add(service + (isVerdict(failure) ? "" : "." + failure.getSlot())
                 + (failure.getNodeName().isEmpty() ? "" : " on " + failure.getNodeName())
                 + ": " + error(failure));
         for (String line : failure.getLastOutputList()) {
@@ -32,6 +32,11 @@ public final class FailureReport {
     /** True if a failure is recorded. */
     public static boolean isKnown(RolloutFailure failure) {
         return !failure.equals(RolloutFailure.getDefaultInstance());
+    }
+
+    /** True if a verdict on the revision's responses caused the failure, rather than a task. */
+    public static boolean isVerdict(RolloutFailure failure) {
+        return failure.getTaskId().isEmpty() && failure.getSlot() == 0 && !failure.getError().isEmpty();
     }
 
     private static String error(RolloutFailure failure) {

@@ -1,6 +1,7 @@
 package dev.mure.cli.progress;
 
 import dev.mure.cli.format.FailureReport;
+import dev.mure.cli.format.VerdictText;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.progress.ProgressSnapshot.SlotLine;
 import dev.mure.cli.progress.ProgressSnapshot.Verification;
@@ -209,9 +210,15 @@ public final class Convergence {
     }
 
     private ConvergenceResult stopped(ExitCode exitCode, String messagePrefix, Rollout rollout) {
+        if (FailureReport.isVerdict(rollout.getFailure()) && exitCode == ExitCode.ROLLED_BACK) {
+            return new ConvergenceResult.Stopped(exitCode, messagePrefix + rollout.getFailure().getError(), List.of());
+        }
         List<String> details = new ArrayList<>();
         boolean intentional = isIntentional(rollout.getPauseCause());
-        if (!intentional) {
+        if (!intentional && FailureReport.isVerdict(rollout.getFailure()) && exitCode == ExitCode.PAUSED) {
+            details.add("roll back with 'mure rollout abort " + name + "', judge again with 'mure rollout resume "
+                    + name + "', overrule with 'mure rollout promote " + name + "'");
+        } else if (!intentional) {
             details.addAll(FailureReport.of(serviceName(), rollout.getFailure()));
         }
         if (intentional) {
@@ -266,6 +273,14 @@ public final class Convergence {
         return (SlotLines.slotCount(progress) == 0 ? "no task: " : "") + service.getTrouble();
     }
 
+    /** Returns the verdict on the update that was followed; empty if there is none. */
+    private String verdictNote(ServiceView service) {
+        boolean followed = sawUpdate || goal instanceof ConvergenceGoal.Updated;
+        return followed && state(service) == RolloutState.ROLLOUT_STATE_COMPLETED && service.getRollout().hasVerdict()
+                ? "verdict: " + VerdictText.of(service.getRollout().getVerdict())
+                : "";
+    }
+
     private Optional<Duration> estimateRemaining(ServiceProgress progress, long nowNanos) {
         if (!progress.getRollout().hasEstimate()) {
             return Optional.empty();
@@ -282,7 +297,8 @@ public final class Convergence {
             return new ProgressSnapshot.Converged(name, "rollback: " + progress.getService().getRollout().getMessage());
         }
         if (result instanceof ConvergenceResult.Done) {
-            return new ProgressSnapshot.Converged(name, convergedNote(progress));
+            String note = convergedNote(progress);
+            return new ProgressSnapshot.Converged(name, note.isEmpty() ? verdictNote(progress.getService()) : note);
         }
         if (!allRunning) {
             return failureDetected ? new ProgressSnapshot.FailureDetected() : new ProgressSnapshot.NotStarted();

@@ -55,8 +55,8 @@ public record ProgressSnapshot(String rollbackReason, String overall, List<SlotL
      * The service has converged.
      *
      * @param service the service name
-     * @param note an additional line: how a rollback ended (in Docker's wording), that all tasks have completed, or
-     *     where a port is unreachable; empty if there is nothing to add
+     * @param note an additional line: how a rollback ended (in Docker's wording), that all tasks have completed,
+     *     where a port is unreachable, or the verdict; empty if there is nothing to add
      */
     public record Converged(String service, String note) implements Verification {}
 

@@ -16,6 +16,7 @@ import dev.mure.v1.RolloutState;
 import dev.mure.v1.ServiceProgress;
 import dev.mure.v1.ServiceView;
 import dev.mure.v1.TaskView;
+import dev.mure.v1.TrafficVerdict;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -233,6 +234,38 @@ class RolloutConvergenceTest {
                 .isEqualTo(
                         new ConvergenceResult.Stopped(ExitCode.ROLLED_BACK, "service rolled back: rollback completed",
                                 List.of("redis.2: task: non-zero exit (1)")));
+    }
+
+    @Test
+    void reportsAFailingVerdictWithoutNamingATask() {
+        String summary = "revision 2 got 10 % of the requests and gave 8 of 9 errors";
+        RolloutFailure failure = RolloutFailure.newBuilder().setError(summary).build();
+
+        assertThat(evaluate(new ConvergenceGoal.Updated(2), 1,
+                SampleViews.rollout(RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED, "rollback completed").toBuilder()
+                        .setFailure(failure)))
+                .isEqualTo(new ConvergenceResult.Stopped(ExitCode.ROLLED_BACK, "service rolled back: " + summary,
+                        List.of()));
+        assertThat(evaluate(new ConvergenceGoal.Updated(2), 2,
+                SampleViews.rollout(RolloutState.ROLLOUT_STATE_PAUSED, "update paused because " + summary).toBuilder()
+                        .setPauseCause(PauseCause.PAUSE_CAUSE_FAILURE).setFailure(failure)))
+                .isInstanceOfSatisfying(ConvergenceResult.Stopped.class, stopped -> {
+                    assertThat(stopped.exitCode()).isEqualTo(ExitCode.PAUSED);
+                    assertThat(stopped.details()).singleElement().asString()
+                            .contains("overrule with 'mure rollout promote ");
+                });
+    }
+
+    @Test
+    void notesTheVerdictOfACompletedUpdate() {
+        convergence.observe(progress(2, SampleViews.rollout(RolloutState.ROLLOUT_STATE_COMPLETED, "update completed")
+                .toBuilder()
+                .setVerdict(TrafficVerdict.newBuilder().setOutcome(TrafficVerdict.Outcome.NOT_JUDGED)
+                        .setSummary("not judged: too quick"))
+                .build()), 0);
+
+        assertThat(snapshot(convergence, 0).verification())
+                .isEqualTo(new ProgressSnapshot.Converged("redis", "verdict: not judged: too quick"));
     }
 
     @Test

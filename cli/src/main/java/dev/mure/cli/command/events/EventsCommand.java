@@ -29,7 +29,7 @@ public final class EventsCommand implements Command {
     @Override
     public CommandSpec spec() {
         return FlagSpecs.command("[OPTIONS]",
-                "Show events of services, nodes, secrets, configs and networks, and who caused them.", "",
+                "Show events of services, nodes, secrets, configs, networks and domains, and who caused them.", "",
                 "Streams until interrupted, or until --until. Managers retain events for one day, at most 10,000.")
                 .value("--since", "TIME",
                         "Show events since this time: 2026-01-02T13:23:37Z, seconds since 1970, or 42m for 42"

@@ -21,6 +21,7 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.Objects;
+import java.util.regex.Pattern;
 import picocli.CommandLine.Model.CommandSpec;
 
 /**
@@ -30,6 +31,11 @@ import picocli.CommandLine.Model.CommandSpec;
  */
 public record DemoCommand(CommandDispatcher dispatcher) implements Command {
     private static final String SCRIPT = "demo.lab";
+    /**
+     * Matches a line that the quick demo omits. The quick demo is the training run for the AOT caches, which must not
+     * contain the code for domains.
+     */
+    private static final Pattern DOMAIN_LINE = Pattern.compile("(?m)^@DOMAINS@ ?(.*\n)");
 
     @Override
     public CommandSpec spec() {
@@ -39,7 +45,7 @@ public record DemoCommand(CommandDispatcher dispatcher) implements Command {
                 "Runs a script in a lab of three managers and three agents, needs neither Docker nor root, and"
                         + " cleans up after itself. Takes about a minute.")
                 .flag("--keep", "Leave the lab running and show how to connect to it.")
-                .flag("--quick", "Run without pauses.")
+                .flag("--quick", "Run without pauses, and without the rollout that is judged by its responses.")
                 .flag("--script", "Only print the script, for use with 'mure lab run'.")
                 .build();
     }
@@ -79,10 +85,10 @@ public record DemoCommand(CommandDispatcher dispatcher) implements Command {
 
     private static String loadScript(boolean quick) throws IOException {
         try (InputStream template = Objects.requireNonNull(DemoCommand.class.getResourceAsStream(SCRIPT))) {
-            return new String(template.readAllBytes(), UTF_8)
+            return DOMAIN_LINE.matcher(new String(template.readAllBytes(), UTF_8)).replaceAll(quick ? "" : "$1")
                     .replace("@PORT@", Integer.toString(FreePorts.next()))
                     .replace("@DELAY@", quick ? "0s" : "1s")
-                    .replace("@WATCH@", quick ? "500ms" : "2s");
+                    .replace("@WATCH@", quick ? "500ms" : "1s");
         }
     }
 

@@ -28,6 +28,7 @@ record LabScript(List<Step> steps) {
     private static final Pattern LINE = Pattern.compile("(?:(\\+?[0-9]\\S*)\\s*)?(.*)", Pattern.DOTALL);
     /** Matches {@code say} before shell-style splitting, because its text may contain an apostrophe. */
     private static final Pattern SAY = Pattern.compile("say(?:\\s+|$)(.*)", Pattern.DOTALL);
+    private static final Pattern DOMAIN = Pattern.compile("[\\p{Alnum}.-]+\\.\\p{Alpha}[\\p{Alnum}-]*");
 
     /** The action of one line. */
     sealed interface Action {
@@ -38,6 +39,8 @@ record LabScript(List<Step> steps) {
         record Say(String text) implements Action {}
 
         record StartLoad(int port) implements Action {}
+
+        record StartDomainLoad(String domain) implements Action {}
 
         /** A {@code mure} command, with its piped input and whether it is expected to fail. */
         record RunCommand(List<String> arguments, Optional<String> input, boolean expectFailure) implements Action {}
@@ -154,9 +157,14 @@ record LabScript(List<Step> steps) {
     }
 
     private static Action parseLoad(List<String> tokens) {
-        int port = tokens.size() == 2 && tokens.get(1).matches("[0-9]{1,5}") ? Integer.parseInt(tokens.get(1)) : 0;
+        String target = tokens.size() == 2 ? tokens.get(1) : "";
+        if (DOMAIN.matcher(target).matches()) {
+            return new Action.StartDomainLoad(target);
+        }
+        int port = target.matches("[0-9]{1,5}") ? Integer.parseInt(target) : 0;
         if (port < 1 || port > MAX_PORT) {
-            throw new CliUsageException("expected 'load PORT' with a published port, such as 'load 8080'");
+            throw new CliUsageException(
+                    "expected 'load PORT' or 'load DOMAIN', such as 'load 8080' or 'load shop.localhost'");
         }
         return new Action.StartLoad(port);
     }

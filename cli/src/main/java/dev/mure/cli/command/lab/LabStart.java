@@ -10,6 +10,7 @@ import dev.mure.cli.process.InterruptHooks;
 import dev.mure.lab.Distribution;
 import dev.mure.lab.Lab;
 import dev.mure.lab.LabFailure;
+import dev.mure.lab.internal.ClusterHttpPorts;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -24,12 +25,18 @@ final class LabStart implements Command {
      */
     private static final String DAEMON_FLAG = "--keeper";
     private static final String READY = "ready";
+    private static final ClusterHttpPorts DEFAULT_PORTS = new ClusterHttpPorts(7380, 7443);
+    private static final int MAX_PORT = 65_535;
+
     static final int DEFAULT_COUNT = 3;
 
     @Override
     public CommandSpec spec() {
         return NamedLab.command("", "Start managers and agents as local processes.", "",
-                "Needs neither Docker nor root. Returns when all are ready, and shows how to connect.")
+                "Needs neither Docker nor root. Returns when all are ready, and shows how to connect.", "",
+                "Domains are served on 127.0.0.1, at the ports $MURE_HTTP_PORT and $MURE_HTTPS_PORT, else "
+                        + DEFAULT_PORTS.http() + " and " + DEFAULT_PORTS.https() + ". A port that is taken is"
+                        + " replaced by a free one.")
                 .value("--managers", "N", "Number of managers, 1 to " + Lab.MAX_MANAGERS + " (default 3).")
                 .value("--agents", "N", "Number of agents, 0 to " + Lab.MAX_AGENTS + " (default 3).")
                 .flag("--foreground", "Run in the foreground: the lab stops when this process or its parent exits.")
@@ -44,6 +51,9 @@ final class LabStart implements Command {
         NamedLab lab = NamedLab.of(invocation);
         int managers = parseCount(flags, "--managers", 1, Lab.MAX_MANAGERS);
         int agents = parseCount(flags, "--agents", 0, Lab.MAX_AGENTS);
+        ClusterHttpPorts ports = new ClusterHttpPorts(
+                parsePort(invocation, ClusterHttpPorts.HTTP_VARIABLE, DEFAULT_PORTS.http()),
+                parsePort(invocation, ClusterHttpPorts.HTTPS_VARIABLE, DEFAULT_PORTS.https()));
         Distribution distribution =
                 Distribution.ofThisProcess().orElseThrow(() -> new CommandException(ExitCode.FAILURE,
                         "a lab has managers and agents: start it with the launcher bin/mure"));
@@ -52,11 +62,10 @@ final class LabStart implements Command {
         try {
             if (flags.isSet(DAEMON_FLAG)) {
                 // If the waiting parent has exited, this write fails, which stops the lab.
-                LabDaemon.run(setup, interrupts,
-                        _ -> invocation.out().append(READY + "\n").flush());
+                LabDaemon.run(setup, ports, interrupts, _ -> invocation.out().append(READY + "\n").flush());
             } else if (flags.isSet("--foreground")) {
                 interruptOnParentExit(Thread.currentThread());
-                LabDaemon.run(setup, interrupts, lab::print);
+                LabDaemon.run(setup, ports, interrupts, lab::print);
             } else {
                 startDaemon(setup, interrupts);
                 lab.print(lab.send(List.of(LabDaemon.WELCOME)));
@@ -72,14 +81,20 @@ final class LabStart implements Command {
 
     private static int parseCount(Flags flags, String name, int min, int max) {
         String text = flags.value(name);
-        if (text == null) {
-            return DEFAULT_COUNT;
-        }
-        int count = text.matches("[0-9]{1,9}") ? Integer.parseInt(text) : -1;
-        if (count < min || count > max) {
+        return text == null ? DEFAULT_COUNT : parseNumber(name, text, min, max);
+    }
+
+    private static int parsePort(Invocation invocation, String variable, int defaultPort) {
+        String text = invocation.environment().variable(variable);
+        return text == null ? defaultPort : parseNumber(variable, text, 1, MAX_PORT);
+    }
+
+    private static int parseNumber(String name, String text, int min, int max) {
+        int number = text.matches("[0-9]{1,9}") ? Integer.parseInt(text) : -1;
+        if (number < min || number > max) {
             throw Flags.invalid(name, text, "a whole number from " + min + " to " + max);
         }
-        return count;
+        return number;
     }
 
     private static void interruptOnParentExit(Thread thread) {

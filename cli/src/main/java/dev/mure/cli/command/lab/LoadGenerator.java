@@ -16,15 +16,13 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/** Continuously sends HTTP requests to a published port, each on a new connection, and counts those that fail. */
+/** Continuously sends HTTP requests, each on a new connection, and counts those that fail. */
 final class LoadGenerator {
     private static final Duration REQUEST_INTERVAL = Duration.ofMillis(10);
     private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(30);
-    private static final byte[] REQUEST =
-            "GET / HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n".getBytes(US_ASCII);
     private static final String STATUS_LINE_PREFIX = "HTTP/1.1 200";
 
-    private final int port;
+    private final LoadTarget target;
     private final Duration timeout;
     private final Thread thread = Thread.ofPlatform().daemon().name("mure-load").unstarted(this::sendUntilStopped);
     private volatile boolean stopped;
@@ -32,13 +30,13 @@ final class LoadGenerator {
     private int failed;
     private String firstError = "";
 
-    private LoadGenerator(int port, Duration timeout) {
-        this.port = port;
+    private LoadGenerator(LoadTarget target, Duration timeout) {
+        this.target = target;
         this.timeout = timeout;
     }
 
-    static LoadGenerator start(int port) {
-        return start(port, DEFAULT_TIMEOUT);
+    static LoadGenerator start(LoadTarget target) {
+        return start(target, DEFAULT_TIMEOUT);
     }
 
     /**
@@ -46,8 +44,8 @@ final class LoadGenerator {
      *
      * @param timeout the maximum time for one request, until the end of its response
      */
-    static LoadGenerator start(int port, Duration timeout) {
-        LoadGenerator load = new LoadGenerator(port, timeout);
+    static LoadGenerator start(LoadTarget target, Duration timeout) {
+        LoadGenerator load = new LoadGenerator(target, timeout);
         load.thread.start();
         return load;
     }
@@ -70,13 +68,17 @@ final class LoadGenerator {
                 new CompletableFuture<Void>().orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS);
         var _ = completion.whenComplete((_, _) -> close(socket));
         try {
-            socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
-            socket.getOutputStream().write(REQUEST);
+            socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), target.port()));
+            socket.getOutputStream().write(target.request().getBytes(US_ASCII));
             InputStream response = socket.getInputStream();
             String status = new String(response.readNBytes(STATUS_LINE_PREFIX.length()), US_ASCII);
             response.transferTo(OutputStream.nullOutputStream());
             if (!status.matches("HTTP/1\\.[01] [0-9]{3}")) {
                 return Optional.of("not an HTTP response");
+            }
+            // The agents' own redirect to HTTPS would otherwise count as a response of the service.
+            if (target.isDomain() && status.matches(".* 30[18]")) {
+                return Optional.of("redirected: 'load' needs a domain with tls=off");
             }
             return status.matches(".* [23]..") ? Optional.empty() : Optional.of(status);
         } catch (IOException e) {
@@ -115,7 +117,7 @@ final class LoadGenerator {
     }
 
     private synchronized String summary() {
-        return sent + " requests were sent to port " + port + " meanwhile, one after the other; "
-                + (failed == 0 ? "all were answered." : failed + " were not (" + firstError + ").");
+        return sent + " requests were sent to " + target.description() + " meanwhile, one after the other; "
+                + (failed == 0 ? "all were answered." : failed + " failed (" + firstError + ").");
     }
 }

@@ -28,7 +28,7 @@ final class ScriptRun {
     private final NamedLab lab;
     private final CommandDispatcher dispatcher;
     private final CliEnvironment environment;
-    private final Map<Integer, LoadGenerator> loads = new LinkedHashMap<>();
+    private final Map<LoadTarget, LoadGenerator> loads = new LinkedHashMap<>();
 
     private ScriptRun(NamedLab lab, CommandDispatcher dispatcher) {
         this.lab = lab;
@@ -89,9 +89,15 @@ final class ScriptRun {
             case Action.InjectFault(List<String> fault) -> lab.print(lab.send(fault));
             case Action.ShowStatus(boolean await) -> LabStatus.show(lab, await);
             case Action.Say(String text) -> print("\n" + text);
-            case Action.StartLoad(int port) -> loads.computeIfAbsent(port, LoadGenerator::start);
+            case Action.StartLoad(int port) -> startLoad(LoadTarget.publishedPort(port));
+            case Action.StartDomainLoad(String domain) ->
+                    startLoad(new LoadTarget(Integer.parseInt(lab.send(List.of(LabDaemon.HTTP_PORT)).text()), domain));
             case Action.RunCommand command -> runCommand(command);
         }
+    }
+
+    private void startLoad(LoadTarget target) {
+        loads.computeIfAbsent(target, LoadGenerator::start);
     }
 
     private void runCommand(Action.RunCommand command) {

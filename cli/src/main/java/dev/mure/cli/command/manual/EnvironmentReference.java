@@ -34,6 +34,9 @@ final class EnvironmentReference {
                             "Join token, also for 'mure swarm join'. Unlike --token it is not visible in the"
                                     + " process list."),
                     new Entry("MURE_UNLOCK_KEY", "Unlock key of a manager, if autolock is on."),
+                    new Entry("MURE_HTTP_ADDR", "Address or interface on which an agent serves domains. Default: all."),
+                    new Entry("MURE_HTTP_PORT", "An agent's port for HTTP to domains. Default: 80."),
+                    new Entry("MURE_HTTPS_PORT", "An agent's port for HTTPS to domains. Default: 443."),
                     new Entry("MURE_KEEP_CONNECTIONS",
                             "How long connections to published ports stay open after their agent is stopped."
                                     + " Default: 1h with the packages, else 3s."),

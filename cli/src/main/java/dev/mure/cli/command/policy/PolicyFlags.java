@@ -6,6 +6,8 @@ import dev.mure.cli.command.FieldFlag;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
 import dev.mure.docker.text.ShareText;
+import dev.mure.spec.domain.DomainLabels;
+import dev.mure.spec.domain.RequestShareText;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.SetRollout;
 import dev.mure.v1.Share;
@@ -88,11 +90,17 @@ public enum PolicyFlags {
                     "Pause after the first N tasks or P percent until the rollout is promoted; 0 = no canary (default).",
                     path + "canary", PolicyFlags::parseSlots));
             flags.add(flag("canary-wait", "DURATION",
-                    "Promote the canary automatically once it has been healthy for this long; 0s = promote manually"
-                            + " (default)."));
+                    "Promote the canary, or each share, automatically once it has been healthy for this long;"
+                            + " 0s = promote manually (default)."));
             flags.add(new FieldFlag("", prefix + "pause-after", "LIST",
                     "Pause each time this many tasks are updated, for example 1,25%; empty = never (default).",
                     path + "pause_after", PolicyFlags::parseStages));
+            flags.add(new FieldFlag("", prefix + "shares", "LIST",
+                    "Stages in which the new revision gets these shares of the requests to the service's domains,"
+                            + " for example 10%,50%; empty = none (default).",
+                    path + "shares", PolicyFlags::parseShares));
+            flags.add(flag("no-judge", "",
+                    "Do not judge the new revision by its responses to the requests to the service's domains."));
         }
         return flags;
     }
@@ -115,7 +123,12 @@ public enum PolicyFlags {
     public void apply(Flags flags, ServiceSpec.Builder spec) {
         all().forEach(flag -> flag.apply(flags, spec));
         if (flags.has(prefix + "canary") && ShareText.isZero(spec.getUpdate().getCanary())) {
-            spec.getUpdateBuilder().clearCanary().clearCanaryWait();
+            spec.getUpdateBuilder().clearCanary();
+        }
+        boolean stagesChanged = flags.has(prefix + "canary") || flags.has(prefix + "shares");
+        if (stagesChanged && !spec.getUpdate().hasCanary() && spec.getUpdate().getSharesCount() == 0
+                && DomainLabels.shares(spec).isEmpty()) {
+            spec.getUpdateBuilder().clearCanaryWait();
         }
     }
 
@@ -143,6 +156,15 @@ public enum PolicyFlags {
             stages.add(requireAtLeastOne(name, Flags.share(name, stage.strip()), false));
         }
         return stages;
+    }
+
+    private static Object parseShares(Flags flags, String name, FieldDescriptor field) {
+        String text = String.valueOf(flags.value(name));
+        try {
+            return text.isEmpty() ? List.of() : RequestShareText.parse(text);
+        } catch (IllegalArgumentException e) {
+            throw Flags.invalid(name, text, RequestShareText.EXPECTED);
+        }
     }
 
     /**

@@ -40,9 +40,15 @@ public final class PolicyText {
         if (policy.hasCanary()) {
             text.append("\n ").append(pad("Canary:")).append(ShareText.format(policy.getCanary()));
         }
+        if (policy.getSharesCount() > 0) {
+            text.append("\n ").append(pad("Shares:")).append(ShareText.format(policy.getSharesList()));
+        }
         appendUnlessDefault(text, "Canary wait:", DockerText.of(policy.getCanaryWait()), Duration.ZERO);
         if (policy.getPauseAfterCount() > 0) {
             text.append("\n ").append(pad("Pause after:")).append(ShareText.format(policy.getPauseAfterList()));
+        }
+        if (policy.getNoJudge()) {
+            text.append("\n ").append(pad("Judging:")).append("off");
         }
         return text.toString();
     }

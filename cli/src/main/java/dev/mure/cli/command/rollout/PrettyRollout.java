@@ -4,6 +4,7 @@ import dev.mure.cli.command.policy.PolicyText;
 import dev.mure.cli.format.FailureReport;
 import dev.mure.cli.format.HumanDuration;
 import dev.mure.cli.format.Table;
+import dev.mure.cli.format.VerdictText;
 import dev.mure.docker.DockerText;
 import dev.mure.docker.text.ShareText;
 import dev.mure.node.template.GoDuration;
@@ -69,10 +70,13 @@ final class PrettyRollout {
         if (!stages.isEmpty()) {
             appendLine("Stages", stages);
         }
+        if (rollout.hasVerdict()) {
+            appendLine("Verdict", VerdictText.of(rollout.getVerdict()));
+        }
         appendLine("Policy", PolicyText.oneLine(rollout.getPolicy()));
         appendSlotsInProgress();
         appendWaiting();
-        if (FailureReport.isKnown(rollout.getFailure())) {
+        if (FailureReport.isKnown(rollout.getFailure()) && !FailureReport.isVerdict(rollout.getFailure())) {
             appendFailure(rollout.getFailure());
         }
         return text.toString();
@@ -108,7 +112,11 @@ final class PrettyRollout {
                     .append(ShareText.format(shares.get(i))).append(passed ? " (passed)" : nextFound ? "" : " (next)");
             nextFound |= !passed;
         }
-        if (rollout.getCanaryUntilClockMillis() > 0) {
+        stages.append(formatShareStages());
+        if (rollout.getShareSinceClockMillis() > 0 && rollout.getCanaryUntilClockMillis() > 0
+                && rollout.getCanaryUntilClockMillis() <= clockMillis) {
+            stages.append(", continues with its verdict");
+        } else if (rollout.getCanaryUntilClockMillis() > 0) {
             stages.append(", continues automatically in ").append(timeUntil(rollout.getCanaryUntilClockMillis()));
         }
         if (rollout.getStepUntilSlots() > 0) {
@@ -116,6 +124,28 @@ final class PrettyRollout {
                     .append(" have started");
         }
         return stages.toString();
+    }
+
+    /** Formats the share stages, for example {@code share of requests 10% (passed), 50% (current)}. */
+    private String formatShareStages() {
+        List<String> stages = new ArrayList<>();
+        for (Share share : rollout.getPolicy().getSharesList()) {
+            stages.add(ShareText.format(share) + shareStatus(stages.size()));
+        }
+        return stages.isEmpty() ? "" : "share of requests " + String.join(", ", stages);
+    }
+
+    private String shareStatus(int index) {
+        if (index < rollout.getPassedShares()) {
+            return " (passed)";
+        }
+        if (rollout.getPromoted() || rollout.hasCompletedAt()) {
+            return " (skipped)";
+        }
+        if (index > rollout.getPassedShares()) {
+            return "";
+        }
+        return rollout.getShareSinceClockMillis() > 0 ? " (current)" : " (next)";
     }
 
     /** Converts a share to a number of this service's slots, rounded up. */

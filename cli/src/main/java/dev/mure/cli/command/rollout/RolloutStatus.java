@@ -4,8 +4,12 @@ import dev.mure.cli.command.Command;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.StaleReads;
+import dev.mure.cli.connect.ControlApiException;
 import dev.mure.cli.process.ExitCode;
+import dev.mure.client.transport.Code;
 import dev.mure.v1.Consistency;
+import dev.mure.v1.GetTrafficRequest;
+import dev.mure.v1.GetTrafficResponse;
 import dev.mure.v1.ListRevisionsRequest;
 import dev.mure.v1.ListRevisionsResponse;
 import dev.mure.v1.ListTasksRequest;
@@ -38,6 +42,20 @@ final class RolloutStatus implements Command {
                 ListTasksResponse.getDefaultInstance()).getTasksList();
         invocation.out().append(new PrettyRollout(latest.view(), latest.clockMillis(), revisions, tasks)
                 .print(invocation.environment().time().now()));
+        invocation.out().append(TrafficTable.print(traffic(invocation, id)));
         return ExitCode.OK;
+    }
+
+    private static GetTrafficResponse traffic(Invocation invocation, String serviceId) {
+        try {
+            return invocation.client().call(GetTrafficRequest.newBuilder().setService(serviceId).build(),
+                    GetTrafficResponse.getDefaultInstance());
+        } catch (ControlApiException e) {
+            if (e.code() == Code.UNIMPLEMENTED) {
+                // The manager runs an older version.
+                return GetTrafficResponse.getDefaultInstance();
+            }
+            throw e;
+        }
     }
 }

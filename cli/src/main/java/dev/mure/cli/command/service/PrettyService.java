@@ -12,6 +12,8 @@ import dev.mure.docker.text.CpuAmount;
 import dev.mure.docker.text.ShareText;
 import dev.mure.node.template.GoDuration;
 import dev.mure.spec.ShutdownDelay;
+import dev.mure.spec.domain.DomainText;
+import dev.mure.spec.domain.DrainPeriod;
 import dev.mure.spec.host.DeviceText;
 import dev.mure.spec.host.HostAccess;
 import dev.mure.spec.host.SecurityOptions;
@@ -21,6 +23,7 @@ import dev.mure.v1.ConfigReference;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.GenericResource;
 import dev.mure.v1.HealthConfig;
+import dev.mure.v1.HealthProbe;
 import dev.mure.v1.Label;
 import dev.mure.v1.LogDriver;
 import dev.mure.v1.Mount;
@@ -99,14 +102,19 @@ final class PrettyService {
         appendResources(text, spec.getTask().getResources());
         appendValues(text, "\nNetworks: ", networks.namesOf(spec));
         text.append("\nEndpoint Mode:\t").append(EndpointDocument.mode(spec));
-        if (spec.getEndpoint().hasDrainPeriod()) {
+        if (spec.getEndpoint().hasDrainPeriod() || spec.getEndpoint().getDomainsCount() > 0) {
             text.append("\nDrain Period:\t")
-                    .append(GoDuration.format(DockerText.of(spec.getEndpoint().getDrainPeriod())));
+                    .append(GoDuration.format(DockerText.of(DrainPeriod.of(spec.getEndpoint()))))
+                    .append(spec.getEndpoint().hasDrainPeriod() ? "" : " (default with a domain)");
         }
         long delay = ShutdownDelay.millis(spec.getEndpoint(), spec.getLabelsList());
         if (delay > 0 || spec.getEndpoint().hasShutdownDelay()) {
             text.append("\nShutdown Delay:\t").append(GoDuration.format(Duration.ofMillis(delay)))
                     .append(spec.getEndpoint().hasShutdownDelay() ? "" : " (default for its proxy labels)");
+        }
+        if (spec.getEndpoint().getDomainsCount() > 0) {
+            text.append("\nDomains:");
+            spec.getEndpoint().getDomainsList().forEach(domain -> text.append("\n ").append(DomainText.format(domain)));
         }
         appendPorts(text, PortEntry.of(spec));
         appendHealth(text, spec.getTask().getContainer().getHealth());
@@ -306,6 +314,11 @@ final class PrettyService {
         text.append("\n  Retries = ").append(health.getRetries());
         text.append("\n  StartPeriod =\t").append(GoDuration.format(DockerText.of(health.getStartPeriod())));
         text.append("\n  Timeout =\t").append(GoDuration.format(DockerText.of(health.getTimeout())));
+        if (health.hasProbe()) {
+            HealthProbe probe = health.getProbe();
+            text.append("\n  Probe =\t").append(probe.getHttpPath().isEmpty() ? "TCP" : "GET " + probe.getHttpPath())
+                    .append(" on port ").append(probe.getPort());
+        }
         if (health.getTestCount() > 0) {
             text.append("\n  Tests:");
             for (String value : health.getTestList()) {

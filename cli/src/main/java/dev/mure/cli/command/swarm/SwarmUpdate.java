@@ -6,6 +6,7 @@ import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.process.CliUsageException;
 import dev.mure.cli.process.ExitCode;
+import dev.mure.v1.DomainSettingsUpdate;
 import dev.mure.v1.GetUnlockKeyRequest;
 import dev.mure.v1.GetUnlockKeyResponse;
 import dev.mure.v1.RotateDataKeyRequest;
@@ -16,6 +17,7 @@ import dev.mure.v1.SetTaskHistoryLimitRequest;
 import dev.mure.v1.SetTaskHistoryLimitResponse;
 import dev.mure.v1.UpdateSwarmRequest;
 import dev.mure.v1.UpdateSwarmResponse;
+import java.util.Optional;
 import java.util.OptionalInt;
 import picocli.CommandLine.Model.CommandSpec;
 
@@ -28,7 +30,7 @@ final class SwarmUpdate implements Command {
 
     @Override
     public CommandSpec spec() {
-        return FlagSpecs
+        FlagSpecs specs = FlagSpecs
                 .command("[OPTIONS]", "Update the swarm's settings.")
                 .flag("--autolock",
                         "Whether managers must be unlocked after each start: --autolock=true or --autolock=false.")
@@ -39,25 +41,26 @@ final class SwarmUpdate implements Command {
                                 + " --host-access=false. Changes no running service.")
                 .flag("--rotate-data-key", "Encrypt the managers' data with a new key from now on.")
                 .value(HISTORY_LIMIT_FLAG, "N",
-                        "Number of tasks retained per slot, with their logs, 0 to 1000 (default 5).")
-                .build();
+                        "Number of tasks retained per slot, with their logs, 0 to 1000 (default 5).");
+        return DomainSettingsFlags.declare(specs).build();
     }
 
     @Override
     public ExitCode run(Invocation invocation) {
         Flags flags = invocation.flags();
         flags.requireNoArguments();
+        Optional<DomainSettingsUpdate> domainSettings = DomainSettingsFlags.parse(flags);
         if (!flags.has("--autolock") && !flags.has("--cert-expiry") && !flags.isSet("--rotate-data-key")
-                && !flags.has(HISTORY_LIMIT_FLAG) && !flags.has(HOST_ACCESS_FLAG)) {
+                && !flags.has(HISTORY_LIMIT_FLAG) && !flags.has(HOST_ACCESS_FLAG) && domainSettings.isEmpty()) {
             throw new CliUsageException("nothing to change: give --autolock, --cert-expiry, " + HOST_ACCESS_FLAG
-                    + ", --rotate-data-key or " + HISTORY_LIMIT_FLAG);
+                    + ", --rotate-data-key, " + HISTORY_LIMIT_FLAG + ", --trusted-proxy or an --acme-… flag");
         }
         OptionalInt history =
                 flags.has(HISTORY_LIMIT_FLAG)
                         ? OptionalInt.of(flags.count(HISTORY_LIMIT_FLAG, MAX_HISTORY_LIMIT))
                         : OptionalInt.empty();
-        if (flags.has(HOST_ACCESS_FLAG)) {
-            setHostAccess(invocation, flags.isSet(HOST_ACCESS_FLAG));
+        if (flags.has(HOST_ACCESS_FLAG) || domainSettings.isPresent()) {
+            updateSwarm(invocation, domainSettings);
         }
         if (flags.has("--cert-expiry")) {
             CertificateLifetime.set(invocation);
@@ -89,9 +92,12 @@ final class SwarmUpdate implements Command {
         return ExitCode.OK;
     }
 
-    private static void setHostAccess(Invocation invocation, boolean enabled) {
+    private static void updateSwarm(Invocation invocation, Optional<DomainSettingsUpdate> domainSettings) {
         UpdateSwarmRequest.Builder request = UpdateSwarmRequest.newBuilder().setRequest(invocation.newRequestId(0));
-        request.getSwarmUpdateBuilder().setHostAccess(enabled);
+        if (invocation.flags().has(HOST_ACCESS_FLAG)) {
+            request.getSwarmUpdateBuilder().setHostAccess(invocation.flags().isSet(HOST_ACCESS_FLAG));
+        }
+        domainSettings.ifPresent(request.getSwarmUpdateBuilder()::setDomainSettings);
         invocation.client().call(request.build(), UpdateSwarmResponse.getDefaultInstance());
     }
 }

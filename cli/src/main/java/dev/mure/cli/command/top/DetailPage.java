@@ -22,7 +22,7 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** The page of an opened row: its full {@code mure explain} output, and its tasks with their resource usage. */
+/** The page of an opened row: its {@code mure explain} output, its domains, and its tasks with their resource usage. */
 final class DetailPage {
 
     private static final int MAX_CELLS = 24;
@@ -66,6 +66,7 @@ final class DetailPage {
                     .forEach(wait -> body.addAll(StyledLine.wrap(GAP + wait, Style.DIM, width)));
         }
         addExplanations(service.hasExplanation() ? List.of(service.getExplanation()) : List.of());
+        snapshot.details().domains().ifPresent(domains -> body.addAll(DomainLines.of(domains, width)));
         addTasks();
     }
 

@@ -17,6 +17,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
 /**
@@ -79,6 +80,7 @@ final class DetailPoller implements AutoCloseable {
         } else {
             usage.setService(subject.id());
             tasks.addServices(subject.id());
+            poll(() -> DomainDetails.query(client, subject.id()), POLL_INTERVAL, Details::withDomains);
         }
         poll(tasks.build(), ListTasksResponse.getDefaultInstance(), POLL_INTERVAL, Details::withTasks);
         poll(usage.build(), GetUsageResponse.getDefaultInstance(), POLL_INTERVAL, Details::withUsage);
@@ -88,10 +90,15 @@ final class DetailPoller implements AutoCloseable {
 
     private <R extends Message> void poll(Message request, R prototype, Duration interval,
             BiFunction<Details, Optional<R>, Details> merge) {
+        poll(() -> tryCall(client, request, prototype), interval, merge);
+    }
+
+    private <R> void poll(Supplier<Optional<R>> query, Duration interval,
+            BiFunction<Details, Optional<R>, Details> merge) {
         Thread.ofPlatform().daemon().name("mure-detail-poller").start(() -> {
             try {
                 do {
-                    Optional<R> response = tryCall(client, request, prototype);
+                    Optional<R> response = query.get();
                     onUpdate.accept(snapshot -> snapshot.details().subject().equals(scope)
                             ? snapshot.with(merge.apply(snapshot.details(), response))
                             : snapshot);

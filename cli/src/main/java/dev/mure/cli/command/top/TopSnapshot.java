@@ -31,22 +31,26 @@ record TopSnapshot(ClusterSnapshot cluster, Connection connection, Details detai
      * until it arrives, and after its query fails.
      */
     record Details(Optional<RowSubject> subject, Optional<GetUsageResponse> usage, Optional<ListTasksResponse> tasks,
-            Optional<ExplainResponse> explanations) {
+            Optional<ExplainResponse> explanations, Optional<DomainDetails> domains) {
 
         static Details none(Optional<RowSubject> subject) {
-            return new Details(subject, Optional.empty(), Optional.empty(), Optional.empty());
+            return new Details(subject, Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty());
         }
 
         Details withUsage(Optional<GetUsageResponse> response) {
-            return new Details(subject, response, tasks, explanations);
+            return new Details(subject, response, tasks, explanations, domains);
         }
 
         Details withTasks(Optional<ListTasksResponse> response) {
-            return new Details(subject, usage, response, explanations);
+            return new Details(subject, usage, response, explanations, domains);
         }
 
         Details withExplanations(Optional<ExplainResponse> response) {
-            return new Details(subject, usage, tasks, response);
+            return new Details(subject, usage, tasks, response, domains);
+        }
+
+        Details withDomains(Optional<DomainDetails> response) {
+            return new Details(subject, usage, tasks, explanations, response);
         }
     }
 

@@ -161,6 +161,16 @@ final class TopText {
         return number + " " + noun + (number == 1 ? "" : "s");
     }
 
+    static String percent(long part, long total) {
+        double percent = 100.0 * part / Math.max(1, total);
+        return percent > 0 && percent < 0.1 ? "<0.1%" : formatRounded(percent) + '%';
+    }
+
+    static String latency(com.google.protobuf.Duration latency) {
+        double seconds = latency.getSeconds() + latency.getNanos() / NANOS;
+        return seconds < 1 ? formatRounded(seconds * 1_000) + " ms" : formatRounded(seconds) + " s";
+    }
+
     /** Formats an estimate coarsely, so that it implies no false precision. */
     private static String formatEstimate(long seconds) {
         if (seconds < 90) {

@@ -67,6 +67,7 @@ class LabCommandsTest {
         "echo hello|expected 'echo TEXT",
         "~echo a | cat~|expected a command for the lab's cluster",
         "load web|expected 'load PORT'",
+        "load http://shop.localhost|expected 'load PORT' or 'load DOMAIN'",
         "load 65536|expected 'load PORT'"
     })
     void validatesTheWholeScriptBeforeItsFirstStep(String line, String message) throws IOException {
@@ -93,6 +94,7 @@ class LabCommandsTest {
         List<Step> steps = LabScript.parse("script", """
                 3s say It's "all" | text
                 +2s load 8080
+                load shop.localhost
                 ! echo two  words | mure secret create taken -
                 echo -n word | mure secret create bare -
                 mure exec web sh '|' echo
@@ -101,11 +103,12 @@ class LabCommandsTest {
         assertThat(steps).extracting(Step::action).containsExactly(
                 new Action.Say("It's \"all\" | text"),
                 new Action.StartLoad(8080),
+                new Action.StartDomainLoad("shop.localhost"),
                 new Action.RunCommand(List.of("secret", "create", "taken", "-"), Optional.of("two words\n"), true),
                 new Action.RunCommand(List.of("secret", "create", "bare", "-"), Optional.of("word"), false),
                 new Action.RunCommand(List.of("exec", "web", "sh", "|", "echo"), Optional.empty(), false));
         assertThat(steps).extracting(step -> step.notBefore().toSeconds() + "+" + step.delay().toSeconds())
-                .containsExactly("3+0", "3+2", "3+0", "3+0", "3+0");
+                .containsExactly("3+0", "3+2", "3+0", "3+0", "3+0", "3+0");
     }
 
     @Test
@@ -114,7 +117,22 @@ class LabCommandsTest {
 
         assertThat(demo.out()).doesNotContain("@");
         assertThat(LabScript.parse("demo", demo.out()).steps()).extracting(Step::action)
-                .contains(new Action.InjectFault(List.of("kill", "leader")));
+                .contains(new Action.InjectFault(List.of("kill", "leader")),
+                        new Action.StartDomainLoad("shop.localhost"));
+    }
+
+    @Test
+    void theTrainingRunForTheAotCachesUsesNoDomain() {
+        assertThat(CliRun.of(Map.of(), new FakeTime(), "demo", "--quick", "--script").out()).contains("kill leader")
+                .doesNotContain("@", "domain", "shop");
+    }
+
+    @Test
+    void startRejectsAnInvalidPortVariable() {
+        CliRun run = CliRun.of(Map.of("MURE_HTTPS_PORT", "tls"), new FakeTime(), "lab", "start");
+
+        assertThat(run.exitCode()).isEqualTo(ExitCode.WRONG_USAGE);
+        assertThat(run.err()).contains("invalid value \"tls\" for MURE_HTTPS_PORT");
     }
 
     private CliRun lab(String arguments) {

@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class LoadGeneratorTest {
 
     @ParameterizedTest
-    @CsvSource({"200, all were answered.", "302, all were answered.", "503, were not (HTTP/1.1 503)."})
+    @CsvSource({"200, all were answered.", "302, all were answered.", "503, failed (HTTP/1.1 503)."})
     void classifiesAResponseByItsStatus(int status, String summary) throws IOException {
         assertThat(load(Duration.ofMinutes(1), exchange -> exchange.sendResponseHeaders(status, -1))).endsWith(summary);
     }
@@ -30,15 +30,29 @@ class LoadGeneratorTest {
             while (true) {
                 exchange.getResponseBody().write("more".getBytes(US_ASCII));
             }
-        })).endsWith("were not (no complete response within 200ms).");
+        })).endsWith("failed (no complete response within 200ms).");
+    }
+
+    @ParameterizedTest
+    @CsvSource(quoteCharacter = '"', value = {"shop.localhost, all were answered.",
+        "tls.localhost, failed (redirected: 'load' needs a domain with tls=off)."})
+    void sendsADomainAsTheHost(String domain, String summary) throws IOException {
+        assertThat(load(domain, Duration.ofMinutes(1), exchange -> exchange
+                .sendResponseHeaders("shop.localhost".equals(exchange.getRequestHeaders().getFirst("Host")) ? 200 : 308,
+                        -1)))
+                .contains("sent to " + domain).endsWith(summary);
     }
 
     private static String load(Duration timeout, HttpHandler service) throws IOException {
+        return load("", timeout, service);
+    }
+
+    private static String load(String domain, Duration timeout, HttpHandler service) throws IOException {
         HttpServer server =
                 HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0, "/", service);
         server.start();
         try {
-            return LoadGenerator.start(server.getAddress().getPort(), timeout).stop();
+            return LoadGenerator.start(new LoadTarget(server.getAddress().getPort(), domain), timeout).stop();
         } finally {
             server.stop(0);
         }

@@ -3,6 +3,7 @@ package dev.mure.cli.command.rollout;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.util.Durations;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.testing.CliRun;
 import dev.mure.cli.testing.SampleViews;
@@ -13,6 +14,7 @@ import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.ControlRolloutRequest;
 import dev.mure.v1.ControlRolloutResponse;
 import dev.mure.v1.FailureKind;
+import dev.mure.v1.GetTrafficResponse;
 import dev.mure.v1.ListRevisionsResponse;
 import dev.mure.v1.ListRolloutsRequest;
 import dev.mure.v1.ListRolloutsResponse;
@@ -23,6 +25,7 @@ import dev.mure.v1.PromoteRollout;
 import dev.mure.v1.RequestId;
 import dev.mure.v1.ResumeRollout;
 import dev.mure.v1.Revision;
+import dev.mure.v1.RevisionTraffic;
 import dev.mure.v1.RevisionView;
 import dev.mure.v1.Rollout;
 import dev.mure.v1.RolloutFailure;
@@ -36,6 +39,7 @@ import dev.mure.v1.SlotProgress;
 import dev.mure.v1.StepRollout;
 import dev.mure.v1.TaskSpec;
 import dev.mure.v1.TaskState;
+import dev.mure.v1.TrafficVerdict;
 import dev.mure.v1.UpdateConfig;
 import dev.mure.v1.WatchServiceRequest;
 import java.util.List;
@@ -238,6 +242,34 @@ class RolloutTest extends TestWithManager {
 
         assertThat(mure("rollout", "status", "redis").out()).contains("State:         paused (canary)\n",
                 "Stages:        canary 5% (next), continues automatically in 25s\n");
+    }
+
+    @Test
+    void showsShareStagesTheVerdictAndTheRequestsOfEachRevision() {
+        RolloutView.Builder view = view("redis", RolloutState.ROLLOUT_STATE_UPDATING, "update in progress").toBuilder();
+        view.getRolloutBuilder().setPassedShares(1).setShareSinceClockMillis(1).setCanaryUntilClockMillis(125_000)
+                .setPolicy(UpdateConfig.newBuilder().addShares(Share.newBuilder().setPercent(5))
+                        .addShares(Share.newBuilder().setPercent(10)).addShares(Share.newBuilder().setPercent(50)))
+                .setVerdict(TrafficVerdict.newBuilder().setOutcome(TrafficVerdict.Outcome.PASSED)
+                        .setSummary("revision 2 got 5 % of the requests and gave no errors"));
+        stubStatus(view.build());
+        manager.respond("GetTraffic", GetTrafficResponse.newBuilder()
+                .addRevisions(RevisionTraffic.newBuilder().setRevision(1).setRequests(900).setErrors(1)
+                        .setLatencyP50(Durations.fromMicros(300)).setLatencyP90(Durations.fromMillis(41)))
+                .addRevisions(RevisionTraffic.newBuilder().setRevision(2).setRequests(100).setErrors(100))
+                .addMissingNodes("h3")
+                .build());
+
+        assertThat(mure("rollout", "status", "redis").out()).contains("""
+                Stages:        share of requests 5% (passed), 10% (current), 50%, continues automatically in 25s
+                Verdict:       passed: revision 2 got 5 % of the requests and gave no errors
+                """).endsWith("""
+                Requests in the last minute:
+                  REVISION   REQUESTS   SHARE     ERRORS    P50       P90
+                  1          900        90%       1         1ms       41ms
+                  2          100        10%       100       -         -
+                  not counted, because they did not respond: h3
+                """);
     }
 
     @Test

@@ -109,7 +109,7 @@ class SwarmUnlockTest extends TestWithManager {
         assertThat(run.exitCode()).isEqualTo(ExitCode.WRONG_USAGE);
         assertThat(run.err())
                 .startsWith("mure: nothing to change: give --autolock, --cert-expiry, --host-access,"
-                        + " --rotate-data-key or");
+                        + " --rotate-data-key,");
         assertThat(manager.requests()).isEmpty();
     }
 }

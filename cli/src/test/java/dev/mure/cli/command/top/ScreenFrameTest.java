@@ -5,7 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.mure.client.transport.ClusterSnapshot;
 import dev.mure.v1.Cells;
 import dev.mure.v1.ClusterSummary;
+import dev.mure.v1.GetTrafficResponse;
+import dev.mure.v1.ListDomainsResponse;
 import dev.mure.v1.ListTasksResponse;
+import dev.mure.v1.TrafficVerdict;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -131,6 +134,44 @@ class ScreenFrameTest {
                 □ web.10   w1    1.5 MiB   0.00  on an older revision
 
                 ↑↓ scroll  esc back  q quit
+                """);
+    }
+
+    @Test
+    void serviceDetailsShowDomainsTrafficAndTheVerdict() {
+        ListDomainsResponse domains = SampleCluster.parse(ListDomainsResponse.newBuilder(), """
+                now { seconds: 1000 }
+                domains { url: "https://a.example" certificate { source: "internal" not_after { seconds: 260200 } } }
+                domains {
+                  url: "https://b.example" domain { redirect: "a.example" }
+                  problem { message: "b.example has no DNS record" } next_attempt { seconds: 1300 }
+                }
+                """).build();
+        GetTrafficResponse traffic = SampleCluster.parse(GetTrafficResponse.newBuilder(), """
+                revisions { revision: 1 }
+                revisions {
+                  revision: 2 requests: 40 errors: 8 latency_p50 { nanos: 2250000 } latency_p90 { seconds: 2 }
+                }
+                missing_nodes: "w4"
+                """).build();
+        TrafficVerdict verdict = TrafficVerdict.newBuilder().setOutcome(TrafficVerdict.Outcome.ERRORS)
+                .setSummary("revision 2 gave 8 of 8 errors").build();
+        TopSnapshot snapshot = SampleCluster.snapshot();
+        snapshot = snapshot.with(snapshot.details()
+                .withDomains(Optional.of(new DomainDetails(domains, Optional.of(traffic), Optional.of(verdict)))));
+
+        assertThat(screen(snapshot, "/web enter", 24, 100)).contains("""
+                Domains 2
+                  https://a.example  certificate: internal, expires in 3 days
+                  https://b.example  redirects to a.example, certificate: pending
+                    b.example has no DNS record; next attempt in 5 minutes
+
+                Last minute     REQUESTS         ERRORS       P50       P90
+                  revision 2          40        8 (20%)    2.3 ms       2 s
+                  revision 1           0              0
+                  not counted: w4
+
+                Verdict: too many errors: revision 2 gave 8 of 8 errors
                 """);
     }
 

@@ -9,6 +9,7 @@ import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.Distribution;
 import dev.mure.lab.Lab;
 import dev.mure.lab.LabFailure;
+import dev.mure.lab.internal.ClusterHttpPorts;
 import dev.mure.node.template.TemplateObject;
 import java.io.IOException;
 import java.nio.channels.ServerSocketChannel;
@@ -23,6 +24,8 @@ public final class LabDaemon {
     public static final String WELCOME = "welcome";
     /** Request for the value of {@code MURE_HOST} only. */
     public static final String HOSTS = "hosts";
+    /** Request for the port at which the agents serve domains over HTTP. */
+    public static final String HTTP_PORT = "http-port";
     public static final String STATUS = "status";
     /** Prefix for a fault: only checks that this lab supports it. */
     public static final String CHECK = "check";
@@ -40,19 +43,27 @@ public final class LabDaemon {
     }
 
     /** The name, size and distribution of the lab to start. */
-    public record Setup(String name, int managers, int agents, Distribution distribution) {}
+    public record Setup(String name, int managers, int agents, Distribution distribution) {
+
+        private Setup with(ClusterHttpPorts ports) {
+            return new Setup(name, managers, agents, ports.applyTo(distribution));
+        }
+    }
 
     /**
      * Runs a lab and returns when it has been stopped.
      *
+     * @param preferredPorts the ports for domains, unless they are taken
      * @param onReady receives the details needed to connect to the cluster
      */
-    public static void run(Setup setup, InterruptHooks interrupts, Consumer<LabResponse> onReady)
-            throws IOException, InterruptedException {
-        try (ClusterDirectory directory = ClusterDirectory.create(LabSocket.prefix(setup.name()));
+    public static void run(Setup setup, ClusterHttpPorts preferredPorts, InterruptHooks interrupts,
+            Consumer<LabResponse> onReady) throws IOException, InterruptedException {
+        try (PortReservation http = PortReservation.preferring(preferredPorts.http());
+                PortReservation https = PortReservation.preferring(preferredPorts.https());
+                ClusterDirectory directory = ClusterDirectory.create(LabSocket.prefix(setup.name()));
                 InterruptHooks.Registration _ = interrupts.register(directory::close);
                 ServerSocketChannel listener = new LabSocket(directory.path()).listen()) {
-            LabDaemon daemon = start(setup, directory, listener);
+            LabDaemon daemon = start(setup.with(new ClusterHttpPorts(http.port(), https.port())), directory, listener);
             onReady.accept(daemon.welcome);
             daemon.stopped.await();
         }
@@ -111,6 +122,7 @@ public final class LabDaemon {
         return switch (request.getFirst()) {
             case WELCOME -> welcome;
             case HOSTS -> LabResponse.of(cluster.hosts(), new TemplateObject());
+            case HTTP_PORT -> LabResponse.of(Integer.toString(cluster.httpPort()), new TemplateObject());
             case STATUS -> injector.status();
             case CHECK -> {
                 injector.check(FaultAction.parse(request.subList(1, request.size())));

@@ -32,17 +32,19 @@ public final class LabReport {
                 gRPC:         %s
                 Certificate:  %s
                 Logs:         %s
-                Images:       web:1, web:2, web:3, web:broken
+                Images:       web:1, web:2, web:3, web:broken, web:flaky, web:erring
+                Domains:      HTTP on 127.0.0.1:%d, HTTPS on 127.0.0.1:%d
 
                 To use it with other mure commands:
 
                     export MURE_HOST=%s
                 """.formatted(String.join(",", nodes), String.join(",", cluster.endpoints()), certificate, logs,
-                        cluster.hosts()),
+                        cluster.httpPort(), cluster.httpsPort(), cluster.hosts()),
                 new TemplateObject().put("nodes", nodes).put("endpoints", cluster.endpoints())
                         .put("certificate", certificate)
                         .put("host", cluster.hosts()).put("logs", logs)
                         .put("images", cluster.directory().resolve("images").toString())
+                        .put("httpPort", cluster.httpPort()).put("httpsPort", cluster.httpsPort())
                         .put("pid", ProcessHandle.current().pid()));
     }
 

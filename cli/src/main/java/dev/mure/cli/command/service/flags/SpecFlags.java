@@ -12,6 +12,7 @@ import dev.mure.cli.process.CliUsageException;
 import dev.mure.docker.text.ShareText;
 import dev.mure.docker.text.ShellWords;
 import dev.mure.spec.SharedMemory;
+import dev.mure.spec.domain.DomainLabels;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.EndpointSpec;
 import dev.mure.v1.GlobalJobMode;
@@ -151,7 +152,8 @@ public final class SpecFlags {
     /** Builds the spec, omitting an endpoint spec that has only defaults, as the managers do. */
     private static ServiceSpec buildNormalized(ServiceSpec.Builder spec) {
         EndpointSpec endpoint = spec.getEndpoint();
-        return endpoint.getPortsCount() == 0 && endpoint.getMode() != EndpointSpec.Mode.DNSRR
+        return endpoint.getPortsCount() == 0 && endpoint.getDomainsCount() == 0
+                && endpoint.getMode() != EndpointSpec.Mode.DNSRR
                 && endpoint.getDrainPeriod().equals(Duration.getDefaultInstance()) && !endpoint.hasShutdownDelay()
                         ? spec.clearEndpoint().build()
                         : spec.build();
@@ -159,7 +161,7 @@ public final class SpecFlags {
 
     /** Builds the new spec for {@code update}. */
     public static ServiceSpec forUpdate(Flags flags, ServiceSpec current, CliEnvironment environment) {
-        ServiceSpec.Builder spec = current.toBuilder();
+        ServiceSpec.Builder spec = DomainLabels.unapply(current).toBuilder();
         apply(flags, spec);
         SpecTable.LISTS.forEach(list -> list.apply(flags, spec, environment));
         TaskSpec.Builder task = spec.getTaskBuilder();
@@ -179,7 +181,7 @@ public final class SpecFlags {
         if (arguments != null) {
             container.clearArgs().addAllArgs(Flags.parse("--args", arguments, ShellWords::split));
         }
-        return buildNormalized(spec);
+        return buildNormalized(LabelledSettings.reapply(flags, spec.build()));
     }
 
     /** Returns the warnings about {@code update}'s removals. */

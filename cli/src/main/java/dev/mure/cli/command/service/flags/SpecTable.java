@@ -51,7 +51,8 @@ public final class SpecTable {
             FieldFlag.of("--stop-grace-period", "DURATION", "Time between the stop signal and SIGKILL. Default 10s.",
                     "task.container.stop_grace_period"),
             FieldFlag.of("--drain-period", "DURATION",
-                    "Maximum time to drain a task's open connections before its stop signal. Default 0s.",
+                    "Maximum time to drain a task's open connections before its stop signal. Default 0s, or 30s"
+                            + " with a domain.",
                     "endpoint.drain_period"),
             FieldFlag.of("--shutdown-delay", "DURATION",
                     "How long a task keeps serving after it is removed from load balancing, for proxies that poll."
@@ -162,6 +163,11 @@ public final class SpecTable {
                     "For example 8080:80, or 127.0.0.1:8080:80; mode=host,target=80,published=8080 opens it on the"
                             + " task's node only.",
                     PortEdits.IN_SPEC, new PortEdits()),
+            new ListFlags<>("", "--domain", "DOMAIN", "NAME[/PATH]", "a domain that every node serves over HTTPS",
+                    "NAME[/PATH]:PORT, for example shop.example.com:8080, or name=NAME with target=PORT or"
+                            + " redirect=NAME. Other keys, after either form: path, tls=auto|internal|off,"
+                            + " certificate=SECRET, protocol=http|h2c, basic-auth=SECRET, sticky, timeout, access-log.",
+                    "endpoint.domains", new DomainEdits()),
             new ListFlags<>("", "--network", "NETWORK", "NETWORK", "a network attachment",
                     "Its name, or name=NETWORK,alias=NAME to give the service an alias there; host uses the node's"
                             + " network, none disables networking.",

@@ -14,7 +14,16 @@ export const pluralize = (count, singular, plural = `${singular}s`) => `${format
 export const formatRunningTasks = (running, desired) => `${formatNumber(running)} of ${pluralize(desired, 'task')} running`;
 
 /** @param {number} value */
-const formatRounded = (value) => formatNumber(value.toFixed(value < 10 ? 1 : 0));
+export const formatRounded = (value) => formatNumber(value.toFixed(value < 10 ? 1 : 0));
+
+/** @param {number} percent */
+export const formatPercent = (percent) => (percent > 0 && percent < 0.1 ? '<0.1%' : `${formatRounded(percent)}%`);
+
+/** @param {number} ms */
+export const formatLatency = (ms) => (ms < 1000 ? `${formatRounded(ms)} ms` : `${formatRounded(ms / 1000)} s`);
+
+/** Lists up to two names, or else counts them. @param {(string | undefined)[]} names @param {string} noun */
+export const formatNames = (names, noun) => (names.length > 2 ? pluralize(names.length, noun) : names.join(' and '));
 
 /** @param {number} bytes */
 const unitIndex = (bytes) => Math.max(0, Math.min(BYTE_UNITS.length - 1, Math.floor(Math.log2(bytes) / 10)));
@@ -57,13 +66,23 @@ export function formatEstimate(ms) {
   return seconds < 5400 ? `about ${Math.round(seconds / 60)} min` : `about ${Math.round(seconds / 3600)} h`;
 }
 
+/** Formats in the largest unit that is precise enough. @param {number} minutes */
+function formatMinutes(minutes) {
+  if (minutes < 120) return `${minutes} min`;
+  return minutes < 2880 ? `${Math.floor(minutes / 60)} h` : `${Math.floor(minutes / 1440)} days`;
+}
+
 /** @param {string | undefined} timestamp @param {number} now */
 export function formatAge(timestamp, now) {
   if (!timestamp) return '';
   const minutes = Math.floor((now - Date.parse(timestamp)) / 60_000);
-  if (minutes < 1) return 'just now';
-  if (minutes < 120) return `${minutes} min ago`;
-  return minutes < 2880 ? `${Math.floor(minutes / 60)} h ago` : `${Math.floor(minutes / 1440)} days ago`;
+  return minutes < 1 ? 'just now' : `${formatMinutes(minutes)} ago`;
+}
+
+/** @param {string} timestamp @param {number} now */
+export function formatTimeUntil(timestamp, now) {
+  const minutes = Math.floor((Date.parse(timestamp) - now) / 60_000);
+  return minutes < 1 ? 'within a minute' : `in ${formatMinutes(minutes)}`;
 }
 
 /** @param {string | number | undefined} timestamp */
@@ -98,9 +117,19 @@ export function formatUpdatePolicy({ parallelism = { count: 1 }, delay, order })
 /** @param {v1.GetUsageResponseJson | undefined} usage */
 export function formatUsage(usage) {
   const total = formatResources(usage?.total);
-  const unmeasured = usage?.unmeasured ?? [];
-  const without = unmeasured.length > 2 ? pluralize(unmeasured.length, 'node') : unmeasured.map((node) => node.nodeName).join(' and ');
+  const unmeasured = usage?.unmeasured?.map((node) => node.nodeName) ?? [];
+  const without = formatNames(unmeasured, 'node');
   return total && `In use: ${total}${without && `, excluding ${without}`}.`;
+}
+
+/** @param {v1.DomainViewJson} view @param {number} now */
+export function describeCertificate({ domain, certificate }, now) {
+  if (!certificate) return domain?.tls === 'OFF' ? 'No TLS' : 'No certificate yet';
+  const { source = '', notAfter = '' } = certificate;
+  const authority = source === 'internal' ? 'the internal authority' : source.replace(/^\w+:\/\/([^/]*).*/, '$1');
+  const origin = source.startsWith('secret:') ? joinNonEmpty(['the secret', domain?.certificate], ' ') : authority;
+  const expiry = Date.parse(notAfter) > now ? `expires ${formatTimeUntil(notAfter, now)}` : `expired ${formatAge(notAfter, now)}`;
+  return `Certificate from ${origin}, ${expiry}`;
 }
 
 /** @param {v1.ClusterSummaryJson} summary */
@@ -158,6 +187,14 @@ const UPDATE_STATE_LABELS = {
   rollback_completed: 'is rolled back',
 };
 
+/** @param {Record<string, string>} attributes */
+function describeDomainEvent({ certificate, expires = '', 'problem.message': problem }) {
+  const validity = `valid until ${expires.slice(0, 'YYYY-MM-DD'.length)}`;
+  if (certificate === 'issued') return { description: 'got a certificate', reason: validity };
+  if (problem) return { description: 'has a problem', reason: problem };
+  return certificate ? { description: 'has an expiring certificate', reason: validity } : { description: 'has recovered', reason: '' };
+}
+
 /** Describes an event. `description` is displayed after the name. @param {v1.EventJson} event */
 export function describeEvent({ action, type, attributes = [] }) {
   const values = Object.fromEntries(attributes.map(({ key, value }) => [key, value ?? '']));
@@ -171,5 +208,6 @@ export function describeEvent({ action, type, attributes = [] }) {
     description: lifecycleLabel ?? UPDATE_STATE_LABELS[values['updatestate.new'] ?? ''] ?? 'changed',
     reason: values['updatestate.error'] ?? values['updatestate.message'] ?? '',
     changes,
+    ...(type === 'domain' ? describeDomainEvent(values) : {}),
   };
 }

@@ -8,6 +8,7 @@ import com.google.protobuf.Duration;
 import dev.mure.cli.command.FieldFlag;
 import dev.mure.cli.command.ListFlags;
 import dev.mure.cli.command.policy.PolicyFlags;
+import dev.mure.v1.HealthProbe;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.Share;
 import java.util.ArrayList;
@@ -41,6 +42,8 @@ class SpecTableTest {
             Map.entry("task.container.image", "an argument of create, --image of update"),
             Map.entry("task.container.pushed_image", "the managers derive it from the image"),
             Map.entry("task.container.args", "arguments of create, --args of update"),
+            Map.entry("rollback.shares", ONLY_UPDATES),
+            Map.entry("rollback.no_judge", "a rollback is never judged"),
             Map.entry("rollback.canary", ONLY_UPDATES),
             Map.entry("rollback.canary_wait", ONLY_UPDATES),
             Map.entry("rollback.pause_after", ONLY_UPDATES));
@@ -49,7 +52,7 @@ class SpecTableTest {
     void everyFieldHasAFlagOrAnExemption() {
         List<String> covered = new ArrayList<>(EXEMPT_FIELDS.keySet());
         Stream.of(SpecTable.FIELDS, HealthFlags.FIELDS, PolicyFlags.UPDATE.all(), PolicyFlags.ROLLBACK.all())
-                .flatMap(List::stream).map(FieldFlag::path).forEach(covered::add);
+                .flatMap(List::stream).map(FieldFlag::path).distinct().forEach(covered::add);
         SpecTable.LISTS.stream().map(ListFlags::accessor).map(ListFlags.Accessor::paths).forEach(covered::addAll);
 
         assertThat(covered).containsExactlyInAnyOrderElementsOf(leaves("", ServiceSpec.getDescriptor()));
@@ -60,7 +63,8 @@ class SpecTableTest {
         for (FieldDescriptor field : type.getFields()) {
             String name = path + field.getName();
             if (field.isRepeated() || field.getJavaType() != FieldDescriptor.JavaType.MESSAGE
-                    || List.of(Duration.getDescriptor(), Share.getDescriptor()).contains(field.getMessageType())) {
+                    || List.of(Duration.getDescriptor(), Share.getDescriptor(), HealthProbe.getDescriptor())
+                            .contains(field.getMessageType())) {
                 leaves.add(name);
             } else {
                 leaves.addAll(leaves(name + '.', field.getMessageType()));

@@ -1,11 +1,13 @@
 // Hooks that provide cluster data to components.
 /** @import * as v1 from 'mure/v1' */
 /** @import { CallError } from './api.js' */
+/** @import { TrafficHistory } from './traffic.js' */
 import { createContext, useContext, useEffect, useLayoutEffect, useRef, useState } from '../preact.js';
 import { call, STALE, toCallError } from './api.js';
 import { setClocks, wallNow } from './clock.js';
 import { applyClusterUpdate, applyServiceUpdate } from './snapshots.js';
 import { sleep, subscribe, whenVisible } from './subscribe.js';
+import { addTraffic, TRAFFIC_INTERVAL_MS } from './traffic.js';
 
 /** Shorter outages are not shown: a leader election takes less time and is not worth reporting. */
 const OUTAGE_GRACE_MS = 2000;
@@ -14,6 +16,7 @@ const IDLE_TIMEOUT_MS = 6000;
 /** Time without a leader before failing over: the current manager may be partitioned from the others. */
 const NO_LEADER_TIMEOUT_MS = 5000;
 const MIN_QUERY_INTERVAL_MS = 1000;
+const DOMAINS_INTERVAL_MS = 5000;
 
 /** @typedef {{reason: string, snapshotTime?: number}} Outage `snapshotTime` is the wall time of the last up-to-date snapshot, if any */
 
@@ -125,26 +128,58 @@ export function useQuery(load, deps) {
 }
 
 /**
+ * Repeats a call while the page is visible. A change of `deps` causes a call at once.
+ * @template {v1.Method} M
+ * @param {M} method @param {v1.Request<M>} request @param {number} intervalMs
+ * @param {(result: {data?: v1.Response<M>, error?: CallError}) => void} onResult @param {unknown[]} deps
+ */
+function usePolling(method, request, intervalMs, onResult, deps = []) {
+  useEffect(() => {
+    const controller = new AbortController();
+    async function run() {
+      for (await whenVisible(); !controller.signal.aborted; await whenVisible()) {
+        const result = await call(method, request, controller.signal).then(
+          (data) => ({ data }),
+          (cause) => ({ error: toCallError(cause) }),
+        );
+        if (!controller.signal.aborted) onResult(result);
+        await sleep(intervalMs);
+      }
+    }
+    void run();
+    return () => controller.abort();
+  }, [JSON.stringify(request), intervalMs, ...deps]);
+}
+
+/**
  * Polls actual resource usage, infrequently because nodes measure on demand. Undefined if the managers cannot report it.
  * @param {v1.GetUsageRequestJson} request @param {number} taskCount the number of tasks to measure
  */
 export function useUsage(request, taskCount) {
   const [usage, setUsage] = useState(/** @type {v1.GetUsageResponseJson | undefined} */ (undefined));
-  const intervalMs = taskCount > 500 ? 60_000 : 5000;
-  useEffect(() => {
-    const controller = new AbortController();
-    async function run() {
-      while (!controller.signal.aborted) {
-        const response = await call('GetUsage', request, controller.signal).catch(() => undefined);
-        if (!controller.signal.aborted) setUsage(response);
-        await sleep(intervalMs);
-        await whenVisible();
-      }
-    }
-    void run();
-    return () => controller.abort();
-  }, [JSON.stringify(request), intervalMs]);
+  usePolling('GetUsage', request, taskCount > 500 ? 60_000 : 5000, ({ data }) => setUsage(data));
   return usage;
+}
+
+/**
+ * Polls the status of a service's domains, because certificates change without an update of the service's stream.
+ * @param {string} service @param {v1.DomainJson[]} domains the domains in its spec
+ */
+export function useDomains(service, domains) {
+  const [views, setViews] = useState(/** @type {v1.DomainViewJson[]} */ ([]));
+  usePolling('ListDomains', { service, ...STALE }, DOMAINS_INTERVAL_MS, ({ data }) => data && setViews(data.domains ?? []), [
+    JSON.stringify(domains),
+  ]);
+  return views;
+}
+
+/** Records a service's traffic while its page is visible. @param {string} service */
+export function useTraffic(service) {
+  const [state, setState] = useState(/** @type {{history?: TrafficHistory, error?: CallError}} */ ({}));
+  usePolling('GetTraffic', { service }, TRAFFIC_INTERVAL_MS, ({ data, error }) =>
+    setState(({ history }) => ({ history: data ? addTraffic(history, data, performance.now()) : history, error })),
+  );
+  return state;
 }
 
 /** @param {string} title */

@@ -5,6 +5,7 @@ import { cellKind, cellLabel, Legend, MAX_CELLS, StackedBar, totalCells } from '
 import { Panel, Wait } from '../components/panels.js';
 import { enumLabel, formatDuration, formatEstimate, formatNumber, formatUpdatePolicy, joinNonEmpty } from '../format.js';
 import { html } from '../preact.js';
+import { ShareStages, Verdict } from './shares.js';
 
 const MAX_LANES = 8;
 const MAX_WAITS = 6;
@@ -88,6 +89,8 @@ export function Rollout({ view: { rollout = {}, waits = [] }, course, cells = {}
   const timelineSlots = slots.slice(passed).some((slot) => slot.beginClockMillis) ? slots.slice(passed) : slots;
   return html`
     <${Panel} title="Rollout" note="revision ${rollout.fromRevision} → ${rollout.toRevision}" toolbar=${formatUpdatePolicy(rollout.policy ?? {})}>
+      <${ShareStages} rollout=${rollout} />
+      <${Verdict} verdict=${rollout.verdict} />
       ${totalCells(cells) > MAX_CELLS && html`<${SlotSummary} cells=${cells} />`}
       <ol class="tiles">
         ${before > 0 && html`<li class="gate">${formatNumber(before)}<br />before</li>`}

@@ -1,4 +1,4 @@
-// The service page: problems, rollout, logs and tasks, with revisions and configuration in the sidebar.
+// The service page: problems, rollout, traffic, logs and tasks, with domains, revisions and configuration in the sidebar.
 /** @import * as v1 from 'mure/v1' */
 /** @import { ServiceSnapshot } from '../cluster/snapshots.js' */
 
@@ -20,9 +20,11 @@ import {
 } from '../format.js';
 import { html, useState } from '../preact.js';
 import { routeTo } from '../routes.js';
+import { Domains } from './domains.js';
 import { Revisions, Settings } from './revisions.js';
 import { Rollout, Slots } from './rollout.js';
 import { Tasks } from './tasks.js';
+import { Traffic } from './traffic.js';
 
 /** @param {ServiceSnapshot} snapshot */
 function subtitleOf({ summary, rollout }) {
@@ -65,6 +67,8 @@ function ServiceDetails({ snapshot }) {
     [summary],
   ).data;
   const explanations = (summary.moreExplanations && explainResponse?.explanations) || (summary.explanation ? [summary.explanation] : []);
+  const domains = service.spec?.endpoint?.domains;
+  const finalVerdict = summary.rollout ? undefined : rollout?.rollout?.verdict;
   const breadcrumbs = html`<a href="#/">Services</a> / ${summary.stack && html`<a href=${routeTo('stacks', summary.stack)}>${summary.stack}</a> / `}${summary.name}`;
   return html`
     <${PageHeader} breadcrumbs=${breadcrumbs} title=${serviceHeading(summary)} subtitle=${joinNonEmpty([subtitleOf(snapshot), formatUsage(usage)], ' ')}>
@@ -78,10 +82,12 @@ function ServiceDetails({ snapshot }) {
             ? html`<${Rollout} view=${rollout} course=${course} cells=${summary.cells} />`
             : tasks.length > 0 && html`<${Slots} tasks=${tasks} cells=${summary.cells} />`
         }
+        ${domains?.some((domain) => domain.target) && html`<${Traffic} id=${id} currentRevision=${summary.revision} verdict=${finalVerdict} />`}
         <${Logs} selector=${{ target: id }} taskCount=${summary.desired ?? 0} selectedTask=${selectedTask} onShowAll=${() => setSelectedTask(undefined)} />
         <${Tasks} id=${id} tasks=${tasks} usage=${usage} onShowLog=${setSelectedTask} />
       </div>
       <div>
+        ${domains && html`<${Domains} id=${id} domains=${domains} />`}
         <${Revisions} service=${service} summary=${summary} />
         <${Settings} spec=${service.spec} summary=${summary} />
       </div>

@@ -1,0 +1,83 @@
+package dev.mure.cli.command.swarm;
+
+import dev.mure.cli.command.FlagSpecs;
+import dev.mure.cli.command.Flags;
+import dev.mure.cli.context.PrivateFile;
+import dev.mure.cli.process.CommandException;
+import dev.mure.cli.process.ExitCode;
+import dev.mure.node.Pem;
+import dev.mure.node.TextFile;
+import dev.mure.spec.SpecLimits;
+import dev.mure.v1.DomainSettingsUpdate;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.security.cert.CertificateException;
+import java.security.cert.CertificateFactory;
+import java.util.Optional;
+
+/** The flags of {@code swarm update} for the ACME authority and trusted proxies. The managers validate their values. */
+final class DomainSettingsFlags {
+
+    private static final String AGREE_TERMS = "--acme-agree-terms";
+    private static final String DIRECTORY = "--acme-directory";
+    private static final String EMAIL = "--acme-email";
+    private static final String ROOTS = "--acme-roots";
+    private static final String TRUSTED_PROXY = "--trusted-proxy";
+
+    private DomainSettingsFlags() {}
+
+    static FlagSpecs declare(FlagSpecs specs) {
+        return specs.group("Domains")
+                .flag(AGREE_TERMS, "Agree to the terms of service of the ACME authority. Until then, no certificate is"
+                        + " ordered. Let's Encrypt's are at https://letsencrypt.org/repository/.")
+                .value(DIRECTORY, "URL", "Directory of the ACME authority; empty = Let's Encrypt (default). Another"
+                        + " authority needs " + AGREE_TERMS + " again.")
+                .value(EMAIL, "ADDRESS", "Contact address for a new account with the authority; empty = none.")
+                .value(ROOTS, "FILE", "PEM file with the root certificates that verify the directory's own certificate;"
+                        + " empty = the public roots (default).")
+                .list(TRUSTED_PROXY, "CIDR", "Address or range of a proxy in front of the nodes, whose X-Forwarded-"
+                        + " headers are retained. Replaces the list; empty = none. May be repeated.");
+    }
+
+    /** Returns the requested changes; empty if none of the flags is given. */
+    static Optional<DomainSettingsUpdate> parse(Flags flags) {
+        DomainSettingsUpdate.Builder update = DomainSettingsUpdate.newBuilder();
+        if (flags.has(AGREE_TERMS)) {
+            update.setAcmeTermsAgreed(flags.isSet(AGREE_TERMS));
+        }
+        Optional.ofNullable(flags.value(DIRECTORY)).ifPresent(update::setAcmeDirectory);
+        Optional.ofNullable(flags.value(EMAIL)).ifPresent(update::setAcmeEmail);
+        Optional.ofNullable(flags.value(ROOTS))
+                .ifPresent(file -> update.setAcmeRoots(file.isEmpty() ? "" : readRoots(file)));
+        update.setSetTrustedProxies(flags.has(TRUSTED_PROXY))
+                .addAllTrustedProxies(flags.values(TRUSTED_PROXY).stream().filter(range -> !range.isEmpty()).toList());
+        return Optional.of(update.build()).filter(built -> !built.equals(DomainSettingsUpdate.getDefaultInstance()));
+    }
+
+    /** Returns only the file's certificates, because every reader of the cluster can see them. */
+    private static String readRoots(String file) {
+        StringBuilder roots = new StringBuilder();
+        try {
+            for (byte[] der : Pem.decodeAll(Pem.CERTIFICATE, TextFile.read(Path.of(file)))) {
+                roots.append(Pem.encode(Pem.CERTIFICATE, CertificateFactory.getInstance("X.509")
+                        .generateCertificate(new ByteArrayInputStream(der)).getEncoded()));
+            }
+        } catch (IOException e) {
+            throw unusable(file, "can't be read: " + PrivateFile.reason(e));
+        } catch (IllegalArgumentException | CertificateException e) {
+            throw unusable(file, "has a truncated or corrupt certificate: copy it again");
+        }
+        if (roots.isEmpty()) {
+            throw unusable(file, "has no certificate: give a PEM file with BEGIN CERTIFICATE");
+        }
+        if (roots.length() > SpecLimits.TEXT_BYTES) {
+            throw unusable(file, "has too many certificates: give only the roots of the authority");
+        }
+        return roots.toString();
+    }
+
+    private static CommandException unusable(String file, String problem) {
+        return new CommandException(ExitCode.FAILURE, ROOTS + ": " + file + " " + problem);
+    }
+}

@@ -48,9 +48,12 @@ public final class CommandLineOptions {
 
     /** Returns the value of a positive integer option. */
     public int number(String name, int defaultValue) {
-        String value = values.getOrDefault(name, Integer.toString(defaultValue));
-        if (!value.matches("[1-9][0-9]{0,5}")) {
-            throw new IllegalArgumentException(name + ": " + value + " (expected: a whole number from 1 to 999999)");
+        String value = values.get(name);
+        if (value == null) {
+            return defaultValue;
+        }
+        if (!value.matches("[1-9][0-9]{0,8}")) {
+            throw new IllegalArgumentException(name + ": " + value + " (expected: a whole number from 1 to 999999999)");
         }
         return Integer.parseInt(value);
     }

@@ -49,7 +49,8 @@ class DemoIT {
 
         assertThat(result.exitCode()).as("exit code of %s", result).isZero();
         assertThat(result.out()).containsSubsequence("converged", " \\_ ", "Killed m", "update paused due to failure",
-                "The password is swordfish", "The password is tuna", "all were answered");
+                "The password is swordfish", "The password is tuna", "all were answered", "sent to shop.localhost");
+        assertThat(result.err()).containsPattern("rolled back: revision 2 got .* errors");
         assertCleanedUp(directory);
     }
 

@@ -55,7 +55,7 @@ class LabIT {
 
         assertThat(script("! mure node ls").err()).contains("line 1: the command succeeded");
         assertThat(script("! mure node ls --no-such-flag").exitCode()).isEqualTo(125);
-        assertThat(script("load " + FreePorts.next()).succeeded()).contains("were not (Connection refused)");
+        assertThat(script("load " + FreePorts.next()).succeeded()).contains("failed (Connection refused)");
         String transcript = script("""
                 mure service create --name web --replicas 2 steered:1
                 kill leader

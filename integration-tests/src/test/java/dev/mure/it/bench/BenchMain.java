@@ -35,7 +35,9 @@ public final class BenchMain {
                 Map.entry("followers", new LogFollowersBenchmark()),
                 Map.entry("image-push", new ImagePushBenchmark()),
                 Map.entry("import", new ImportBenchmark()),
+                Map.entry("https", new HttpsBenchmark()),
                 Map.entry("ingress", new IngressBenchmark()),
+                Map.entry("judging", new JudgingBenchmark()),
                 Map.entry("virtual-ip", new VirtualIpBenchmark()),
                 Map.entry("port-changes", new PortChangesBenchmark()),
                 Map.entry("idle-elections", new IdleElectionsBenchmark())));

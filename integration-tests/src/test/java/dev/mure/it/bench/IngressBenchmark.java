@@ -4,7 +4,9 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.gson.JsonObject;
 import dev.mure.it.CommandLineOptions;
-import dev.mure.it.bench.HttpLoad.Workload;
+import dev.mure.it.bench.ingress.Haproxy;
+import dev.mure.it.bench.ingress.HttpLoad;
+import dev.mure.it.bench.ingress.HttpLoad.Workload;
 import dev.mure.it.cluster.NamespaceNetwork;
 import dev.mure.it.cluster.TestImages;
 import dev.mure.lab.AgentRuntime;

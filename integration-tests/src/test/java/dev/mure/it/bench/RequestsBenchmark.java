@@ -4,6 +4,7 @@ import com.google.gson.JsonObject;
 import dev.mure.it.CommandLineOptions;
 import dev.mure.it.cluster.NamespaceNetwork;
 import dev.mure.it.cluster.TestImages;
+import dev.mure.it.https.H2load;
 import dev.mure.it.traffic.EngineHosts;
 import dev.mure.it.traffic.RequestLoad;
 import dev.mure.it.traffic.ServiceLifecycle;
@@ -12,27 +13,100 @@ import dev.mure.lab.AgentRuntime;
 import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
 import dev.mure.lab.Network;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.LongAdder;
 
 /**
  * Counts failed requests to a published port on three hosts while the service is updated, scaled, drained and rolled
  * back and leaders are killed. With the process runtime, one request in fifty takes a second. With containers, the
- * agents are restarted too. Requires root, to give each node its own network namespace.
+ * agents are restarted too. With {@code --https}, h2load sends requests to a domain instead, as fast as it can.
+ * Requires root, to give each node its own network namespace.
  */
 final class RequestsBenchmark implements Benchmark {
 
     private static final List<String> NODES = List.of("a1", "a2", "a3");
     /** Together the clients of all nodes send 500 requests per second. */
     private static final int CLIENTS_PER_NODE = 6;
+    /** The requests of one run of h2load, which keeps its connections for that long. */
+    private static final int HTTPS_BATCH = 5_000;
 
     @Override
     public List<String> options() {
-        return List.of("--rounds", "--runtime");
+        return List.of("--rounds", "--runtime", "--https");
     }
 
     @Override
-    public JsonObject run(CommandLineOptions options) {
+    public JsonObject run(CommandLineOptions options) throws Exception {
+        int httpsRequests = options.number("--https", 0);
+        return httpsRequests > 0 ? measureHttps(httpsRequests) : measurePublishedPort(options);
+    }
+
+    /** Repeats the changes until that many requests have been sent. */
+    private static JsonObject measureHttps(int requests) throws Exception {
+        Network network = NamespaceNetwork.create();
+        try (ClusterHarness cluster =
+                ClusterHarness.start(ClusterShape.of(3, 3), new AgentRuntime.Processes(), network);
+                ExecutorService clients = Executors.newVirtualThreadPerTaskExecutor()) {
+            ServiceLifecycle service = new ServiceLifecycle(cluster, Workload.HTTPS_PROCESS);
+            service.create();
+            String _ = service.awaitDomains(network);
+            Path body = Files.writeString(cluster.directory().resolve("body"), "order");
+            LongAdder sent = new LongAdder();
+            LongAdder lost = new LongAdder();
+            AtomicBoolean stopped = new AtomicBoolean();
+            List<Future<?>> running = new ArrayList<>();
+            for (String node : NODES) {
+                for (String protocol : List.of("--h1", "--max-concurrent-streams=2")) {
+                    List<String> command = new ArrayList<>(network.host("visitors").launcher());
+                    // POST, because the proxy would retry a GET.
+                    command.addAll(H2load.command(ServiceLifecycle.url(node), network.host(node).address() + ":443",
+                            List.of(protocol, "--clients=2", "--requests=" + HTTPS_BATCH, "--data=" + body)));
+                    running.add(clients.submit(() -> sendBatches(command, stopped, sent, lost)));
+                }
+            }
+            long startNanos = System.nanoTime();
+            int rounds = 0;
+            try {
+                for (; sent.sum() < requests && running.stream().noneMatch(Future::isDone); rounds++) {
+                    service.applyChanges();
+                    BenchMain.progress(sent + " requests, " + lost + " lost");
+                }
+            } finally {
+                stopped.set(true);
+            }
+            for (Future<?> client : running) {
+                client.get();
+            }
+            JsonObject json = new JsonObject();
+            json.addProperty("measured", "failed HTTPS requests to a domain during cluster changes");
+            json.addProperty("requests", sent.sum());
+            json.addProperty("lost", lost.sum());
+            json.addProperty("rounds", rounds);
+            json.addProperty("took_s", TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - startNanos));
+            return json;
+        }
+    }
+
+    private static void sendBatches(List<String> command, AtomicBoolean stopped, LongAdder sent, LongAdder lost) {
+        while (!stopped.get()) {
+            H2load.Result batch = H2load.run(command);
+            sent.add(HTTPS_BATCH);
+            lost.add(HTTPS_BATCH - batch.succeeded());
+            if (batch.succeeded() < HTTPS_BATCH) {
+                BenchMain.progress(batch.output());
+            }
+        }
+    }
+
+    private static JsonObject measurePublishedPort(CommandLineOptions options) {
         int rounds = options.number("--rounds", 10);
         JsonObject json = new JsonObject();
         json.addProperty("measured", "failed requests to a published port during cluster changes");

@@ -12,6 +12,7 @@ import dev.mure.lab.ClusterShape;
 import dev.mure.lab.ManagerNode;
 import dev.mure.lab.MureCli;
 import dev.mure.lab.MureProcess;
+import dev.mure.lab.RunningCli;
 import dev.mure.v1.Node;
 import dev.mure.v1.RolloutState;
 import dev.mure.v1.ServiceView;
@@ -309,6 +310,37 @@ class WebUiIT {
         driver.confirm("mure rollout resume cart", "Resume");
         driver.assertHeading("cart runs cart:1.4");
         assertThat(runningTasks("cart")).hasSize(3).allMatch(view -> view.getTask().getRevision() == 2);
+    }
+
+    @Test
+    void showsDomainsAndTheTrafficOfAJudgedRollout() {
+        // The cluster has not agreed to an authority's terms, so it neither looks up nor orders the public name.
+        create("shop", "web:1", 3, "--domain name=shop.localhost,target=80,tls=off"
+                + " --domain name=admin.shop.localhost,target=80,tls=internal --domain shop.example.com:80");
+        driver.navigate("#/services/shop");
+        driver.assertShows(driver.panel("Domains"), "http://shop.localhost:" + cluster.httpPort(), "No TLS",
+                "Certificate from the internal authority, expires in", "No certificate yet", "terms");
+        driver.assertShows(driver.panel("Traffic"), "No requests yet.");
+        mure("service update -d --domain-rm shop.example.com shop");
+        driver.assertHeading("shop runs web:1");
+
+        RunningCli visitor = cluster.cli().startTyping(
+                "exec curl -s --noproxy '*' --rate 40/s 'http://shop.localhost:%d/[1-100000]' >/dev/null"
+                        .formatted(cluster.httpPort()));
+        try {
+            driver.assertShows(driver.locator("tr[data-revision='1']"), " ms");
+            mure("service update -d --image web:flaky --update-shares 25%,50% --update-canary-wait 1h shop");
+            driver.assertShows(driver.panel("Rollout"), "25%", "50% ahead", "Too many errors: revision 2");
+            driver.assertShows(driver.locator("tr[data-revision='2'] .error"), "%");
+            assertThat(driver.locator(".chart .line.current[d*=L]")).hasCount(3);
+            driver.screenshot("traffic");
+            driver.assertAccessible("traffic");
+        } finally {
+            visitor.kill();
+        }
+
+        driver.locator("nav >> text=Events").click();
+        driver.assertShows(driver.panel("Events"), "admin.shop.localhost got a certificate");
     }
 
     @Test

@@ -108,6 +108,11 @@ public final class NamespaceNetwork implements Network {
         return hosts.computeIfAbsent(node, this::createHost);
     }
 
+    @Override
+    public boolean hasSeparateHosts() {
+        return true;
+    }
+
     private Host createHost(String node) {
         String namespace = namespace(node);
         String address = SUBNET + (hosts.size() + 1);

@@ -32,13 +32,18 @@ public final class ThirdPartyTools {
                 .findFirst();
     }
 
+    /** Returns a program from a package of the distribution, such as {@code pebble}. */
+    public static Path packaged(String name) {
+        return findOnPath(name).orElseGet(() -> missing(name + " is not installed: .ci/run lists the packages"));
+    }
+
     /** Returns an installed file or directory by its path below the installation's prefix. */
     public static Path file(String relativePath) {
         Path path = PREFIX.resolve(relativePath);
-        if (Files.exists(path)) {
-            return path;
-        }
-        String message = path + " is not installed: run integration-tests/install-tools";
+        return Files.exists(path) ? path : missing(path + " is not installed: run integration-tests/install-tools");
+    }
+
+    private static Path missing(String message) {
         return "required".equals(System.getProperty("mure.tools")) ? fail(message) : abort(message);
     }
 }

@@ -48,6 +48,22 @@ public final class HostImages {
                 List.of("/bin/busybox", "sh", "-c", "trap exit TERM; /bin/busybox sleep 3600 & wait"), 80);
     }
 
+    /** Creates {@code httpd:1} and {@code httpd:2}, which accept POST at {@code /cgi-bin/order} and exit abruptly. */
+    public static void createWebServer(EngineApi engine) {
+        String script = """
+                mkdir -p /tmp/cgi-bin
+                echo '#!/bin/sh
+                cat >/dev/null; echo Content-Type: text/plain; echo; echo web' >/tmp/cgi-bin/order
+                chmod +x /tmp/cgi-bin/order
+                trap exit TERM; httpd -f -h /tmp & wait
+                """;
+        for (String tag : List.of("1", "2")) {
+            engine.importImage("httpd", tag,
+                    archive(tag, List.of("sh", "cat", "chmod", "httpd", "mkdir"), "/bin/busybox"),
+                    List.of("sh", "-c", script), 80);
+        }
+    }
+
     /**
      * Creates the images that readers of the manual pull from a registry: {@code busybox}, with a link for each applet
      * in use, and {@code redis:7}.

@@ -26,6 +26,7 @@ import dev.mure.trust.grpc.JoinResult;
 import dev.mure.trust.grpc.ManagerConnection;
 import dev.mure.v1.DispatchGrpc;
 import dev.mure.v1.NodeDescription;
+import dev.mure.v1.RequestsCounted;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
@@ -89,7 +90,8 @@ final class SimulatedNode implements AutoCloseable {
             cluster.update(
                     record -> record.withClusterId(clusterId).withAppliedIndex(joined.clusterEpoch(), joined.index()));
             new SessionClient(id, name, () -> description, managers, cluster, tasks, outbox,
-                    new QueryHandler(runtime, streams, pushedImages, tasks), images, pushedImages, new RouteAssembler(),
+                    new QueryHandler(runtime, streams, pushedImages, tasks, _ -> RequestsCounted.getDefaultInstance()),
+                    images, pushedImages, new RouteAssembler(),
                     dialer, settings, random, _ -> {}, () -> "", Optional::empty).run();
         }
     }

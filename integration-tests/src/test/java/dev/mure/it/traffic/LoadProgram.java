@@ -3,10 +3,19 @@ package dev.mure.it.traffic;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpClient.Version;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -14,10 +23,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * A program that sends requests, each on a new connection, until its standard input is closed. It then prints the
- * number of requests, the number that failed, the maximum latency and the longest gap between responses in
- * milliseconds, followed by the details of the first failures. Each address has its own clients, and some of their
- * requests take the server a second.
+ * A program that sends requests until its standard input is closed. It then prints the number of requests, the number
+ * that failed, the maximum latency and the longest gap between responses in milliseconds, followed by the details of
+ * the first failures. Each address has its own clients.
  */
 final class LoadProgram {
 
@@ -38,32 +46,38 @@ final class LoadProgram {
 
     private LoadProgram() {}
 
-    /** The request to send, and the prefix of a successful response. */
     enum RequestType {
-        WEB("GET /%s HTTP/1.1\r\nHost: web\r\nConnection: close\r\n\r\n", "HTTP/1.1 200"),
-        REDIS("PING\r\nQUIT\r\n", "+PONG");
+        /** HTTP on a new connection per request. Some requests take the server a second. */
+        WEB,
+        /** A Redis command on a new connection per request. */
+        REDIS,
+        /** POST requests, which nobody may retry, on kept connections: half of the clients use HTTP/2. */
+        HTTPS
+    }
 
-        private final String template;
-        private final String response;
-
-        RequestType(String template, String response) {
-            this.template = template;
-            this.response = response;
-        }
+    private interface Client {
+        /** Sends the client's next request, and returns the response if it is not the expected one. */
+        Optional<String> send(int sequence) throws IOException, InterruptedException;
     }
 
     /**
-     * @param arguments a {@link RequestType}, the number of clients per address, then the addresses as HOST:PORT
+     * @param arguments a {@link RequestType}, the number of clients per address, then the addresses: URLs for HTTPS,
+     *     otherwise HOST:PORT
      */
     public static void main(String[] arguments) throws Exception {
-        RequestType request = RequestType.valueOf(arguments[0]);
+        RequestType type = RequestType.valueOf(arguments[0]);
         List<Thread> clients = new ArrayList<>();
         int clientsPerAddress = Integer.parseInt(arguments[1]);
         for (String address : List.of(arguments).subList(2, arguments.length)) {
-            int colon = address.lastIndexOf(':');
             for (int i = 0; i < clientsPerAddress; i++) {
-                clients.add(Thread.ofVirtual().start(() -> runClient(request, address.substring(0, colon),
-                        Integer.parseInt(address.substring(colon + 1)))));
+                Client client = switch (type) {
+                    case WEB ->
+                            sequence -> exchange(address, "GET /" + (sequence % SLOW_REQUEST_PERIOD == 0 ? "long" : "")
+                                    + " HTTP/1.1\r\nHost: web\r\nConnection: close\r\n\r\n", "HTTP/1.1 200");
+                    case REDIS -> _ -> exchange(address, "PING\r\nQUIT\r\n", "+PONG");
+                    case HTTPS -> httpsClient(address, i % 2 == 0 ? Version.HTTP_2 : Version.HTTP_1_1);
+                };
+                clients.add(Thread.ofVirtual().start(() -> run(client, address)));
             }
         }
         int _ = System.in.read();
@@ -75,33 +89,51 @@ final class LoadProgram {
         LOST.stream().limit(10).forEach(System.out::println);
     }
 
-    private static void runClient(RequestType request, String host, int port) {
-        for (int i = 1; !stopped; i++) {
+    private static void run(Client client, String address) {
+        for (int sequence = 1; !stopped; sequence++) {
             int number = SENT.incrementAndGet();
             long startNanos = System.nanoTime();
-            String response =
-                    send(host, port, String.format(request.template, i % SLOW_REQUEST_PERIOD == 0 ? "long" : ""));
-            long millis = (System.nanoTime() - startNanos) / 1_000_000;
+            Optional<String> failure;
+            try {
+                failure = client.send(sequence);
+            } catch (IOException | InterruptedException e) {
+                failure = Optional.of(e.toString());
+            }
+            long now = System.nanoTime();
+            long millis = (now - startNanos) / 1_000_000;
             MAX_LATENCY_MILLIS.accumulateAndGet(millis, Math::max);
-            if (response.startsWith(request.response)) {
-                long now = System.nanoTime();
+            if (failure.isEmpty()) {
                 MAX_GAP_MILLIS.accumulateAndGet((now - LAST_RESPONSE_NANOS.getAndSet(now)) / 1_000_000, Math::max);
             } else {
-                LOST.add(
-                        Instant.now() + " request " + number + " to " + host + " after " + millis + " ms: " + response);
+                LOST.add(Instant.now() + " request " + number + " to " + address + " after " + millis + " ms: "
+                        + failure.get());
             }
             LockSupport.parkNanos(REQUEST_INTERVAL_NANOS);
         }
     }
 
-    private static String send(String host, int port, String request) {
+    private static Optional<String> exchange(String address, String request, String expectedPrefix) throws IOException {
+        int colon = address.lastIndexOf(':');
         try (Socket socket = new Socket()) {
-            socket.connect(new InetSocketAddress(host, port), TIMEOUT_MILLIS);
+            socket.connect(
+                    new InetSocketAddress(address.substring(0, colon), Integer.parseInt(address.substring(colon + 1))),
+                    TIMEOUT_MILLIS);
             socket.setSoTimeout(TIMEOUT_MILLIS);
             socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
-            return new String(socket.getInputStream().readAllBytes(), StandardCharsets.US_ASCII);
-        } catch (IOException e) {
-            return e.toString();
+            String response = new String(socket.getInputStream().readAllBytes(), StandardCharsets.US_ASCII);
+            return response.startsWith(expectedPrefix) ? Optional.empty() : Optional.of(response);
         }
+    }
+
+    private static Client httpsClient(String url, Version version) {
+        HttpClient client = HttpClient.newBuilder().version(version).build();
+        HttpRequest request = HttpRequest.newBuilder(URI.create(url)).POST(BodyPublishers.ofString("order"))
+                .timeout(Duration.ofMillis(TIMEOUT_MILLIS)).build();
+        return _ -> {
+            HttpResponse<String> response = client.send(request, BodyHandlers.ofString());
+            return response.statusCode() == 200 && response.version() == version
+                    ? Optional.empty()
+                    : Optional.of(response.version() + " " + response.statusCode() + " " + response.body().strip());
+        };
     }
 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.mure.it.SharedCluster;
+import dev.mure.it.docker.HostImages;
 import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
 import dev.mure.lab.ManagerNode;
@@ -12,6 +13,7 @@ import dev.mure.lab.MureProcess;
 import dev.mure.lab.Network;
 import dev.mure.lab.RunningCli;
 import dev.mure.lab.SystemCommand;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,6 +22,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
 /** Tests services that reach each other by name, on three hosts with an engine each. */
@@ -94,6 +97,24 @@ class NetworksIT {
         cluster.agents().forEach(NetworksIT::awaitPong);
         cluster.agents().forEach(MureProcess::start);
         assertConnectionSurvivesRestart(cluster.agent("a2"));
+        service.remove();
+    }
+
+    /** The kernel holds the new connections of a node whose agent is away. */
+    @Test
+    void domainsSurviveAgentRestarts(@TempDir Path directory) throws Exception {
+        List<String> nodes = List.of("a1", "a2", "a3");
+        nodes.forEach(node -> HostImages.createWebServer(HOSTS.engine(node).api()));
+        ServiceLifecycle service = new ServiceLifecycle(cluster, ServiceLifecycle.Workload.HTTPS_CONTAINER);
+        service.create();
+        String root = service.awaitDomains(HOSTS.network());
+        try (RequestLoad load = RequestLoad.toHttps(HOSTS.network(), nodes, root, directory)) {
+            mure.run("service", "update", "--image", "httpd:2", "web").succeeded();
+            service.restartAgents();
+            RequestLoad.Result result = load.stop();
+            assertThat(result.losses()).isEmpty();
+            assertThat(result.sent()).isGreaterThan(10);
+        }
         service.remove();
     }
 

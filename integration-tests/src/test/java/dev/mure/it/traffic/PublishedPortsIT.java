@@ -12,6 +12,7 @@ import dev.mure.lab.MureCli;
 import dev.mure.lab.Network;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -19,6 +20,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
 /** Sends continuous requests to a service's published port on each of three hosts. */
@@ -43,6 +45,22 @@ class PublishedPortsIT {
         ServiceLifecycle service = new ServiceLifecycle(SHARED.get(), ServiceLifecycle.Workload.PROCESS);
         service.create();
         assertNoRequestIsLost(8080, service::applyChanges);
+        service.remove();
+    }
+
+    @Test
+    void noHttpsRequestIsLostDuringServiceChanges(@TempDir Path directory) throws Exception {
+        Network hosts = Objects.requireNonNull(network);
+        ServiceLifecycle service = new ServiceLifecycle(SHARED.get(), ServiceLifecycle.Workload.HTTPS_PROCESS);
+        service.create();
+        String root = service.awaitDomains(hosts);
+        try (RequestLoad load = RequestLoad.toHttps(hosts, List.of("a1", "a2", "a3"), root, directory)) {
+            service.applyChanges();
+            RequestLoad.Result result = load.stop();
+            assertThat(result.losses()).isEmpty();
+            assertThat(result.sent()).isGreaterThan(100);
+        }
+        service.remove();
     }
 
     @Test

@@ -2,10 +2,16 @@ package dev.mure.it.traffic;
 
 import dev.mure.it.traffic.LoadProgram.RequestType;
 import dev.mure.lab.Network;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyStore;
+import java.security.cert.CertificateFactory;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -13,7 +19,7 @@ import java.util.List;
 public final class RequestLoad implements AutoCloseable {
 
     /** The lock of test classes that send requests: two of them at once would starve their clusters of CPU time. */
-    static final String EXCLUSIVE = "request-load";
+    public static final String EXCLUSIVE = "request-load";
 
     private final Process process;
 
@@ -40,6 +46,30 @@ public final class RequestLoad implements AutoCloseable {
         return start(RequestType.REDIS, clients, network.host("visitors"), addresses(port, network, nodes));
     }
 
+    /**
+     * Starts sending HTTPS requests to each node, by the name that {@link ServiceLifecycle#domain} gives it.
+     *
+     * @param root the certificate of the internal authority, in PEM
+     * @param directory receives the files that configure the clients
+     */
+    static RequestLoad toHttps(Network network, List<String> nodes, String root, Path directory)
+            throws IOException, GeneralSecurityException {
+        Path hosts = Files.write(directory.resolve("hosts"),
+                nodes.stream().map(node -> network.host(node).address() + " " + ServiceLifecycle.domain(node))
+                        .toList());
+        KeyStore trusted = KeyStore.getInstance("JKS");
+        trusted.load(null, null);
+        trusted.setCertificateEntry("root", CertificateFactory.getInstance("X.509")
+                .generateCertificate(new ByteArrayInputStream(root.getBytes(StandardCharsets.US_ASCII))));
+        Path trustStore = directory.resolve("trusted.jks");
+        try (OutputStream out = Files.newOutputStream(trustStore)) {
+            trusted.store(out, new char[0]);
+        }
+        return start(RequestType.HTTPS, 2, network.host("visitors"),
+                nodes.stream().map(ServiceLifecycle::url).toList(),
+                "-Djdk.net.hosts.file=" + hosts, "-Djavax.net.ssl.trustStore=" + trustStore);
+    }
+
     private static List<String> addresses(int port, Network network, List<String> nodes) {
         return nodes.stream().map(node -> network.host(node).address() + ":" + port).toList();
     }
@@ -49,11 +79,14 @@ public final class RequestLoad implements AutoCloseable {
         return start(RequestType.REDIS, 2, from, addresses);
     }
 
-    private static RequestLoad start(RequestType requestType, int clients, Network.Host from, List<String> addresses) {
+    private static RequestLoad start(RequestType requestType, int clients, Network.Host from, List<String> addresses,
+            String... jvmOptions) {
         List<String> command = new ArrayList<>(from.launcher());
-        command.addAll(List.of(Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp", System.getProperty("java.class.path"),
-                LoadProgram.class.getName(), requestType.name(), Integer.toString(clients)));
+        command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+        command.addAll(List.of(jvmOptions));
+        command.addAll(List.of("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp",
+                System.getProperty("java.class.path"), LoadProgram.class.getName(), requestType.name(),
+                Integer.toString(clients)));
         command.addAll(addresses);
         try {
             return new RequestLoad(new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start());

@@ -4,11 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.mure.it.ObservedService;
+import dev.mure.it.docker.HostImages;
 import dev.mure.lab.ClusterHarness;
+import dev.mure.lab.LabFailure;
 import dev.mure.lab.ManagerNode;
 import dev.mure.lab.MureCli;
 import dev.mure.lab.MureProcess;
+import dev.mure.lab.Network;
 import dev.mure.lab.RunningCli;
+import dev.mure.lab.SystemCommand;
 import dev.mure.v1.Node;
 import dev.mure.v1.NodeView;
 import dev.mure.v1.Session;
@@ -16,10 +20,11 @@ import dev.mure.v1.Task;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** Takes a service with a published port through the events of its lifecycle, including manager and agent restarts. */
+/** Takes a service that gets traffic through the events of its lifecycle, including manager and agent restarts. */
 public record ServiceLifecycle(ClusterHarness cluster, Workload workload) {
 
     private static final String NAME = "web";
@@ -27,32 +32,63 @@ public record ServiceLifecycle(ClusterHarness cluster, Workload workload) {
 
     /** The kind of server that the tasks run. */
     public enum Workload {
-        /** A process on the node. */
-        PROCESS("serving:1", "serving:2", 80),
-        /** A container, which other nodes reach through an overlay network. */
-        CONTAINER("redis:3.0.6", "redis:3.0.7", 6379);
+        /** A process on the node, behind port 8080. */
+        PROCESS("serving:1", "serving:2", false, OptionalInt.of(80)),
+        /** A container behind port 8080, which other nodes reach through an overlay network. */
+        CONTAINER("redis:3.0.6", "redis:3.0.7", true, OptionalInt.of(6379)),
+        /** A process behind domains, which keeps its connections alive. */
+        HTTPS_PROCESS("web:1", "web:2", false, OptionalInt.empty()),
+        /** A container behind domains; the engines need {@link HostImages#createWebServer}. */
+        HTTPS_CONTAINER("httpd:1", "httpd:2", true, OptionalInt.empty());
 
         private final String firstImage;
         private final String secondImage;
-        private final int port;
+        private final boolean container;
+        private final OptionalInt publishedTarget;
 
-        Workload(String firstImage, String secondImage, int port) {
+        Workload(String firstImage, String secondImage, boolean container, OptionalInt publishedTarget) {
             this.firstImage = firstImage;
             this.secondImage = secondImage;
-            this.port = port;
+            this.container = container;
+            this.publishedTarget = publishedTarget;
         }
     }
 
-    /** Creates the service, published on port 8080 of every node. */
+    /** Returns one of the service's domains. Every node serves all, but a name per node lets clients choose. */
+    static String domain(String node) {
+        return node + ".web.test";
+    }
+
+    /** Returns a URL that accepts POST requests. */
+    public static String url(String node) {
+        return "https://" + domain(node) + "/cgi-bin/order";
+    }
+
+    /** Creates the service, published on port 8080 of every node, or with a domain for each node. */
     public void create() {
         List<String> arguments = new ArrayList<>(List.of("service", "create", "--name", NAME, "--replicas", "2",
-                "--publish", "8080:" + workload.port, "--update-monitor", "1s", "--rollback-monitor", "1s"));
-        if (workload == Workload.CONTAINER) {
+                "--update-monitor", "1s", "--rollback-monitor", "1s"));
+        workload.publishedTarget.ifPresentOrElse(target -> arguments.add("--publish=8080:" + target),
+                () -> cluster.agents().forEach(
+                        agent -> arguments.add("--domain=name=" + domain(agent.name()) + ",target=80,tls=internal")));
+        if (workload.container) {
             cluster.cli().run("network", "create", "way").succeeded();
             arguments.addAll(List.of("--network", "way"));
         }
         arguments.add(workload.firstImage);
         cluster.cli().run(arguments.toArray(String[]::new)).succeeded();
+    }
+
+    /** Waits until each node serves its domain, and returns the root certificate in PEM. */
+    public String awaitDomains(Network network) {
+        for (MureProcess agent : cluster.agents()) {
+            List<String> command = new ArrayList<>(network.host("visitors").launcher());
+            command.addAll(List.of("curl", "--silent", "--show-error", "--fail", "--insecure", "--noproxy", "*",
+                    "--connect-to", "::" + network.host(agent.name()).address() + ":", url(agent.name())));
+            await().atMost(ClusterHarness.CONVERGENCE_TIMEOUT).ignoreException(LabFailure.class)
+                    .untilAsserted(() -> assertThat(SystemCommand.run(command)).startsWith("web"));
+        }
+        return cluster.cli().run("domain", "ca").succeeded();
     }
 
     /**
@@ -115,7 +151,7 @@ public record ServiceLifecycle(ClusterHarness cluster, Workload workload) {
     /** Removes the service and its network. */
     public void remove() {
         cluster.cli().run("service", "rm", NAME).succeeded();
-        if (workload == Workload.CONTAINER) {
+        if (workload.container) {
             cluster.cli().run("network", "rm", "way").succeeded();
         }
     }

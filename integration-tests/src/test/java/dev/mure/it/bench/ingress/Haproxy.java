@@ -1,4 +1,4 @@
-package dev.mure.it.bench;
+package dev.mure.it.bench.ingress;
 
 import dev.mure.lab.FreePorts;
 import dev.mure.lab.Network;
@@ -13,7 +13,7 @@ import java.util.List;
  * Runs two HAProxy instances on one host. The first proxies connections either directly to a task, or over TLS through
  * the second, which represents another node.
  */
-final class Haproxy implements AutoCloseable {
+public final class Haproxy implements AutoCloseable {
 
     private static final String DEFAULTS = """
             global
@@ -41,7 +41,7 @@ final class Haproxy implements AutoCloseable {
     }
 
     /** Generates the TLS certificate. No proxy runs until {@link #start} is called. */
-    static Haproxy prepare(Network.Host host) throws IOException {
+    public static Haproxy prepare(Network.Host host) throws IOException {
         Path directory = Files.createTempDirectory("mure-haproxy");
         Path key = directory.resolve("key.pem");
         Path certificate = directory.resolve("certificate.pem");
@@ -54,14 +54,14 @@ final class Haproxy implements AutoCloseable {
     }
 
     /** Adds a route from the first instance directly to a task's port, and returns the port to connect to. */
-    int addLocalRoute(int taskPort) {
+    public int addLocalRoute(int taskPort) {
         int port = FreePorts.next();
         addListener(localConfig, port, "", taskPort, "");
         return port;
     }
 
     /** Adds a route to a task's port through both instances, and returns the port to connect to. */
-    int addRemoteRoute(int taskPort) {
+    public int addRemoteRoute(int taskPort) {
         int port = FreePorts.next();
         int tlsPort = FreePorts.next();
         addListener(localConfig, port, "", tlsPort, tlsOptions);
@@ -77,7 +77,7 @@ final class Haproxy implements AutoCloseable {
                 """.formatted(port, host.address(), port, bindOptions, serverPort, serverOptions));
     }
 
-    void start() throws IOException {
+    public void start() throws IOException {
         launch("here", localConfig.toString());
         launch("there", remoteConfig.toString());
     }

@@ -1,4 +1,4 @@
-package dev.mure.it.bench;
+package dev.mure.it.bench.ingress;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -8,14 +8,14 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** Generates HTTP load on a port with {@code wrk}, which sends requests as fast as the server responds. */
-final class HttpLoad {
+public final class HttpLoad {
 
     private static final Pattern NUMBER = Pattern.compile("([0-9.]+)([a-zA-Z]*)");
 
     private HttpLoad() {}
 
     /** A workload and the metric that is measured for it. */
-    enum Workload {
+    public enum Workload {
         /** Megabytes per second of endless responses. */
         DOWNLOAD_MB_S(4, true, "Transfer/sec:"),
         /** Requests per second with short responses, on keep-alive connections. */
@@ -37,16 +37,16 @@ final class HttpLoad {
             this.line = line;
         }
 
-        boolean isDownload() {
+        public boolean isDownload() {
             return this == DOWNLOAD_MB_S;
         }
 
-        boolean isLowerBetter() {
+        public boolean isLowerBetter() {
             return line.equals("50%");
         }
     }
 
-    static double measure(Workload workload, int port, int seconds) throws IOException {
+    public static double measure(Workload workload, int port, int seconds) throws IOException {
         return measure(workload, List.of(), "127.0.0.1", port, seconds);
     }
 
@@ -55,7 +55,7 @@ final class HttpLoad {
      *
      * @param launcher the command prefix that runs a program on the client's host
      */
-    static double measure(Workload workload, List<String> launcher, String address, int port, int seconds)
+    public static double measure(Workload workload, List<String> launcher, String address, int port, int seconds)
             throws IOException {
         List<String> command = new ArrayList<>(launcher);
         command.addAll(List.of("wrk", "--threads", "1", "--connections",

@@ -101,6 +101,24 @@ groups:
           summary: "A rollout of {{ $labels.cluster }} is paused and needs an operator"
           description: "'mure rollout ls' shows which."
 
+      - alert: MureDomainProblem
+        expr: max by (cluster, domain) (mure_domain_problem{problem!="expiring"} and on (cluster, instance) mure_ready == 1) > 0
+        for: 30m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.domain }} gets no certificate"
+          description: "'mure explain' shows the cause."
+
+      - alert: MureDomainCertificateExpiring
+        expr: max by (cluster, domain) (mure_domain_problem{problem="expiring"} and on (cluster, instance) mure_ready == 1) > 0
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: "The certificate of {{ $labels.domain }} expires soon, or has expired"
+          description: "'mure explain' shows why it was not renewed."
+
       - alert: MureScheduledJobFailed
         expr: max by (cluster, service) (mure_job_last_run_failed and on (cluster, instance) mure_ready == 1) > 0
         labels:

@@ -380,8 +380,10 @@ public abstract class ContainerRuntimeContract extends RuntimeTestBase {
 
     @Test
     void aCheckThatTimesOutFails() throws Exception {
-        ContainerRef container = startWithHealthCheck("sleep 1000", RUN_UNTIL_STOPPED,
-                check -> check.setRetries(1).setTimeout(millis(300)));
+        // If a check times out while Engine 20.10 is still starting it, inspections block until the check exits. So the
+        // timeout outlasts a slow start, and the check exits before an inspection would time out.
+        ContainerRef container = startWithHealthCheck("sleep 12", RUN_UNTIL_STOPPED,
+                check -> check.setRetries(1).setTimeout(seconds(4)));
         assertThat(runtime.awaitHealth(container, new ContainerHealth.Starting())).get()
                 .isInstanceOfSatisfying(ContainerHealth.Unhealthy.class,
                         unhealthy -> assertThat(unhealthy.output()).startsWith("Health check exceeded timeout"));

@@ -281,11 +281,17 @@ final class PrivateEngine {
     }
 
     private static String run(List<String> command) throws IOException, InterruptedException {
-        Process process = new ProcessBuilder(new ArrayList<>(command)).redirectErrorStream(true).start();
-        String output = new String(process.getInputStream().readAllBytes(), java.nio.charset.StandardCharsets.UTF_8);
-        if (process.waitFor() != 0) {
-            throw new IOException(command + ": " + output);
+        // Output goes to a file, because a test's timeout cannot interrupt a read from a pipe.
+        Path output = Files.createTempFile("mure-command", ".out");
+        Process process = new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(output.toFile()).start();
+        try {
+            if (process.waitFor() != 0) {
+                throw new IOException(command + ": " + Files.readString(output));
+            }
+            return Files.readString(output);
+        } finally {
+            process.destroyForcibly();
+            Files.delete(output);
         }
-        return output;
     }
 }

@@ -2,7 +2,6 @@ package dev.mure.it.cluster;
 
 import com.google.gson.JsonObject;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -23,24 +22,14 @@ public record ProcessMemory(long heap, long resident) {
 
     /** Forces a garbage collection in the process, then measures its memory. */
     public static ProcessMemory afterCollection(long pid) throws IOException, InterruptedException {
-        String _ = runJcmd(pid, "GC.run");
-        String heap = runJcmd(pid, "GC.heap_info");
+        String _ = Jcmd.run(pid, "GC.run");
+        String heap = Jcmd.run(pid, "GC.heap_info");
         return new ProcessMemory(sum(USED, heap), resident(pid));
     }
 
     /** Returns the resident set size of any process, in kilobytes. */
     public static long resident(long pid) throws IOException {
         return sum(RESIDENT, Files.readString(Path.of("/proc", Long.toString(pid), "status")));
-    }
-
-    private static String runJcmd(long pid, String command) throws IOException, InterruptedException {
-        Process jcmd = new ProcessBuilder(List.of(Path.of(System.getProperty("java.home"), "bin", "jcmd").toString(),
-                Long.toString(pid), command)).redirectErrorStream(true).start();
-        String output = new String(jcmd.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        if (jcmd.waitFor() != 0) {
-            throw new IOException("jcmd " + command + ": " + output);
-        }
-        return output;
     }
 
     private static long sum(Pattern pattern, String text) throws IOException {

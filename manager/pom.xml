@@ -168,6 +168,11 @@
       <artifactId>mure-fuzz</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>dev.mure</groupId>
+      <artifactId>mure-lab</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import com.google.gson.Gson;
 import dev.mure.agent.session.FakeManager;
 import dev.mure.agent.session.FakeManager.FakeSession;
+import dev.mure.lab.FreePorts;
 import dev.mure.trust.CertificateAuthority;
 import dev.mure.trust.JoinToken;
 import dev.mure.v1.Assignment;
@@ -25,7 +26,6 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -158,7 +158,7 @@ class AgentMainTest {
             String node = manager.awaitSession().hello().getNodeId();
             first.destroyForcibly().waitFor();
 
-            launch("second", List.of(), "127.0.0.1:" + freePort());
+            launch("second", List.of(), "127.0.0.1:" + FreePorts.next());
 
             assertThat(manager.awaitSession().hello().getNodeId()).isEqualTo(node);
         }
@@ -211,7 +211,7 @@ class AgentMainTest {
             manager.enroll(directory.resolve("data"));
             launch("agent", manager);
             FakeSession session = manager.awaitSession();
-            IngressPort port = IngressPort.newBuilder().setTargetPort(80).setPublishedPort(freePort())
+            IngressPort port = IngressPort.newBuilder().setTargetPort(80).setPublishedPort(FreePorts.next())
                     .setOnlyAt("127.0.0.1").build();
             Assignments assignments = assignments(TaskState.TASK_STATE_RUNNING, TaskState.TASK_STATE_ASSIGNED);
             session.assign(assignments.toBuilder()
@@ -239,19 +239,13 @@ class AgentMainTest {
         }
     }
 
-    private static int freePort() throws IOException {
-        try (ServerSocket socket = new ServerSocket(0)) {
-            return socket.getLocalPort();
-        }
-    }
-
     @Test
     void distrustsAForeignManagerAndReportsWhyDespiteADeadOne() throws Exception {
         Files.createDirectories(directory.resolve("images"));
         try (FakeManager manager = FakeManager.onLoopback("cluster");
                 FakeManager other = FakeManager.onLoopback("cluster")) {
             manager.enroll(directory.resolve("data"));
-            Process agent = launch("misled", List.of(), other.hostAndPort() + ",127.0.0.1:" + freePort());
+            Process agent = launch("misled", List.of(), other.hostAndPort() + ",127.0.0.1:" + FreePorts.next());
             Awaitility.await().atMost(TIMEOUT).untilAsserted(() -> assertThat(directory.resolve("misled.err")).content()
                     .contains("No session with a manager; retrying", "the certificate was not issued by this cluster",
                             "the root was rotated", "Connection refused"));

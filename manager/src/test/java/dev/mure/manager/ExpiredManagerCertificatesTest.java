@@ -1,11 +1,11 @@
 package dev.mure.manager;
 
-import static dev.mure.manager.replication.raft.TestCluster.freePort;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.mure.features.FeatureLevel;
 import dev.mure.features.MureVersion;
+import dev.mure.lab.FreePorts;
 import dev.mure.manager.api.forwarding.ManagerChannels;
 import dev.mure.manager.lifecycle.cluster.KnownPeers;
 import dev.mure.manager.lifecycle.join.JoinableCluster;
@@ -70,7 +70,8 @@ class ExpiredManagerCertificatesTest {
         Member(String name) throws Exception {
             directory = DataDirectory.open(dir.resolve(name));
             nodeId = directory.nodeId(random);
-            options = new ManagerOptions(directory.path(), name, Optional.empty(), LOOPBACK, freePort(), freePort(),
+            options = new ManagerOptions(directory.path(), name, Optional.empty(), LOOPBACK, FreePorts.next(),
+                    FreePorts.next(),
                     Optional.empty(), List.of(), Optional.empty(), Optional.empty(), 150, 10_000, false, false,
                     List.of(),
                     Optional.empty(), false, Optional.empty());

@@ -1,8 +1,8 @@
 package dev.mure.manager;
 
-import static dev.mure.manager.replication.raft.TestCluster.freePort;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mure.lab.FreePorts;
 import dev.mure.manager.api.common.TestTrust;
 import dev.mure.node.DataDirectory;
 import dev.mure.trust.CredentialFile;
@@ -71,7 +71,7 @@ class ManagerMainTest {
         Process manager = new ProcessBuilder(Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "--enable-native-access=ALL-UNNAMED", "-cp", System.getProperty("java.class.path"),
                 ManagerMain.class.getName(), "--data-dir", directory.path().toString(), "--advertise", "127.0.0.1",
-                "--grpc-port", Integer.toString(freePort()), "--raft-port", Integer.toString(freePort()))
+                "--grpc-port", Integer.toString(FreePorts.next()), "--raft-port", Integer.toString(FreePorts.next()))
                 .redirectErrorStream(true).start();
 
         assertThat(new String(manager.getInputStream().readAllBytes(), StandardCharsets.UTF_8))

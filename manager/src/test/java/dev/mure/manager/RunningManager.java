@@ -1,7 +1,6 @@
 package dev.mure.manager;
 
-import static dev.mure.manager.replication.raft.TestCluster.freePort;
-
+import dev.mure.lab.FreePorts;
 import dev.mure.manager.api.forwarding.ManagerChannels;
 import dev.mure.manager.api.http.RawHttp;
 import dev.mure.manager.lifecycle.join.ManagerEnrolment;
@@ -55,8 +54,9 @@ final class RunningManager {
 
     static RunningManager start(DataDirectory directory, NodeTls tls, DataKeys keys, String clusterId, String nodeId,
             SecureRandom random) throws Exception {
-        int raftPort = freePort();
-        ManagerOptions options = new ManagerOptions(directory.path(), "m1", Optional.empty(), LOOPBACK, freePort(),
+        int raftPort = FreePorts.next();
+        ManagerOptions options = new ManagerOptions(directory.path(), "m1", Optional.empty(), LOOPBACK,
+                FreePorts.next(),
                 raftPort, Optional.empty(), List.of(), Optional.empty(), Optional.empty(), 150, 10_000, false, true,
                 List.of(),
                 Optional.empty(), false,

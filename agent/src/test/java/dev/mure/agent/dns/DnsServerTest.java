@@ -7,6 +7,7 @@ import static dev.mure.agent.dns.TestNetworks.task;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.mure.lab.FreePorts;
 import dev.mure.v1.Route;
 import io.netty.handler.codec.dns.DatagramDnsResponse;
 import io.netty.handler.codec.dns.DnsRecordType;
@@ -32,18 +33,12 @@ class DnsServerTest {
     private static final int MANY = 60;
 
     private final List<InetSocketAddress> hostResolvers = new CopyOnWriteArrayList<>();
-    private final int port = freePort();
+    private final int port = FreePorts.next();
     private final InetSocketAddress serverAddress = new InetSocketAddress(InetAddress.ofLiteral(ADDRESS), port);
     private final DnsServer server = new DnsServer(port, () -> hostResolvers);
     private final TestDnsClient client = new TestDnsClient("127.64.1.9", serverAddress);
 
     DnsServerTest() throws IOException {}
-
-    private static int freePort() throws IOException {
-        try (DatagramSocket socket = new DatagramSocket(new InetSocketAddress(InetAddress.ofLiteral(ADDRESS), 0))) {
-            return socket.getLocalPort();
-        }
-    }
 
     @BeforeEach
     void start() {

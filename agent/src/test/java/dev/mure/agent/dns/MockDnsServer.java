@@ -1,5 +1,6 @@
 package dev.mure.agent.dns;
 
+import dev.mure.lab.FreePorts;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -18,7 +19,7 @@ final class MockDnsServer implements AutoCloseable {
 
     private static final int SILENT = -1;
 
-    private final ServerSocket tcp = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
+    private final ServerSocket tcp = new ServerSocket(FreePorts.next(), 50, InetAddress.getLoopbackAddress());
     private final DatagramSocket udp = new DatagramSocket(address());
     private final int responseCode;
     private final String payload;

@@ -11,6 +11,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import dev.mure.agent.network.TransparentReturnPath;
 import dev.mure.agent.traffic.TestNodes.TestNode;
 import dev.mure.agent.traffic.connections.FileDescriptorBudget;
+import dev.mure.lab.FreePorts;
 import dev.mure.v1.IngressPort;
 import dev.mure.v1.PortConfig;
 import dev.mure.v1.Route;
@@ -238,10 +239,7 @@ class IngressProxyTest {
 
     @Test
     void retriesOnAnotherTaskIfAConnectionIsRefused() throws Exception {
-        InetSocketAddress deadAddress;
-        try (ServerSocket socket = new ServerSocket(0)) {
-            deadAddress = new InetSocketAddress(InetAddress.getLoopbackAddress(), socket.getLocalPort());
-        }
+        InetSocketAddress deadAddress = new InetSocketAddress(InetAddress.getLoopbackAddress(), FreePorts.next());
         TestServer server = server("b");
         local.publish(route(port, local.addTask("a", deadAddress), remote.addTask("b", server.address()),
                 remote.addTask("c", deadAddress),

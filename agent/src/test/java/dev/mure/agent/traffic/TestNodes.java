@@ -9,6 +9,7 @@ import dev.mure.agent.traffic.connections.FileDescriptorBudget;
 import dev.mure.agent.traffic.ports.HttpPorts;
 import dev.mure.agent.traffic.tunnel.LocalTaskDialer;
 import dev.mure.agent.traffic.tunnel.TunnelOptions;
+import dev.mure.lab.FreePorts;
 import dev.mure.node.NodeAddress;
 import dev.mure.trust.CertificateAuthority;
 import dev.mure.trust.Credentials;
@@ -21,7 +22,6 @@ import dev.mure.v1.Route;
 import dev.mure.v1.RouteTarget;
 import dev.mure.v1.Routes;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -70,20 +70,9 @@ public final class TestNodes implements AutoCloseable {
     static IngressPort port() {
         return IngressPort.newBuilder()
                 .setTargetPort(TARGET_PORT)
-                .setPublishedPort(freePort())
+                .setPublishedPort(FreePorts.next())
                 .setOnlyAt("127.0.0.1")
                 .build();
-    }
-
-    /** Binds without listening: a process that another test starts just then would inherit a listening socket. */
-    private static int freePort() {
-        try (Socket socket = new Socket()) {
-            socket.setReuseAddress(true);
-            socket.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
-            return socket.getLocalPort();
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
     }
 
     static Route.Builder route(IngressPort port, RouteTarget... targets) {
@@ -106,7 +95,7 @@ public final class TestNodes implements AutoCloseable {
         final String id;
         public final IngressProxy proxy;
         public final RouteAssembler routes;
-        public final HttpPorts httpPorts = new HttpPorts("127.0.0.1", freePort(), freePort());
+        public final HttpPorts httpPorts = new HttpPorts("127.0.0.1", FreePorts.next(), FreePorts.next());
         private final Map<String, InetSocketAddress> tasks = new ConcurrentHashMap<>();
         volatile Set<Integer> enginePorts = Set.of();
         /** Called before each lookup of a task's address. */

@@ -9,6 +9,7 @@ import com.microsoft.playwright.Locator;
 import dev.mure.it.SharedCluster;
 import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
+import dev.mure.lab.FreePorts;
 import dev.mure.lab.ManagerNode;
 import dev.mure.lab.MureCli;
 import dev.mure.lab.MureProcess;
@@ -19,8 +20,6 @@ import dev.mure.v1.ServiceView;
 import dev.mure.v1.TaskState;
 import dev.mure.v1.TaskView;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -441,9 +440,7 @@ class WebUiIT {
     private MureCli remoteUser(String name, String role, Path directory) throws IOException {
         Path portFile = directory.resolve("port");
         if (!Files.exists(portFile)) {
-            try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-                Files.writeString(portFile, Integer.toString(free.getLocalPort()));
-            }
+            Files.writeString(portFile, Integer.toString(FreePorts.next()));
             ManagerNode follower = cluster.follower();
             follower.process().terminate();
             cluster.withFlags(follower, "--http-port", Files.readString(portFile)).process().start();

@@ -7,12 +7,11 @@ import dev.mure.lab.AgentRuntime;
 import dev.mure.lab.CliResult;
 import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
+import dev.mure.lab.FreePorts;
 import dev.mure.lab.ManagerNode;
 import dev.mure.lab.MureCli;
 import dev.mure.lab.internal.TestDirectory;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -36,10 +35,7 @@ class ClientCertificateIT {
     static void openATcpPortOnAFollower() throws IOException {
         directory = TestDirectory.create();
         ClusterHarness cluster = SHARED.get();
-        int port;
-        try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            port = free.getLocalPort();
-        }
+        int port = FreePorts.next();
         ManagerNode follower = cluster.follower();
         follower.process().terminate();
         cluster.withFlags(follower, "--http-port", Integer.toString(port)).process().start();

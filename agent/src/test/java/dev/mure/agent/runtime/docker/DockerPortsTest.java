@@ -12,6 +12,7 @@ import dev.mure.agent.runtime.ExistingContainer;
 import dev.mure.agent.runtime.NodeScope;
 import dev.mure.agent.task.probe.SampleProbes;
 import dev.mure.agent.task.probe.TaskProber;
+import dev.mure.lab.FreePorts;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.HealthConfig;
 import dev.mure.v1.PortConfig;
@@ -41,8 +42,9 @@ class DockerPortsTest {
 
     @Test
     void portsArePublishedWhileTheTaskRuns() throws Exception {
-        List<PortConfig> requested = List.of(port(PortConfig.Protocol.TCP, 80, freePort()),
-                port(PortConfig.Protocol.TCP, 80, freePort()), port(PortConfig.Protocol.UDP, 53, freePort()));
+        List<PortConfig> requested = List.of(port(PortConfig.Protocol.TCP, 80, FreePorts.next()),
+                port(PortConfig.Protocol.TCP, 80, FreePorts.next()),
+                port(PortConfig.Protocol.UDP, 53, FreePorts.next()));
         ExistingContainer prepared = runtime.prepare(scope, request(requested));
         assertThat(prepared.ports()).isEmpty();
 
@@ -101,7 +103,7 @@ class DockerPortsTest {
 
     @Test
     void aPortUsedByAnotherContainerIsAnInfrastructureFailure() throws Exception {
-        List<PortConfig> ports = List.of(port(PortConfig.Protocol.TCP, 80, freePort()));
+        List<PortConfig> ports = List.of(port(PortConfig.Protocol.TCP, 80, FreePorts.next()));
         runtime.start(runtime.prepare(scope, request(ports)).container());
         ExistingContainer second = runtime.prepare(scope, request(ports));
         assertStartFails(second, "port is already allocated");
@@ -144,11 +146,5 @@ class DockerPortsTest {
                 .setPublishedPort(published)
                 .setMode(PortConfig.PublishMode.HOST)
                 .build();
-    }
-
-    private static int freePort() throws Exception {
-        try (ServerSocket socket = new ServerSocket(0)) {
-            return socket.getLocalPort();
-        }
     }
 }

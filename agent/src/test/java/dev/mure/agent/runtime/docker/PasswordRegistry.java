@@ -3,9 +3,9 @@ package dev.mure.agent.runtime.docker;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.fail;
 
+import dev.mure.lab.FreePorts;
 import java.io.IOException;
 import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -44,7 +44,7 @@ final class PasswordRegistry implements AutoCloseable {
 
     private PasswordRegistry() throws IOException {
         directory = Files.createTempDirectory("mure-registry");
-        port = freePort();
+        port = FreePorts.next();
         Files.writeString(directory.resolve("users"), USER + ":" + PASSWORD_HASH + "\n");
         Path config = Files.writeString(directory.resolve("config.yml"), """
                 version: 0.1
@@ -57,12 +57,6 @@ final class PasswordRegistry implements AutoCloseable {
                 .redirectOutput(directory.resolve("log").toFile())
                 .start();
         await().until(this::isListening);
-    }
-
-    private static int freePort() throws IOException {
-        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            return socket.getLocalPort();
-        }
     }
 
     private boolean isListening() throws IOException {

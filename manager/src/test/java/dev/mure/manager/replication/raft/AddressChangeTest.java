@@ -3,6 +3,7 @@ package dev.mure.manager.replication.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.mure.lab.FreePorts;
 import dev.mure.manager.replication.raft.disk.RaftSettings;
 import dev.mure.manager.replication.raft.disk.RaftStartException;
 import dev.mure.manager.replication.raft.voters.Voter;
@@ -27,7 +28,7 @@ class AddressChangeTest {
             RaftMember moved = cluster.followers().getFirst();
             RaftSettings before = cluster.settingsOf(moved);
             cluster.stop(moved);
-            RaftSettings after = TestCluster.settings(before.dataDir(), TestCluster.freePort());
+            RaftSettings after = TestCluster.settings(before.dataDir(), FreePorts.next());
 
             assertThatThrownBy(() -> RaftBootstrap.restart(after, TestCluster.plaintextEnvironment()))
                     .isInstanceOf(RaftStartException.class)

@@ -3,6 +3,7 @@ package dev.mure.manager.replication.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.mure.lab.FreePorts;
 import dev.mure.manager.replication.raft.disk.RaftIdentity;
 import dev.mure.manager.replication.raft.disk.RaftSettings;
 import dev.mure.manager.replication.raft.disk.RaftStartException;
@@ -67,7 +68,7 @@ class ForcedRecoveryTest {
             RaftMember member = cluster.leader();
             RaftSettings before = cluster.settingsOf(member);
             cluster.stop(member);
-            RaftSettings after = TestCluster.settings(before.dataDir(), TestCluster.freePort());
+            RaftSettings after = TestCluster.settings(before.dataDir(), FreePorts.next());
 
             assertThatThrownBy(() -> RaftBootstrap.restart(after, cluster.environment()))
                     .hasMessageContaining("recover --force-new-cluster --advertise");

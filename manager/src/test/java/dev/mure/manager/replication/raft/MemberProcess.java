@@ -1,5 +1,6 @@
 package dev.mure.manager.replication.raft;
 
+import dev.mure.lab.FreePorts;
 import dev.mure.manager.replication.raft.disk.RaftSettings;
 import dev.mure.manager.replication.raft.workarounds.PeerOnlyFilter;
 import java.io.BufferedReader;
@@ -13,6 +14,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.util.TimeDuration;
@@ -43,7 +46,7 @@ public final class MemberProcess implements AutoCloseable {
                 "-XX:TieredStopAtLevel=1",
                 "--enable-native-access=ALL-UNNAMED", "--sun-misc-unsafe-memory-access=allow",
                 "-cp", System.getProperty("surefire.test.class.path", System.getProperty("java.class.path")),
-                MemberProcess.class.getName(), dataDir.toString(), Integer.toString(TestCluster.freePort()),
+                MemberProcess.class.getName(), dataDir.toString(), Integer.toString(FreePorts.next()),
                 Long.toString(closeThreshold.toMillis())));
         Process process = new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start();
         MemberProcess member = new MemberProcess(process);
@@ -85,12 +88,18 @@ public final class MemberProcess implements AutoCloseable {
     }
 
     private boolean awaitLine(String expected) throws IOException {
-        for (String line = out.readLine(); line != null; line = out.readLine()) {
-            if (line.equals(expected)) {
-                return true;
-            }
+        // A test's timeout cannot interrupt a read from a pipe, so another thread reads.
+        FutureTask<Boolean> found = new FutureTask<>(() -> out.lines().anyMatch(expected::equals));
+        Thread.ofPlatform().daemon().start(found);
+        try {
+            return found.get();
+        } catch (ExecutionException e) {
+            throw new IOException(e.getCause());
+        } catch (InterruptedException e) {
+            close();
+            Thread.currentThread().interrupt();
+            throw new AssertionError("the member did not print " + expected, e);
         }
-        return false;
     }
 
     @Override

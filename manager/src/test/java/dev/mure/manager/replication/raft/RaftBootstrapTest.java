@@ -3,6 +3,7 @@ package dev.mure.manager.replication.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.mure.lab.FreePorts;
 import dev.mure.manager.replication.raft.disk.RaftSettings;
 import dev.mure.manager.replication.raft.disk.RaftStartException;
 import java.net.InetAddress;
@@ -28,7 +29,7 @@ class RaftBootstrapTest {
                     .hasMessageStartingWith("can't listen on port " + occupied.getLocalPort())
                     .hasMessageNotContaining("\n");
         }
-        try (RaftMember member = RaftBootstrap.initialise(TestCluster.settings(dir, TestCluster.freePort()), "c", "n",
+        try (RaftMember member = RaftBootstrap.initialise(TestCluster.settings(dir, FreePorts.next()), "c", "n",
                 TestCluster.plaintextEnvironment())) {
             assertThat(member.openTerm().isPresent() || member.leaderPeerId().isPresent()).isTrue();
         }
@@ -36,9 +37,9 @@ class RaftBootstrapTest {
 
     @Test
     void rejectsADirectoryInUse() throws Exception {
-        try (RaftMember member = RaftBootstrap.initialise(TestCluster.settings(dir, TestCluster.freePort()), "c", "n",
+        try (RaftMember member = RaftBootstrap.initialise(TestCluster.settings(dir, FreePorts.next()), "c", "n",
                 TestCluster.plaintextEnvironment())) {
-            RaftSettings sameDirectory = TestCluster.settings(dir, TestCluster.freePort());
+            RaftSettings sameDirectory = TestCluster.settings(dir, FreePorts.next());
             assertThatThrownBy(() -> RaftBootstrap.restart(sameDirectory, TestCluster.plaintextEnvironment()))
                     .isInstanceOf(RaftStartException.class)
                     .hasMessageContaining("in use by another process");

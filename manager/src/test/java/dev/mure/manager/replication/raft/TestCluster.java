@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.mure.features.FeatureLevel;
+import dev.mure.lab.FreePorts;
 import dev.mure.manager.replication.encryption.DataKeys;
 import dev.mure.manager.replication.encryption.KeyRing;
 import dev.mure.manager.replication.raft.disk.RaftIdentity;
@@ -19,11 +20,6 @@ import dev.mure.v1.Mutation;
 import dev.mure.v1.Node;
 import dev.mure.v1.PutNode;
 import dev.mure.v1.Transaction;
-import java.io.IOException;
-import java.net.BindException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.net.Socket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -33,13 +29,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.NoSuchElementException;
 import java.util.Optional;
-import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
@@ -50,10 +44,6 @@ public final class TestCluster implements AutoCloseable {
 
     public static final Duration TIMEOUT = Duration.ofSeconds(20);
 
-    private static final int FIRST_PORT = 30_000;
-    private static final int PORT_COUNT = 2_768;
-    /** Starts anywhere, so that two builds on one host rarely meet. */
-    private static final AtomicInteger PORT_COUNTER = new AtomicInteger(new Random().nextInt(PORT_COUNT));
     public static final String CLUSTER_ID = "test-cluster";
 
     private final Path dir;
@@ -251,8 +241,8 @@ public final class TestCluster implements AutoCloseable {
         return this;
     }
 
-    private RaftSettings freshSettings() throws IOException {
-        return settings.apply(settings(dir.resolve("m" + createdCount++), freePort()));
+    private RaftSettings freshSettings() {
+        return settings.apply(settings(dir.resolve("m" + createdCount++), FreePorts.next()));
     }
 
     /**
@@ -262,24 +252,6 @@ public final class TestCluster implements AutoCloseable {
     public static RaftSettings settings(Path dataDir, int port) {
         return RaftSettings.of(dataDir, "127.0.0.1", port, "127.0.0.1:" + port)
                 .withElectionTimeout(Duration.ofMillis(400), Duration.ofMillis(800));
-    }
-
-    /**
-     * Returns a port below the ephemeral range, which no other socket takes before a member binds it, or while the
-     * member is down. Probes without listening, because a child process may briefly inherit the socket.
-     */
-    public static int freePort() throws IOException {
-        for (int attempt = 1;; attempt++) {
-            int port = FIRST_PORT + PORT_COUNTER.getAndIncrement() % PORT_COUNT;
-            try (Socket socket = new Socket()) {
-                socket.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
-                return port;
-            } catch (BindException e) {
-                if (attempt == PORT_COUNT) {
-                    throw e;
-                }
-            }
-        }
     }
 
     /** Returns a batch of one transaction that puts a node with the given id. */

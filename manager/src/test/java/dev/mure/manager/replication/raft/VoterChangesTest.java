@@ -3,6 +3,7 @@ package dev.mure.manager.replication.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.mure.lab.FreePorts;
 import dev.mure.manager.replication.raft.disk.RaftIdentity;
 import dev.mure.manager.replication.raft.disk.RaftSettings;
 import dev.mure.manager.replication.raft.voters.Voter;
@@ -63,7 +64,7 @@ class VoterChangesTest {
                         TimeDuration.valueOf(2, TimeUnit.SECONDS)))
                 .grow(2)) {
             RaftMember leader = cluster.leader();
-            String unusedAddress = "127.0.0.1:" + TestCluster.freePort();
+            String unusedAddress = "127.0.0.1:" + FreePorts.next();
             assertThatThrownBy(() -> leader.admit("ghost-1", unusedAddress, TestCluster.TIMEOUT))
                     .isInstanceOf(MembershipException.class)
                     .hasMessageContaining("does not answer");

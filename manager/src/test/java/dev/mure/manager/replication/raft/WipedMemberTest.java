@@ -3,6 +3,7 @@ package dev.mure.manager.replication.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.mure.lab.FreePorts;
 import dev.mure.manager.replication.raft.disk.RaftIdentity;
 import dev.mure.manager.replication.raft.disk.RaftSettings;
 import dev.mure.manager.replication.raft.disk.RaftStartException;
@@ -70,7 +71,7 @@ class WipedMemberTest {
 
     @Test
     void rejectsACorruptIdentity() throws Exception {
-        RaftSettings settings = TestCluster.settings(dir, TestCluster.freePort());
+        RaftSettings settings = TestCluster.settings(dir, FreePorts.next());
         Files.writeString(dir.resolve("raft-identity"), "cluster=c\ngroup=no uuid\npeer=p\n");
         assertThatThrownBy(() -> RaftIdentity.load(settings)).isInstanceOf(RaftStartException.class)
                 .hasMessageContaining("damaged");
@@ -81,7 +82,7 @@ class WipedMemberTest {
 
     @Test
     void restartsAnInterruptedInitialization() throws Exception {
-        RaftSettings settings = TestCluster.settings(dir, TestCluster.freePort());
+        RaftSettings settings = TestCluster.settings(dir, FreePorts.next());
         RaftIdentity.beginCreation(settings);
         Files.createDirectories(settings.raftDir().resolve("half").resolve("current"));
         assertThat(RaftIdentity.load(settings)).isEmpty();

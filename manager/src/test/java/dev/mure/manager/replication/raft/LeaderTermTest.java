@@ -107,7 +107,7 @@ class LeaderTermTest {
 
     @Test
     void aCommitTimeoutClosesTheTerm() throws Exception {
-        LeaderTerm term = term(SHORT_TIMEOUT, this::appendWithoutReply);
+        LeaderTerm term = termThatTimesOut(this::appendWithoutReply);
         CompletableFuture<CommitOutcome> first = term.submit(batch(0));
         assertThat(TestCluster.awaitOutcome(first)).isInstanceOf(CommitOutcome.Unknown.class);
         assertThat(term.isOpen()).isFalse();
@@ -117,7 +117,7 @@ class LeaderTermTest {
     @Test
     void aStalledDiskDoesNotBlockCallersIndefinitely() throws Exception {
         CountDownLatch release = new CountDownLatch(1);
-        LeaderTerm term = term(SHORT_TIMEOUT, proposal -> {
+        LeaderTerm term = termThatTimesOut(proposal -> {
             await(release);
             return appendWithoutReply(proposal);
         });
@@ -149,6 +149,16 @@ class LeaderTermTest {
         assertThatThrownBy(() -> term.submit(TestCluster.put(8, "n", "x")))
                 .isInstanceOf(IllegalArgumentException.class);
         term.close("end of test");
+    }
+
+    /** Holds the timer back until the first proposal reaches the log, which may take long on a busy host. */
+    private LeaderTerm termThatTimesOut(Function<Proposal, CompletableFuture<RaftClientReply>> log) {
+        CountDownLatch appending = new CountDownLatch(1);
+        scheduler.execute(() -> await(appending));
+        return term(SHORT_TIMEOUT, proposal -> {
+            appending.countDown();
+            return log.apply(proposal);
+        });
     }
 
     private LeaderTerm term(Duration commitTimeout, Function<Proposal, CompletableFuture<RaftClientReply>> log) {

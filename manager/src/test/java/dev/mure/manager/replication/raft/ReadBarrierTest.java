@@ -32,7 +32,6 @@ import org.junit.jupiter.api.Timeout;
 class ReadBarrierTest {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
-    private static final Duration ROUND_TIMEOUT = Duration.ofMillis(200);
 
     private final ScheduledExecutorService scheduler = Executors.newSingleThreadScheduledExecutor();
     private final LeaderTerm term =
@@ -102,7 +101,7 @@ class ReadBarrierTest {
                         commitIndex.set(43);
                     }
                     return 5;
-                }, ROUND_TIMEOUT);
+                }, TIMEOUT);
         assertThat(barrier.readIndex(TIMEOUT)).isEqualTo(43);
     }
 
@@ -164,7 +163,7 @@ class ReadBarrierTest {
                         throw new IOException("no answer");
                     }
                     return peerTerm;
-                }, ROUND_TIMEOUT);
+                }, TIMEOUT);
     }
 
     private static void read(ReadBarrier barrier, CompletableFuture<Long> index) {

@@ -251,7 +251,12 @@ public final class TestCluster implements AutoCloseable {
      */
     public static RaftSettings settings(Path dataDir, int port) {
         return RaftSettings.of(dataDir, "127.0.0.1", port, "127.0.0.1:" + port)
-                .withElectionTimeout(Duration.ofMillis(400), Duration.ofMillis(800));
+                .withElectionTimeout(Duration.ofSeconds(1), Duration.ofSeconds(2));
+    }
+
+    /** Returns settings with timeouts that outlast a test, so that no pause of the host causes an election. */
+    public static RaftSettings withLongTimeouts(RaftSettings settings) {
+        return settings.withElectionTimeout(Duration.ofSeconds(40), Duration.ofSeconds(60));
     }
 
     /** Returns a batch of one transaction that puts a node with the given id. */

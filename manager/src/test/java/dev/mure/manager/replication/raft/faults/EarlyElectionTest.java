@@ -9,7 +9,6 @@ import dev.mure.manager.replication.raft.RaftMember;
 import dev.mure.manager.replication.raft.TestCluster;
 import dev.mure.manager.replication.raft.disk.RaftSettings;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -31,7 +30,7 @@ class EarlyElectionTest {
 
     @Test
     void replacesALeaderThatExitsAlthoughTheFirstCandidateLags() throws Exception {
-        try (TestCluster cluster = new TestCluster(dir, EarlyElectionTest::withLongTimeout, _ -> {}).grow(3)) {
+        try (TestCluster cluster = new TestCluster(dir, TestCluster::withLongTimeouts, _ -> {}).grow(3)) {
             RaftMember leader = cluster.leader();
             List<RaftMember> ranked =
                     cluster.followers().stream().sorted(Comparator.comparing(RaftMember::peerId)).toList();
@@ -69,12 +68,8 @@ class EarlyElectionTest {
         }
     }
 
-    private static RaftSettings withLongTimeout(RaftSettings settings) {
-        return settings.withElectionTimeout(Duration.ofSeconds(40), Duration.ofSeconds(60));
-    }
-
     private static RaftSettings behind(ResettingProxy proxy, RaftSettings settings) {
-        return withLongTimeout(RaftSettings.of(settings.dataDir(), settings.bindHost(), settings.port(),
+        return TestCluster.withLongTimeouts(RaftSettings.of(settings.dataDir(), settings.bindHost(), settings.port(),
                 proxy.listenFor(settings.port())));
     }
 }

@@ -24,7 +24,7 @@ class LargeEntryTest {
 
     @Test
     void rejectsAnOversizedBatchWithoutClosingTheTerm() throws Exception {
-        try (TestCluster cluster = TestCluster.of(dir, 3)) {
+        try (TestCluster cluster = new TestCluster(dir, TestCluster::withLongTimeouts, _ -> {}).grow(3)) {
             LeaderTerm term = cluster.leader().openTerm().orElseThrow();
             Transaction large = transaction(LeaderTerm.MAX_TRANSACTION_BYTES - 100);
 

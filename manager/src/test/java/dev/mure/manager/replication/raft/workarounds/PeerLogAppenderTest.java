@@ -119,9 +119,7 @@ class PeerLogAppenderTest {
     }
 
     private TestCluster withRareHeartbeats() throws Exception {
-        return new TestCluster(dir,
-                settings -> settings.withCommitTimeout(Duration.ofSeconds(60))
-                        .withElectionTimeout(Duration.ofSeconds(40), Duration.ofSeconds(60)),
+        return new TestCluster(dir, TestCluster::withLongTimeouts,
                 properties -> GrpcConfigKeys.Server.setLeaderOutstandingAppendsMax(properties, 1)).grow(3);
     }
 

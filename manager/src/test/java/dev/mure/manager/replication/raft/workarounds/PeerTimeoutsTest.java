@@ -64,9 +64,10 @@ class PeerTimeoutsTest {
         }
     }
 
+    /** The last member needs ten heartbeats a second; the others get the minimum of one. */
     private static RaftSettings longTimeoutExceptForLast(RaftSettings settings) {
         return settings.dataDir().endsWith("m2")
-                ? settings
-                : settings.withElectionTimeout(Duration.ofSeconds(40), Duration.ofSeconds(60));
+                ? settings.withElectionTimeout(Duration.ofMillis(200), Duration.ofMillis(400))
+                : TestCluster.withLongTimeouts(settings);
     }
 }

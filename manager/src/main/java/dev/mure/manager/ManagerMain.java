@@ -11,6 +11,7 @@ import dev.mure.manager.replication.raft.workarounds.DeserializationFilter;
 import dev.mure.node.FatalErrors;
 import dev.mure.node.jvm.HeapGrowth;
 import java.io.IOException;
+import java.io.PrintStream;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
 import java.time.InstantSource;
@@ -38,7 +39,7 @@ public final class ManagerMain {
         System.setProperty("jdk.tls.namedGroups", "secp256r1");
         // A resumed TLS session would skip the certificate check, and so miss that a node was removed.
         System.setProperty("jdk.tls.server.newSessionTicketCount", "0");
-        System.exit(execute(args));
+        System.exit(execute(System.out, System.err, args));
     }
 
     /** Routes java.util.logging, which some libraries use, to SLF4J. */
@@ -51,9 +52,13 @@ public final class ManagerMain {
      * Returns the flags, subcommands and exit codes. The CLI also generates shell completion and the manual from them.
      */
     public static CommandLine commandLine() {
+        return commandLine(System.out);
+    }
+
+    private static CommandLine commandLine(PrintStream out) {
         CommandLine command = new CommandLine(new ManagerCommand());
-        command.addSubcommand(new RecoverCommand(System.out));
-        command.addSubcommand(new RestoreCommand(System.out, PassphrasePrompt.ON_TERMINAL, InstantSource.system()));
+        command.addSubcommand(new RecoverCommand(out));
+        command.addSubcommand(new RestoreCommand(out, PassphrasePrompt.ON_TERMINAL, InstantSource.system()));
         Stream.concat(Stream.of(command), command.getSubcommands().values().stream())
                 .forEach(line -> line.getCommandSpec().version("Mure " + MureVersion.CURRENT));
         command.getCommandSpec().usageMessage().exitCodeListHeading("%nExit codes:%n").exitCodeList(exitCodes());
@@ -71,37 +76,37 @@ public final class ManagerMain {
         return codes;
     }
 
-    static int execute(String... args) {
-        CommandLine command = commandLine();
-        command.setParameterExceptionHandler((exception, parsed) -> reportUsageError(exception));
-        command.setExecutionExceptionHandler((exception, line, parsed) -> reportFailure(exception));
+    static int execute(PrintStream out, PrintStream err, String... args) {
+        CommandLine command = commandLine(out);
+        command.setParameterExceptionHandler((exception, parsed) -> reportUsageError(err, exception));
+        command.setExecutionExceptionHandler((exception, line, parsed) -> reportFailure(err, exception));
         return command.execute(args);
     }
 
-    private static int reportUsageError(ParameterException exception) {
-        return printError(exception.getMessage() + "; see 'mure manager --help'", EXIT_USAGE);
+    private static int reportUsageError(PrintStream err, ParameterException exception) {
+        return printError(err, exception.getMessage() + "; see 'mure manager --help'", EXIT_USAGE);
     }
 
-    private static int reportFailure(Exception exception) {
+    private static int reportFailure(PrintStream err, Exception exception) {
         return switch (exception) {
-            case UsageException usage -> printError(Statuses.message(usage), EXIT_USAGE);
-            case StartupException start -> printError(Statuses.message(start), start.exitCode());
-            case RaftStartException start -> printError(Statuses.message(start), start.exitCode());
+            case UsageException usage -> printError(err, Statuses.message(usage), EXIT_USAGE);
+            case StartupException start -> printError(err, Statuses.message(start), start.exitCode());
+            case RaftStartException start -> printError(err, Statuses.message(start), start.exitCode());
             case AccessDeniedException denied ->
-                    printError("no access to " + denied.getFile()
+                    printError(err, "no access to " + denied.getFile()
                             + ": run as the owner of the data directory, or choose another with --data-dir", 1);
             case FileSystemException file when file.getReason() == null ->
-                    printError(file.getFile() + ": " + file.getClass().getSimpleName(), 1);
-            case IOException unreadable -> printError(Statuses.message(unreadable), 1);
+                    printError(err, file.getFile() + ": " + file.getClass().getSimpleName(), 1);
+            case IOException unreadable -> printError(err, Statuses.message(unreadable), 1);
             default -> {
-                exception.printStackTrace();
-                yield printError("failed: " + exception, 1);
+                exception.printStackTrace(err);
+                yield printError(err, "failed: " + exception, 1);
             }
         };
     }
 
-    private static int printError(String line, int exitCode) {
-        System.err.println("mure manager: " + line);
+    private static int printError(PrintStream err, String line, int exitCode) {
+        err.println("mure manager: " + line);
         return exitCode;
     }
 }

@@ -16,8 +16,10 @@ import java.nio.charset.StandardCharsets;
 import java.util.Objects;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /** Tests the format of a manager's log lines, as configured in logback.xml. */
+@Isolated("the node name and the term are global, and every manager that starts sets them")
 class LogFormatTest {
 
     private final LoggerContext context = new LoggerContext();

@@ -7,9 +7,7 @@ import dev.mure.manager.api.common.TestTrust;
 import dev.mure.node.DataDirectory;
 import dev.mure.trust.CredentialFile;
 import dev.mure.trust.NodeRole;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.PrintStream;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
@@ -19,13 +17,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.ResourceLock;
-import org.junit.jupiter.api.parallel.Resources;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** A manager that cannot start prints a one-line error and creates no files. */
-@ResourceLock(Resources.SYSTEM_ERR)
 class ManagerMainTest {
 
     @TempDir
@@ -89,15 +84,9 @@ class ManagerMainTest {
     }
 
     private static String runAndCaptureError(List<String> arguments, int exitCode) {
-        PrintStream originalErr = System.err;
-        ByteArrayOutputStream err = new ByteArrayOutputStream();
-        System.setErr(new PrintStream(err, true, StandardCharsets.UTF_8));
-        try {
-            assertThat(ManagerMain.execute(arguments.toArray(String[]::new))).isEqualTo(exitCode);
-        } finally {
-            System.setErr(originalErr);
-        }
-        assertThat(err.toString(StandardCharsets.UTF_8).lines()).hasSize(1);
-        return err.toString(StandardCharsets.UTF_8);
+        ManagerRun run = ManagerRun.of(arguments);
+        assertThat(run.exitCode()).isEqualTo(exitCode);
+        assertThat(run.err().lines()).hasSize(1);
+        return run.err();
     }
 }

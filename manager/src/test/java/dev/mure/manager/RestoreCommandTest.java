@@ -21,8 +21,6 @@ import dev.mure.v1.Mutation;
 import dev.mure.v1.Transaction;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.PrintStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.UserPrincipal;
@@ -39,10 +37,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.ResourceLock;
-import org.junit.jupiter.api.parallel.Resources;
 
-@ResourceLock(Resources.SYSTEM_ERR)
 class RestoreCommandTest {
 
     private static final Passphrase PASSPHRASE = Passphrase.of("test", "correct horse");
@@ -51,9 +46,6 @@ class RestoreCommandTest {
     Path dir;
     private Path data = Path.of("");
     private Path file = Path.of("");
-
-    /** The exit code and output of a command. */
-    private record Run(int exitCode, String out, String err) {}
 
     @BeforeEach
     void createBackup() throws IOException {
@@ -70,7 +62,7 @@ class RestoreCommandTest {
 
     @Test
     void restoresAManagerWithACertificateFromTheOriginalCa() throws Exception {
-        Run run = restore("--raft-port", "4711");
+        ManagerRun run = restore("--raft-port", "4711");
         assertThat(run.exitCode()).as("%s", run).isZero();
         String nodeId = DataDirectory.open(data).nodeId(new SecureRandom());
         assertThat(run.out()).startsWith("Cluster:    " + InMemoryManager.CLUSTER_ID
@@ -96,7 +88,8 @@ class RestoreCommandTest {
         assertThat(restore().exitCode()).isZero();
         assertThat(ownersIn(data)).containsExactly(owner);
         // A single manager has nothing to recover, but inspecting its log still writes files.
-        assertThat(run(List.of("recover", "--data-dir", data.toString())).err()).contains("leads the cluster");
+        assertThat(ManagerRun.of(List.of("recover", "--data-dir", data.toString())).err())
+                .contains("leads the cluster");
         assertThat(ownersIn(data)).containsExactly(owner);
     }
 
@@ -112,7 +105,7 @@ class RestoreCommandTest {
 
     @Test
     void checkChangesNothing() {
-        Run run = restore("--check");
+        ManagerRun run = restore("--check");
         assertThat(run.exitCode()).isZero();
         assertThat(run.out()).endsWith("The backup is intact.\n");
         assertThat(data).doesNotExist();
@@ -146,7 +139,7 @@ class RestoreCommandTest {
     void rejectsANonEmptyDirectory() throws IOException {
         Files.createDirectories(data);
         Path existing = Files.writeString(data.resolve("kept"), "kept");
-        Run run = restore();
+        ManagerRun run = restore();
         assertThat(run.exitCode()).isEqualTo(1);
         assertThat(run.err()).isEqualTo(
                 "mure manager: " + data + " is not empty: specify an empty directory with --data-dir\n");
@@ -164,32 +157,16 @@ class RestoreCommandTest {
         assertThat(data).doesNotExist();
     }
 
-    private void assertRejected(Run run, String message) {
+    private void assertRejected(ManagerRun run, String message) {
         assertThat(run.exitCode()).as("%s", run).isEqualTo(1);
         assertThat(run.err()).startsWith("mure manager: ").contains(message).hasLineCount(1);
         assertThat(data).doesNotExist();
     }
 
-    private Run restore(String... flags) {
+    private ManagerRun restore(String... flags) {
         List<String> arguments = new ArrayList<>(List.of("restore", file.toString(), "--data-dir", data.toString()));
         arguments.addAll(List.of(flags));
-        return run(arguments);
-    }
-
-    private static Run run(List<String> arguments) {
-        PrintStream originalOut = System.out;
-        PrintStream originalErr = System.err;
-        ByteArrayOutputStream out = new ByteArrayOutputStream();
-        ByteArrayOutputStream err = new ByteArrayOutputStream();
-        System.setOut(new PrintStream(out, true, StandardCharsets.UTF_8));
-        System.setErr(new PrintStream(err, true, StandardCharsets.UTF_8));
-        try {
-            int exitCode = ManagerMain.execute(arguments.toArray(String[]::new));
-            return new Run(exitCode, out.toString(StandardCharsets.UTF_8), err.toString(StandardCharsets.UTF_8));
-        } finally {
-            System.setOut(originalOut);
-            System.setErr(originalErr);
-        }
+        return ManagerRun.of(arguments);
     }
 
     private void writeBackup(ClusterTrust trust, Optional<Passphrase> passphrase) throws IOException {

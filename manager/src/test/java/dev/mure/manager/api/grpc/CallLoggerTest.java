@@ -35,8 +35,10 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.slf4j.MDC;
 
+@Isolated("managers of other tests write to the same logger")
 class CallLoggerTest {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(10);

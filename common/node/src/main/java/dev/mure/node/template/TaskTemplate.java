@@ -6,6 +6,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 
 /**
@@ -23,12 +24,10 @@ public final class TaskTemplate {
     private static final String JOIN = "join";
     private static final TemplateObject SHAPE =
             new Task("", "", Map.of(), new Node("", "", "", ""), "", "", 0).toDocument();
-    /**
-     * Matches actions that reference the service, node or task. Other braces are literal text, because many
-     * applications have their own templates.
-     */
-    private static final Pattern TASK_REFERENCE =
-            Pattern.compile("\\{\\{[^}]*\\.(?:Service|Node|Task)\\b[^}]*}}", Pattern.DOTALL);
+    /** Also matches an unclosed action, so that the search does not scan it again from each of its braces. */
+    private static final Pattern ACTION = Pattern.compile("\\{\\{[^}]*+(?:}})?");
+    /** An action without such a reference is literal text, because many applications have their own templates. */
+    private static final Pattern TASK_REFERENCE = Pattern.compile("\\.(?:Service|Node|Task)\\b");
 
     /** The node of a task. */
     public record Node(String id, String hostname, String os, String architecture) {
@@ -117,7 +116,8 @@ public final class TaskTemplate {
 
     /** True if a spec value is a template that must be rendered. */
     public static boolean isTemplated(String text) {
-        return text.contains("{{") && TASK_REFERENCE.matcher(text).find();
+        return text.contains("{{") && ACTION.matcher(text).results().map(MatchResult::group)
+                .anyMatch(action -> action.endsWith("}}") && TASK_REFERENCE.matcher(action).find());
     }
 
     /**

@@ -8,6 +8,7 @@ import dev.mure.node.template.TaskTemplate.RenderException;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -77,6 +78,14 @@ class TaskTemplateTest {
     })
     void reportsMissingValuesWithoutLeakingSecrets(String template, String message) {
         assertThatThrownBy(() -> render(template)).isInstanceOf(RenderException.class).hasMessage(message);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"'', false", "}}, false", ".Task.ID, false", ".Task.ID}, false", "}.Task.ID}}, false",
+        ".Tasks}}, false", ".Task.ID}}, true", "} {{.Node.ID}}, true"})
+    @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+    void findsAReferenceAfterAMillionBraces(String suffix, boolean templated) {
+        assertThat(TaskTemplate.isTemplated("{".repeat(1_000_000) + suffix)).isEqualTo(templated);
     }
 
     @Test

@@ -132,9 +132,12 @@ final class FleetBenchmark implements Benchmark {
         void killNodes(String name, int count) {
             long startedBefore = fleet.startedTasks();
             long startNanos = System.nanoTime();
-            reportTime(name + "_first_task_s", () -> fleet.kill(count), () -> fleet.startedTasks() > startedBefore);
+            long lost = fleet.kill(count);
+            await(name).atMost(TIMEOUT).until(() -> fleet.startedTasks() > startedBefore);
+            reportRounded(name + "_first_task_s", (System.nanoTime() - startNanos) / 1e9);
             await(name).atMost(TIMEOUT).until(() -> fleet.runningTasks() == tasks);
             reportRounded(name + "_tasks_elsewhere_s", (System.nanoTime() - startNanos) / 1e9);
+            report(name + "_other_tasks_replaced", fleet.startedTasks() - startedBefore - lost);
         }
 
         /** Measures the heap last, because that pauses the leader long enough to trigger an election. */

@@ -58,9 +58,12 @@ public final class Fleet implements AutoCloseable {
                 .count();
     }
 
-    /** Simulates a power failure on {@code count} live nodes. */
-    public void kill(int count) {
-        liveNodes().limit(count).toList().forEach(SimulatedNode::kill);
+    /** Simulates a power failure on {@code count} live nodes, and returns the number of tasks that they ran. */
+    public long kill(int count) {
+        List<SimulatedNode> killed = liveNodes().limit(count).toList();
+        long tasks = killed.stream().flatMap(SimulatedNode::runningImages).count();
+        killed.forEach(SimulatedNode::kill);
+        return tasks;
     }
 
     /** Returns the number of tasks started so far. */

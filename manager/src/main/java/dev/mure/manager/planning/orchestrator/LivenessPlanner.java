@@ -12,6 +12,9 @@ import dev.mure.v1.Node;
 import dev.mure.v1.NodeState;
 import dev.mure.v1.Session;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
 
 /**
  * Marks a node ready while its agent holds a session, and down once the session has been lost for the cluster's grace
@@ -21,6 +24,9 @@ import java.time.Instant;
  * leader grants the full grace period to sessions that were lost before its term, because agents cannot reconnect
  * without a leader. After a restore from a backup, previously connected agents get much longer. If the agent's host
  * closed the session instead of just going silent, the grace period is tripled.
+ *
+ * <p>No node is marked down during a reconnect storm, because the missing agents are probably queueing at overloaded
+ * managers. Rescheduling their tasks would add load, which would cost more agents their sessions.
  */
 final class LivenessPlanner implements Planner {
 
@@ -30,34 +36,70 @@ final class LivenessPlanner implements Planner {
      * cause the very disruption that this avoids.
      */
     private static final long RESTART_GRACE_FACTOR = 3;
+    /** A reconnect storm has at least this many new sessions. Smaller clusters reconnect within the grace period. */
+    private static final int STORM_MIN_SESSIONS = 30;
+    /** How long a session counts as new. An overloaded leader may commit nothing for several seconds. */
+    private static final long STORM_WINDOW_MILLIS = 10_000;
+    /** Limits the delay, so that agents that reconnect over and over cannot hide dead hosts. */
+    private static final long MAX_STORM_DELAY_MILLIS = 60_000;
 
     @Override
     public Plan plan(ClusterState state, Changes changed, long nowMillis) {
         Plan.Builder plan = new Plan.Builder();
+        List<Node> overdue = new ArrayList<>();
         for (Node node : changed.nodesIn(state)) {
-            if (node.hasSession()) {
-                reconcile(state, node, nowMillis, plan);
+            if (isAwaited(node)) {
+                long deadline = deadlineMillis(state, node.getSession());
+                if (nowMillis < deadline) {
+                    plan.wakeAt(TimerKey.node(node.getId()), deadline);
+                } else {
+                    overdue.add(node);
+                }
+            } else if (isConnected(node) && node.getState() != NodeState.NODE_STATE_READY) {
+                plan.setNodeState(node.getId(), NodeState.NODE_STATE_READY, "");
             }
+        }
+        if (!overdue.isEmpty()) {
+            markDownAfterStorm(state, overdue, nowMillis, plan);
         }
         return plan.build();
     }
 
-    private static void reconcile(ClusterState state, Node node, long nowMillis, Plan.Builder plan) {
-        Session session = node.getSession();
-        if (session.getLostClockMillis() == 0) {
-            if (node.getState() != NodeState.NODE_STATE_READY) {
-                plan.setNodeState(node.getId(), NodeState.NODE_STATE_READY, "");
+    private static void markDownAfterStorm(ClusterState state, List<Node> overdue, long nowMillis, Plan.Builder plan) {
+        long stormEnd = stormEndMillis(state);
+        for (Node node : overdue) {
+            long downAt = Math.min(stormEnd, deadlineMillis(state, node.getSession()) + MAX_STORM_DELAY_MILLIS);
+            if (nowMillis < downAt) {
+                plan.wakeAt(TimerKey.node(node.getId()), downAt);
+            } else {
+                plan.setNodeState(node.getId(), NodeState.NODE_STATE_DOWN, message(state, node.getSession()));
             }
-            return;
         }
-        long grace = session.getEndedByAgent() ? RESTART_GRACE_FACTOR * graceMillis(state) : graceMillis(state);
-        long deadline = Math.max(Math.max(graceStartMillis(state, session), leaderSinceMillis(state)) + grace,
-                restoreDeadlineMillis(state, session));
-        if (nowMillis < deadline) {
-            plan.wakeAt(TimerKey.node(node.getId()), deadline);
-        } else if (node.getState() != NodeState.NODE_STATE_DOWN) {
-            plan.setNodeState(node.getId(), NodeState.NODE_STATE_DOWN, message(state, session, grace));
-        }
+    }
+
+    /** Returns when the reconnect storm ends if no other agent reconnects; a past time if there is no storm. */
+    private static long stormEndMillis(ClusterState state) {
+        return state.nodes().stream()
+                .filter(Node::hasSession)
+                .map(node -> node.getSession().getOpenedClockMillis() + STORM_WINDOW_MILLIS)
+                .sorted(Comparator.reverseOrder())
+                .skip(STORM_MIN_SESSIONS - 1)
+                .findFirst()
+                .orElse(0L);
+    }
+
+    private static boolean isConnected(Node node) {
+        return node.hasSession() && node.getSession().getLostClockMillis() == 0;
+    }
+
+    /** True if the node has lost its session, but is not marked down yet. */
+    private static boolean isAwaited(Node node) {
+        return node.getSession().getLostClockMillis() != 0 && node.getState() != NodeState.NODE_STATE_DOWN;
+    }
+
+    private static long deadlineMillis(ClusterState state, Session session) {
+        long start = Math.max(graceStartMillis(state, session), leaderSinceMillis(state));
+        return Math.max(start + graceMillis(state, session), restoreDeadlineMillis(state, session));
     }
 
     /**
@@ -69,9 +111,9 @@ final class LivenessPlanner implements Planner {
         return session.getLostClockMillis() - (session.getEndedByAgent() ? 0 : period);
     }
 
-    private static String message(ClusterState state, Session session, long graceMillis) {
+    private static String message(ClusterState state, Session session) {
         Instant since = Instant.ofEpochSecond(StateTime.wallTime(state, session.getLostClockMillis()).getSeconds());
-        return OutageMessage.format(since, graceMillis);
+        return OutageMessage.format(since, graceMillis(state, session));
     }
 
     private static long leaderSinceMillis(ClusterState state) {
@@ -87,10 +129,11 @@ final class LivenessPlanner implements Planner {
         return ofFormerManager ? state.cluster().map(Cluster::getAgentsAwaitedUntilClockMillis).orElse(0L) : 0;
     }
 
-    private static long graceMillis(ClusterState state) {
-        return state.cluster()
+    private static long graceMillis(ClusterState state, Session session) {
+        long grace = state.cluster()
                 .filter(Cluster::hasNodeGrace)
                 .map(cluster -> StateTime.millis(cluster.getNodeGrace()))
                 .orElse(DEFAULT_GRACE_MILLIS);
+        return session.getEndedByAgent() ? RESTART_GRACE_FACTOR * grace : grace;
     }
 }

@@ -10,13 +10,25 @@ import dev.mure.v1.Node;
 import dev.mure.v1.NodeState;
 import dev.mure.v1.PutNode;
 import dev.mure.v1.SetManagerRole;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests when a node is declared down. */
 class LivenessPlannerTest {
 
     private static NodeState stateOf(Scenario scenario) {
         return scenario.state().node("n1").map(Node::getState).orElseThrow();
+    }
+
+    private static Stream<String> nodes(int first, int last) {
+        return IntStream.rangeClosed(first, last).mapToObj(number -> "n" + number);
+    }
+
+    private static long countDown(Scenario scenario) {
+        return scenario.state().nodes().stream().filter(node -> node.getState() == NodeState.NODE_STATE_DOWN).count();
     }
 
     @Test
@@ -83,6 +95,41 @@ class LivenessPlannerTest {
         assertThat(stateOf(cluster)).isEqualTo(NodeState.NODE_STATE_READY);
         cluster.advance(1);
         assertThat(stateOf(cluster)).isEqualTo(NodeState.NODE_STATE_DOWN);
+    }
+
+    @ParameterizedTest(name = "{0} nodes lost, {1} others reconnected: down after {2} ms")
+    @CsvSource({"1, 29, 5000", "40, 0, 5000", "1, 30, 12000", "10, 30, 12000"})
+    void onlyAReconnectStormExtendsTheGracePeriod(int lost, int reconnected, long downAfterMillis) {
+        Scenario cluster = Scenario.nodes(40).advance(60_000);
+        nodes(1, lost + reconnected).forEach(cluster::sessionLost);
+        cluster.advance(2_000);
+        nodes(lost + 1, lost + reconnected).forEach(cluster::nodeUp);
+        assertThat(countDown(cluster.advance(downAfterMillis - 2_001))).isZero();
+        assertThat(countDown(cluster.advance(1))).isEqualTo(lost);
+    }
+
+    @Test
+    void agentsThatReconnectSlowlyAfterAFailoverKeepTheirTasks() {
+        Scenario web = Scenario.nodes(90).create("v1", 90).settle().advance(60_000).leaderChange();
+        nodes(1, 90).forEach(web::sessionLost);
+        for (int first = 1; first < 90; first += 30) {
+            assertThat(countDown(web.advance(4_000))).isZero();
+            nodes(first, first + 29).forEach(web::nodeUp);
+        }
+        assertThat(web.advance(60_000).state().tasks()).hasSize(90);
+        assertThat(web.countRunning("v1")).isEqualTo(90);
+    }
+
+    @Test
+    void anEndlessReconnectStormAddsAtMostAMinute() {
+        Scenario cluster = Scenario.nodes(40).advance(60_000);
+        nodes(1, 10).forEach(cluster::sessionLost);
+        for (int elapsed = 0; elapsed < 65_000; elapsed += 5_000) {
+            assertThat(countDown(cluster)).isZero();
+            nodes(11, 40).forEach(cluster::nodeUp);
+            cluster.advance(5_000);
+        }
+        assertThat(countDown(cluster)).isEqualTo(10);
     }
 
     @Test

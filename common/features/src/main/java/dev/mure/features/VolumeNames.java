@@ -6,8 +6,6 @@ import java.util.regex.Pattern;
 public final class VolumeNames {
 
     private static final Pattern PLAIN_NAME = Pattern.compile("[a-zA-Z0-9][a-zA-Z0-9_.-]{0,254}");
-    /** Spans from the first template action to the last, with the white space that they may trim. */
-    private static final Pattern TEMPLATE = Pattern.compile("(?<!\\s)\\s*+\\{\\{.*}}\\s*", Pattern.DOTALL);
 
     private VolumeNames() {}
 
@@ -16,6 +14,15 @@ public final class VolumeNames {
      * the text around the template counts.
      */
     public static boolean requiresPlugin(String name) {
-        return !name.isEmpty() && !PLAIN_NAME.matcher(TEMPLATE.matcher(name).replaceFirst("x")).matches();
+        return !name.isEmpty() && !PLAIN_NAME.matcher(withoutTemplate(name)).matches();
+    }
+
+    /** Replaces everything from the first template action to the last, with the white space that they may trim. */
+    private static String withoutTemplate(String name) {
+        int start = name.indexOf("{{");
+        int end = name.lastIndexOf("}}");
+        return start < 0 || end < start
+                ? name
+                : name.substring(0, start).stripTrailing() + 'x' + name.substring(end + 2).stripLeading();
     }
 }

@@ -55,7 +55,8 @@ record ProcessSecrets(Map<String, TaskFileMounts.Entry> entries, Map<String, Str
             throw applicationError(
                     file + " is not text, so it can't be the variable " + file.env() + ": use it as a file");
         }
-        return text.replaceFirst("[\r\n]+$", "");
+        // Without the lookbehind, a run of line breaks would be scanned again from each of them.
+        return text.replaceFirst("(?<![\r\n])[\r\n]++\\z", "");
     }
 
     private static ContainerRuntimeException applicationError(String reason) {

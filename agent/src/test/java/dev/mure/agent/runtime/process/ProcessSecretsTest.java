@@ -22,6 +22,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -75,6 +76,14 @@ class ProcessSecretsTest {
         } catch (java.io.IOException e) {
             throw new java.io.UncheckedIOException(e);
         }
+    }
+
+    @Test
+    @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+    void aVariableLosesOnlyItsTrailingLineBreaks() throws ContainerRuntimeException {
+        String value = "\n".repeat(500_000) + "x";
+        assertThat(ProcessSecrets.of(List.of(SampleFiles.envSecret("db", "DB", value + "\r\n\n"))).variables())
+                .containsEntry("DB", value);
     }
 
     static Stream<Arguments> unsupportedFiles() {

@@ -152,7 +152,7 @@ final class UiServer implements AutoCloseable {
 
     /** Serves the static files of the web UI, which are resources next to this class. */
     private static final class StaticFiles {
-        private static final Pattern FILE = Pattern.compile("(?:/[a-z-]+)+\\.(html|js|css|svg)");
+        private static final Pattern FILE = Pattern.compile("(?:/[a-z-]+)++\\.(html|js|css|svg)");
         private static final Map<String, String> CONTENT_TYPES =
                 Map.of("html", "text/html", "js", "text/javascript", "css", "text/css", "svg", "image/svg+xml");
 

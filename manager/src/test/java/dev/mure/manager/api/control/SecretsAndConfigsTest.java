@@ -264,6 +264,8 @@ class SecretsAndConfigsTest {
                 bad(spec -> spec.addConfigs(config("a")).addConfigs(config("/a/b")),
                         "one would have to be both a directory"),
                 bad(spec -> spec.addConfigs(config("a/..")), "config: target \"a/..\" is not the path of a file"),
+                bad(spec -> spec.addConfigs(config("/a".repeat(20_000))).addConfigs(config("/a".repeat(20_000))),
+                        "is given twice"),
                 bad(spec -> spec.addConfigs(config("/run/secrets")), "is not the path of a file"),
                 bad(spec -> spec.addSecretsBuilder().setSecretName("db").getFileBuilder().setUid("app"),
                         "secret: uid \"app\" is not a number"),

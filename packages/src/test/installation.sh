@@ -110,6 +110,12 @@ manual() {
             wc -l | grep -x 3'
 }
 
+# Only a machine without the build directory shows whether the start-up caches still refer to it.
+demo() {
+    [ "$older" = "$deb" ] || return 0
+    on 1 'mure demo --quick'
+}
+
 tutorial() {
     # The first agent listened on loopback until it learned its manager's address. It must keep the standard port, the
     # only one that firewalls allow.

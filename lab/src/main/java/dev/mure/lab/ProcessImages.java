@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.regex.Pattern;
 
 /**
@@ -97,11 +98,21 @@ public final class ProcessImages {
      * the host.
      */
     private static String webScript(String body) {
-        Path jar =
-                Path.of(URI.create(DemoWebServer.class.getProtectionDomain().getCodeSource().getLocation().toString()));
+        Path jar = classPathEntry(DemoWebServer.class);
         return "exec " + shellQuote(Path.of(System.getProperty("java.home"), "bin", "java"))
                 + " -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:-UsePerfData -Xmx32m -cp " + shellQuote(jar) + " "
                 + DemoWebServer.class.getName() + " '" + body + "'";
+    }
+
+    /**
+     * Returns the jar or directory that contains the class. Its code source has no location if the class comes from an
+     * AOT cache that was created in another directory, as a package's is.
+     */
+    private static Path classPathEntry(Class<?> type) {
+        String resource = "/" + type.getName().replace('.', '/') + ".class";
+        String url = Objects.requireNonNull(type.getResource(resource)).toString();
+        String root = url.substring(0, url.length() - resource.length());
+        return Path.of(URI.create(root.replaceFirst("^jar:(.*)!$", "$1")));
     }
 
     private static String shellQuote(Path path) {

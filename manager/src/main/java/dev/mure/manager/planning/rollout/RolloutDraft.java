@@ -119,6 +119,13 @@ final class RolloutDraft {
                 policy.progressDeadline(atMillis + policy.delayMillis())));
     }
 
+    /** Extends the progress deadline by the time since {@code sinceMillis}, but no further than progress would. */
+    void excludeFromDeadline(long sinceMillis, long nowMillis, UpdatePolicy policy) {
+        long extended = rollout.getProgressDeadlineClockMillis() + nowMillis - sinceMillis;
+        recordProgress(nowMillis, policy);
+        rollout.setProgressDeadlineClockMillis(Math.min(rollout.getProgressDeadlineClockMillis(), extended));
+    }
+
     /** Returns the state time at which the last slot settled; 0 if none has. */
     long lastSettledMillis() {
         return slots.values().stream().mapToLong(SlotProgress.Builder::getSettledClockMillis).max().orElse(0);

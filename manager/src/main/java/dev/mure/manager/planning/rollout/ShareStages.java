@@ -107,9 +107,10 @@ final class ShareStages {
         if (reached && rollout.getShareSinceClockMillis() == 0) {
             rollout.setShareSinceClockMillis(Math.max(1, nowMillis));
         } else if (!reached && rollout.getShareSinceClockMillis() > 0) {
-            // The time in the stage does not count against the progress deadline.
+            // The time in the stage does not count against the progress deadline. Restarting the deadline instead
+            // would let a slot that keeps failing postpone it forever.
+            progress.excludeFromDeadline(rollout.getShareSinceClockMillis(), nowMillis, policy);
             rollout.clearShareSinceClockMillis().clearCanaryUntilClockMillis();
-            progress.recordProgress(nowMillis, policy);
         }
         return reached;
     }

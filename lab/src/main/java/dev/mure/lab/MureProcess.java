@@ -22,6 +22,8 @@ import org.jspecify.annotations.Nullable;
 public final class MureProcess {
 
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(20);
+    /** A process that exits by itself may have to start first, which on a busy host takes longer than stopping. */
+    private static final Duration EXIT_TIMEOUT = Duration.ofMinutes(2);
 
     private final String name;
     private final List<String> command;
@@ -85,7 +87,7 @@ public final class MureProcess {
     /** Fails with the last log line if the process is not running. */
     void requireAlive() {
         if (!isAlive()) {
-            throw new LabFailure(name + " exited unexpectedly: " + log().lines().reduce("", (before, last) -> last));
+            throw new LabFailure(name + " exited unexpectedly: " + lastLogLine());
         }
     }
 
@@ -93,7 +95,7 @@ public final class MureProcess {
     public void kill() {
         if (process != null) {
             process.destroyForcibly();
-            awaitTermination();
+            awaitTermination(STOP_TIMEOUT);
         }
     }
 
@@ -101,7 +103,7 @@ public final class MureProcess {
     public void terminate() {
         if (process != null) {
             process.destroy();
-            awaitTermination();
+            awaitTermination(STOP_TIMEOUT);
         }
     }
 
@@ -110,7 +112,7 @@ public final class MureProcess {
         if (process == null) {
             throw new IllegalStateException(name + " was never started");
         }
-        awaitTermination();
+        awaitTermination(EXIT_TIMEOUT);
         return process.exitValue();
     }
 
@@ -151,19 +153,23 @@ public final class MureProcess {
         }
     }
 
+    private String lastLogLine() {
+        return log().lines().reduce("", (before, last) -> last);
+    }
+
     /** Returns the name of the log file. The manager and the agent of one node have separate files. */
     String logName() {
         return logFile.getFileName().toString();
     }
 
-    private void awaitTermination() {
+    private void awaitTermination(Duration timeout) {
         if (process == null) {
             return;
         }
         try {
-            if (!process.waitFor(STOP_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
+            if (!process.waitFor(timeout.toMillis(), TimeUnit.MILLISECONDS)) {
                 process.destroyForcibly();
-                throw new LabFailure(name + " did not exit within " + STOP_TIMEOUT.toSeconds() + " s");
+                throw new LabFailure(name + " did not exit within " + timeout.toSeconds() + " s: " + lastLogLine());
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -5,6 +5,7 @@ import dev.mure.manager.api.common.KnownLeader;
 import dev.mure.manager.api.common.Statuses;
 import dev.mure.manager.planning.storage.PredecessorNodes;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.NodeSessions;
 import dev.mure.v1.Cluster;
 import dev.mure.v1.Hello;
 import dev.mure.v1.Neighbour;
@@ -80,7 +81,7 @@ final class SessionAdmission {
     private static Optional<Status> checkNoDuplicateAgent(Hello hello, ClusterState state) {
         String process = hello.getDescription().getProcess();
         return state.node(hello.getNodeId())
-                .filter(node -> node.hasSession() && node.getSession().getLostClockMillis() == 0)
+                .filter(NodeSessions::isConnected)
                 .map(Node::getDescription)
                 .filter(other -> !process.isEmpty() && !other.getProcess().isEmpty()
                         && !other.getProcess().equals(process))

@@ -3,6 +3,7 @@ package dev.mure.manager.api.enrolment;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.NodeSessions;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.LeaveClusterResponse;
 import dev.mure.v1.LoseSession;
@@ -43,7 +44,7 @@ public record LeaveCluster(String nodeId, boolean agentStopped) implements Decis
     }
 
     private static void markDown(Node node, List<Mutation> mutations) {
-        if (node.hasSession() && node.getSession().getLostClockMillis() == 0) {
+        if (NodeSessions.isConnected(node)) {
             mutations.add(Mutation.newBuilder()
                     .setLoseSession(LoseSession.newBuilder()
                             .setNodeId(node.getId())

@@ -7,6 +7,7 @@ import dev.mure.manager.planning.Planner;
 import dev.mure.manager.planning.StateTime;
 import dev.mure.manager.planning.TimerKey;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.NodeSessions;
 import dev.mure.v1.Cluster;
 import dev.mure.v1.Node;
 import dev.mure.v1.NodeState;
@@ -55,7 +56,7 @@ final class LivenessPlanner implements Planner {
                 } else {
                     overdue.add(node);
                 }
-            } else if (isConnected(node) && node.getState() != NodeState.NODE_STATE_READY) {
+            } else if (NodeSessions.isConnected(node) && node.getState() != NodeState.NODE_STATE_READY) {
                 plan.setNodeState(node.getId(), NodeState.NODE_STATE_READY, "");
             }
         }
@@ -86,10 +87,6 @@ final class LivenessPlanner implements Planner {
                 .skip(STORM_MIN_SESSIONS - 1)
                 .findFirst()
                 .orElse(0L);
-    }
-
-    private static boolean isConnected(Node node) {
-        return node.hasSession() && node.getSession().getLostClockMillis() == 0;
     }
 
     /** True if the node has lost its session, but is not marked down yet. */

@@ -1,6 +1,7 @@
 package dev.mure.manager.replication.leader;
 
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.NodeSessions;
 import dev.mure.v1.LoseSession;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.Node;
@@ -70,7 +71,7 @@ public final class LostManagerDetector extends LeaderTask {
     static Decision<Integer> markUnreachableSessionsLost(Set<String> reachablePeers) {
         return (pending, now) -> {
             List<Mutation> lost = pending.nodes().stream()
-                    .filter(LostManagerDetector::hasActiveSession)
+                    .filter(NodeSessions::isConnected)
                     .filter(node -> isUnreachable(pending, node.getSession().getManagerId(), reachablePeers))
                     .map(node -> Mutation.newBuilder()
                             .setLoseSession(LoseSession.newBuilder()
@@ -80,10 +81,6 @@ public final class LostManagerDetector extends LeaderTask {
                     .toList();
             return new DecisionResult<>(lost, Optional.empty(), lost.size());
         };
-    }
-
-    private static boolean hasActiveSession(Node node) {
-        return node.hasSession() && node.getSession().getLostClockMillis() == 0;
     }
 
     private static boolean isUnreachable(ClusterState state, String managerId, Set<String> reachablePeers) {

@@ -8,6 +8,7 @@ import dev.mure.manager.replication.leader.Decisions;
 import dev.mure.manager.replication.leader.NotLeadingException;
 import dev.mure.manager.replication.leader.OutcomeUnknownException;
 import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.store.NodeSessions;
 import dev.mure.node.Deadline;
 import dev.mure.v1.PeerGrpc;
 import dev.mure.v1.ReleaseManagerRequest;
@@ -102,7 +103,7 @@ public final class LeaveSwarm {
     private boolean hasAgent() {
         return state.current()
                 .node(releaseRequest.getNodeId())
-                .filter(node -> node.hasSession() && node.getSession().getLostClockMillis() == 0)
+                .filter(NodeSessions::isConnected)
                 .isPresent();
     }
 

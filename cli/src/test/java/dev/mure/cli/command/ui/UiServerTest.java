@@ -82,6 +82,11 @@ class UiServerTest extends TestWithManager {
     }
 
     @Test
+    void aPathWithThousandsOfSegmentsIsNotFound() throws IOException {
+        assertThat(exchange("GET " + "/a".repeat(2_000) + ".js", "Host: localhost", "")).startsWith("HTTP/1.1 404");
+    }
+
+    @Test
     void forwardsNothingWithoutTheKey() throws IOException {
         assertThat(exchange(LIST, "Host: 127.0.0.1", "{}")).startsWith("HTTP/1.1 401");
         assertThat(exchange(LIST, headersWithKey + "0", "{}")).startsWith("HTTP/1.1 401");

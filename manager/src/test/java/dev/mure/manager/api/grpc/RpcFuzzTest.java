@@ -42,6 +42,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.logging.Logger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -59,6 +60,8 @@ class RpcFuzzTest {
     /** The status codes that result when a handler throws. */
     private static final Set<Status.Code> CRASH_CODES = EnumSet.of(Status.Code.UNKNOWN, Status.Code.INTERNAL);
     private static final Set<String> EXCLUDED_METHODS = Set.of("mure.v1.Control/LeaveSwarm");
+    /** gRPC logs a stack trace here for every malformed request, which would flood the build's output. */
+    private static final Logger CALL_FAILURES = Logger.getLogger("io.grpc.internal.SerializingExecutor");
 
     private InMemoryManager manager;
     private Dispatcher dispatcher;
@@ -67,6 +70,7 @@ class RpcFuzzTest {
 
     @BeforeEach
     void setUp() throws IOException {
+        CALL_FAILURES.setFilter(entry -> !String.valueOf(entry.getThrown()).contains("Invalid protobuf byte sequence"));
         manager = new InMemoryManager("m1", new FakeState(), Duration.ofMillis(50));
         manager.initialise();
         manager.state.apply(Mutation.newBuilder()
@@ -104,6 +108,7 @@ class RpcFuzzTest {
         server.shutdownNow();
         dispatcher.close();
         manager.close();
+        CALL_FAILURES.setFilter(null);
     }
 
     @Test

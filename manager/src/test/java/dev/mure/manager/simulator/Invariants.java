@@ -96,7 +96,8 @@ final class Invariants {
                 checkTaskRemoval(before, after, previous.get());
             }
             latest.ifPresent(task -> checkExclusiveStart(before, after, previous, task));
-            latest.filter(task -> previous.isEmpty()).ifPresent(task -> rollouts.checkRestartBackoff(after, task));
+            latest.filter(task -> previous.isEmpty())
+                    .ifPresent(task -> rollouts.checkRestartBackoff(before, after, task));
         }
         nodes.forEach(node -> CapacityInvariant.check(after, node));
         services.stream().map(after::service).flatMap(Optional::stream).forEach(

@@ -383,10 +383,10 @@ final class RolloutInvariants {
      * Checks that the restart delay doubles with each consecutive restart up to its cap, and that the number of
      * attempts is limited.
      */
-    void checkRestartBackoff(ClusterState after, Task task) {
+    void checkRestartBackoff(ClusterState before, ClusterState after, Task task) {
         Optional<Task> failed = after.task(task.getPredecessorId());
         if (task.getRestart().getNotBeforeClockMillis() == 0 || failed.isEmpty()
-                || !TaskStates.isTerminal(failed.get())) {
+                || !TaskStates.isTerminal(failed.get()) || inheritsRestart(before, task)) {
             return;
         }
         RestartPolicy policy = after.revision(task.getServiceId(), failed.get().getRevision())
@@ -406,5 +406,15 @@ final class RolloutInvariants {
             assertThat(task.getRestart().getAttempts()).as("attempts of " + Trace.task(task))
                     .isLessThanOrEqualTo(policy.getMaxAttempts());
         }
+    }
+
+    /**
+     * True if the task replaces one that was waiting for the same restart, as in a drain. That restart was checked when
+     * it was scheduled, and the policy may have changed since.
+     */
+    private static boolean inheritsRestart(ClusterState before, Task task) {
+        return before.tasksOfSlot(task.getServiceId(), task.getSlot()).stream()
+                .anyMatch(waiting -> waiting.getPredecessorId().equals(task.getPredecessorId())
+                        && waiting.getRestart().equals(task.getRestart()));
     }
 }

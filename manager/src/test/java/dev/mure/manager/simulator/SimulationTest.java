@@ -30,12 +30,6 @@ class SimulationTest {
         }
     }
 
-    /** In this history, a slot whose data is on a paused node fails again and again during a share stage. */
-    @Test
-    void retriesDoNotPostponeTheProgressDeadlineForever() {
-        run(1_153_701_635, false);
-    }
-
     private static void run(long seed, boolean traced) {
         Simulation simulation = new Simulation(seed, traced);
         try {

@@ -132,6 +132,21 @@ class ShareStagesTest {
     }
 
     @Test
+    void retriesOfAFailingSlotExtendTheProgressDeadlineOnlyByTheTimeInTheStage() {
+        Scenario web = updating(1, update -> waiting(update).setFailureAction(UpdateConfig.FailureAction.CONTINUE));
+        // A stage with room for a second slot permits the retries.
+        web.scale(20);
+        long deadline = web.rollout().getProgressDeadlineClockMillis();
+
+        // The stage is in effect during the restart delay between a failure and its retry.
+        for (int attempt = 0; attempt < 2; attempt++) {
+            web.advance(20_000).observe(1, TaskState.TASK_STATE_REJECTED).advance(5_000);
+        }
+
+        assertThat(web.rollout().getProgressDeadlineClockMillis()).isEqualTo(deadline + 2 * 5_000);
+    }
+
+    @Test
     void anUpdateWhoseOnlyOldTaskFailsCompletesUnjudged() {
         Scenario web = updating(1, ShareStagesTest::waiting).settleFor(10_000);
 

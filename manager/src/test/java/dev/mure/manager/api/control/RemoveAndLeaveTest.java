@@ -216,6 +216,15 @@ class RemoveAndLeaveTest {
     }
 
     @Test
+    void demotedManagerDoesNotReportALostQuorum() throws IOException {
+        try (InMemoryManager follower = startFollower("m2")) {
+            follower.quorum.lost = Optional.of("2 of 2 managers are unreachable");
+            follower.leaveActions.demoted = true;
+            assertRejected(() -> leave(stub(follower), false), Status.Code.ABORTED, "has just been demoted");
+        }
+    }
+
+    @Test
     void managerUnawareOfItsRemovalCanStillLeave() throws IOException {
         try (InMemoryManager follower = startFollower("m2")) {
             leader.voters.remove("m2-1");

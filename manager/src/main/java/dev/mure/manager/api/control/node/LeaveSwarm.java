@@ -34,6 +34,8 @@ public final class LeaveSwarm {
     /** Maximum time that a forced leave waits for the other managers. */
     private static final Duration FORCED_TIMEOUT = Duration.ofSeconds(2);
     private static final Duration ATTEMPT_TIMEOUT = Duration.ofSeconds(5);
+    /** Time for a manager to learn of its demotion after the others have stopped responding to it. */
+    private static final Duration DEMOTION_TIMEOUT = Duration.ofSeconds(3);
     /** Maximum time that the last manager waits for the agent on its node to stop its tasks. */
     private static final Duration AGENT_STOP_TIMEOUT = Duration.ofSeconds(12);
 
@@ -69,7 +71,8 @@ public final class LeaveSwarm {
     public void leave(boolean force, Duration timeout) throws RejectedException, InterruptedException {
         actions.markLeaving();
         if (!actions.isLastVoter()) {
-            rejectUnlessForced(actions.reasonToStay().or(quorum::lossReason), force);
+            rejectUnlessForced(actions.reasonToStay(), force);
+            rejectUnlessForced(force ? Optional.empty() : confirmQuorumLoss(), force);
             rejectUnlessForced(release(force && timeout.compareTo(FORCED_TIMEOUT) > 0 ? FORCED_TIMEOUT : timeout),
                     force);
         } else if (!force) {
@@ -98,6 +101,22 @@ public final class LeaveSwarm {
         }
         actions.transferLeadership();
         throw new NotLeadingException("this manager is being demoted and has transferred leadership");
+    }
+
+    /**
+     * Returns the reason why there is no quorum; empty if there is one. Waits before it reports a loss, because to a
+     * manager that has just been demoted, the others appear unreachable too.
+     */
+    private Optional<String> confirmQuorumLoss() throws RejectedException, InterruptedException {
+        Deadline deadline = Deadline.after(DEMOTION_TIMEOUT);
+        while (!actions.isDemoted()) {
+            Optional<String> loss = quorum.lossReason();
+            if (loss.isEmpty() || deadline.isExpired()) {
+                return loss;
+            }
+            Thread.sleep(RETRY_DELAY);
+        }
+        throw demotedRejection();
     }
 
     private boolean hasAgent() {

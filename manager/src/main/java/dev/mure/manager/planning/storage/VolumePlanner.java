@@ -43,7 +43,8 @@ public final class VolumePlanner implements Planner {
                 recordSlot(state, task.getServiceId(), task.getSlot(), updated);
             }
         }
-        if (!slots.isEmpty() || !changed.services().isEmpty() || !changed.nodes().isEmpty()) {
+        // Any task can end a move, because a slot's new task may no longer mount the volume.
+        if (!changed.tasks().isEmpty() || !changed.services().isEmpty() || !changed.nodes().isEmpty()) {
             clearReleases(state, updated);
         }
         for (NamedObject volume : volumesToReconcile(state, changed)) {

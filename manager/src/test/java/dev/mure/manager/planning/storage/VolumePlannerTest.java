@@ -302,9 +302,27 @@ class VolumePlannerTest {
         assertThat(web.placement()).isEqualTo("1@n1");
     }
 
+    @Test
+    void aReleaseEndsAlthoughTheNewTaskDoesNotMountTheVolume() {
+        Scenario web = database(2, 1).update(task -> task.setContainer(task.getContainer().toBuilder().clearMounts()))
+                .settleFor(60_000);
+        VolumeHolder released = VolumeHolder.newBuilder().setNodeId("n1")
+                .addReleasedSlots(DataLocator.slotOf(web.newest(1))).build();
+        web.observe(1, TaskState.TASK_STATE_FAILED).put(VolumeRecords.with(volume(web), List.of(released)));
+        assertThat(volume(web).getVolume().getHoldersList()).containsExactly(released);
+
+        web.settleFor(10_000);
+
+        assertThat(volume(web).getVolume().getHoldersList()).flatExtracting(VolumeHolder::getReleasedSlotsList)
+                .isEmpty();
+    }
+
+    private static NamedObject volume(Scenario web) {
+        return web.state().objectNamed(NamedObject.KindCase.VOLUME, "data").orElseThrow();
+    }
+
     private static Scenario release(Scenario web) {
-        NamedObject volume = web.state().objectNamed(NamedObject.KindCase.VOLUME, "data").orElseThrow();
-        return web.put(SlotRelease.of(web.state(), volume));
+        return web.put(SlotRelease.of(web.state(), volume(web)));
     }
 
     @Test

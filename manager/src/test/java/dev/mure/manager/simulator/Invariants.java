@@ -261,6 +261,8 @@ final class Invariants {
         }
         Service service = after.service(revision.getServiceId()).orElseThrow();
         CurrentSpec current = new CurrentSpec(after, service);
+        // A scheduled job's next run may begin in the same step.
+        CurrentSpec earlier = new CurrentSpec(before, before.service(service.getId()).orElseThrow());
         List<Slot> slots = Slot.existingOf(after, service.getId());
         assertThat(slots).as("slots of the stable revision").isNotEmpty();
         assertThat(service.getRevision()).isEqualTo(revision.getNumber());
@@ -269,12 +271,13 @@ final class Invariants {
         }
         for (Slot slot : slots) {
             assertThat(slot.tasks()).as("tasks in slot " + slot.number() + " of a stable revision")
-                    .anyMatch(task -> current.isUpToDate(task) && (EffectiveTaskState.hasSucceeded(after, task)
+                    .filteredOn(task -> current.isUpToDate(task) || earlier.isInCurrentRun(task))
+                    .anyMatch(task -> EffectiveTaskState.hasSucceeded(after, task)
                             || (TaskStates.isRunning(task) && (EffectiveTaskState.holdsSlot(after, task)
                                     // A node drain may take the task out of service in the same step.
                                     || before.task(task.getId())
                                             .filter(old -> EffectiveTaskState.holdsSlot(before, old))
-                                            .isPresent()))));
+                                            .isPresent())));
         }
     }
 

@@ -139,9 +139,15 @@ final class SimulatedShares {
                 .allMatch(task -> TaskStates.isRunning(task) && !EffectiveTaskState.isLost(after, task)
                         && task.getDesired().getState() == TaskState.TASK_STATE_SHUTDOWN
                         && after.tasksOfSlot(service.getId(), task.getSlot()).stream()
-                                .filter(TaskStates::isDesired).allMatch(current::isUpToDate));
+                                .filter(TaskStates::isDesired).allMatch(current::isUpToDate)
+                        && !isPredecessorServing(after, task));
         boolean hasData = LocalVolumes.hasPersistentData(after.currentRevision(service).orElseThrow().getTask());
         assertThat(allReplaced && !hasData).as("the last old task of %s stops during a share stage", service.getId())
                 .isFalse();
+    }
+
+    /** If an update returns to the spec of a predecessor that still serves, the unfinished swap is cancelled. */
+    private static boolean isPredecessorServing(ClusterState state, Task task) {
+        return state.task(task.getPredecessorId()).filter(predecessor -> isServing(state, predecessor)).isPresent();
     }
 }

@@ -13,7 +13,9 @@ import dev.mure.lab.AgentRuntime;
 import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
 import dev.mure.lab.ManagerNode;
+import dev.mure.lab.MureProcess;
 import dev.mure.v1.IngressPort;
+import dev.mure.v1.NodeView;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.Share;
 import java.io.IOException;
@@ -37,6 +39,7 @@ final class FleetBenchmark implements Benchmark {
      */
     private static final int SINGLE_NODE_KILLS = 3;
     private static final String UPDATED_SERVICE = "updated";
+    private static final String MANAGER_HOST_IMAGE = "redis:3.0.6";
     private static final Duration IDLE_PERIOD = Duration.ofSeconds(10);
     private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
@@ -82,6 +85,7 @@ final class FleetBenchmark implements Benchmark {
             run.killNodes("dead_tenth", agents / 10);
             run.report("elections_without_a_fault", cluster.reader().cluster().getTerm() - term);
             run.killLeader();
+            run.killManagerHost();
         }
         return json;
     }
@@ -148,6 +152,31 @@ final class FleetBenchmark implements Benchmark {
             Thread.sleep(IDLE_PERIOD);
             report("killed_leader_tasks_replaced", fleet.startedTasks() - startedBefore);
             report("leader_heap_mb", ProcessMemory.afterCollection(cluster.leader().process().pid()).heap() >> 10);
+        }
+
+        /** Silences the leader and a real agent on its node, so that the leader's other agents reconnect at once. */
+        void killManagerHost() {
+            ManagerNode leader = cluster.awaitLeader();
+            MureProcess agent = cluster.createUntracked("agent", leader.name(), List.of("--join", leader.address()));
+            agent.start();
+            cluster.processes().stream().filter(process -> !process.isAlive()).forEach(MureProcess::start);
+            await("all managers and the new agent").atMost(TIMEOUT).until(this::managersAndTheirAgentAreReady);
+            // The task is scheduled on the new agent, which has the fewest tasks.
+            cluster.control().create(Specs.service("on-manager", MANAGER_HOST_IMAGE, 1));
+            await("the task on the manager's node").atMost(TIMEOUT).until(() -> !cluster.taskProcesses().isEmpty());
+            List<MureProcess> host = List.of(leader.process(), agent);
+            long startedBefore = fleet.startedTasks();
+            reportTime("dead_manager_host_task_elsewhere_s", () -> host.forEach(MureProcess::pause),
+                    () -> fleet.runningTasks(MANAGER_HOST_IMAGE) == 1);
+            report("dead_manager_host_other_tasks_replaced", fleet.startedTasks() - startedBefore - 1);
+            host.forEach(MureProcess::kill);
+        }
+
+        private boolean managersAndTheirAgentAreReady() {
+            List<NodeView> managers = cluster.reader().nodes().stream()
+                    .filter(node -> node.getNode().hasManager()).toList();
+            return managers.stream().allMatch(NodeView::getReachable)
+                    && managers.stream().anyMatch(node -> node.getNode().hasSession());
         }
 
         private void reportTime(String name, Runnable action, Callable<Boolean> done) {

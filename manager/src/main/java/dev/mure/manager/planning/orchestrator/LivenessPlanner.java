@@ -16,6 +16,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * Marks a node ready while its agent holds a session, and down once the session has been lost for the cluster's grace
@@ -48,7 +49,7 @@ final class LivenessPlanner implements Planner {
     public Plan plan(ClusterState state, Changes changed, long nowMillis) {
         Plan.Builder plan = new Plan.Builder();
         List<Node> overdue = new ArrayList<>();
-        for (Node node : changed.nodesIn(state)) {
+        for (Node node : nodesToCheck(state, changed)) {
             if (isAwaited(node)) {
                 long deadline = deadlineMillis(state, node.getSession());
                 if (nowMillis < deadline) {
@@ -66,6 +67,12 @@ final class LivenessPlanner implements Planner {
         return plan.build();
     }
 
+    /** Includes the awaited managers, because a change to any other node may end the storm that delays them. */
+    private static List<Node> nodesToCheck(ClusterState state, Changes changed) {
+        Stream<Node> managers = changed.nodes().isEmpty() ? Stream.empty() : awaited(state).filter(Node::hasManager);
+        return Stream.concat(changed.nodesIn(state).stream(), managers).distinct().toList();
+    }
+
     private static void markDownAfterStorm(ClusterState state, List<Node> overdue, long nowMillis, Plan.Builder plan) {
         long stormEnd = stormEndMillis(state);
         for (Node node : overdue) {
@@ -80,6 +87,10 @@ final class LivenessPlanner implements Planner {
 
     /** Returns when the reconnect storm ends if no other agent reconnects; a past time if there is no storm. */
     private static long stormEndMillis(ClusterState state) {
+        // Once all workers are back, a manager's missing agent is not queueing: its host's failure caused the storm.
+        if (awaited(state).allMatch(Node::hasManager)) {
+            return 0;
+        }
         return state.nodes().stream()
                 .filter(Node::hasSession)
                 .map(node -> node.getSession().getOpenedClockMillis() + STORM_WINDOW_MILLIS)
@@ -87,6 +98,10 @@ final class LivenessPlanner implements Planner {
                 .skip(STORM_MIN_SESSIONS - 1)
                 .findFirst()
                 .orElse(0L);
+    }
+
+    private static Stream<Node> awaited(ClusterState state) {
+        return state.nodes().stream().filter(LivenessPlanner::isAwaited);
     }
 
     /** True if the node has lost its session, but is not marked down yet. */

@@ -108,6 +108,20 @@ class LivenessPlannerTest {
         assertThat(countDown(cluster.advance(1))).isEqualTo(lost);
     }
 
+    @ParameterizedTest(name = "last worker back after {0} ms: down after {1} ms")
+    @CsvSource({"3000, 5000", "8000, 8000"})
+    void aDeadManagerHostWaitsOnlyUntilAllWorkersAreBack(long lastBackMillis, long downAfterMillis) {
+        Scenario cluster = Scenario.nodes(40).commit(managerRole("n1")).advance(60_000);
+        nodes(1, 40).forEach(cluster::sessionLost);
+        nodes(2, 39).forEach(cluster::nodeUp);
+        assertThat(countDown(cluster.advance(lastBackMillis))).isZero();
+
+        cluster.nodeUp("n40").advance(downAfterMillis - lastBackMillis);
+
+        assertThat(stateOf(cluster)).isEqualTo(NodeState.NODE_STATE_DOWN);
+        assertThat(countDown(cluster)).isOne();
+    }
+
     @Test
     void agentsThatReconnectSlowlyAfterAFailoverKeepTheirTasks() {
         Scenario web = Scenario.nodes(90).create("v1", 90).settle().advance(60_000).leaderChange();
@@ -156,11 +170,14 @@ class LivenessPlannerTest {
     void afterARestoreAnAgentOfACurrentManagerGetsTheNormalGracePeriod() {
         Scenario cluster = Scenario.nodes(1).commit(Mutation.newBuilder()
                 .setPutNode(PutNode.newBuilder().setId("m1").setName("m1").setAvailability(Node.Availability.ACTIVE)),
-                Mutation.newBuilder()
-                        .setSetManagerRole(SetManagerRole.newBuilder().setNodeId("m1")
-                                .setRole(ManagerRole.newBuilder().setRaftPeerId("m1-1"))));
+                managerRole("m1"));
         long start = cluster.state().clockMillis();
         cluster.updateCluster(settings -> settings.setAgentsAwaitedUntilClockMillis(start + 60_000)).nodeDown("n1");
         assertThat(stateOf(cluster)).isEqualTo(NodeState.NODE_STATE_DOWN);
+    }
+
+    private static Mutation.Builder managerRole(String node) {
+        return Mutation.newBuilder().setSetManagerRole(SetManagerRole.newBuilder().setNodeId(node)
+                .setRole(ManagerRole.newBuilder().setRaftPeerId(node + "-1")));
     }
 }

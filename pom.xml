@@ -26,7 +26,7 @@
     <module>common/node</module>
     <module>common/spec</module>
     <module>common/docker</module>
-    <module>common/fuzz</module>
+    <module>common/testing</module>
     <module>common/compose</module>
     <module>common/backup</module>
     <module>common/trust</module>
@@ -168,7 +168,7 @@
       </dependency>
       <dependency>
         <groupId>dev.mure</groupId>
-        <artifactId>mure-fuzz</artifactId>
+        <artifactId>mure-testing</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

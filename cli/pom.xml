@@ -117,7 +117,7 @@
     </dependency>
     <dependency>
       <groupId>dev.mure</groupId>
-      <artifactId>mure-fuzz</artifactId>
+      <artifactId>mure-testing</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>

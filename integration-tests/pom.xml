@@ -49,8 +49,8 @@
       <scope>test</scope>
     </dependency>
     <dependency>
-      <groupId>org.awaitility</groupId>
-      <artifactId>awaitility</artifactId>
+      <groupId>dev.mure</groupId>
+      <artifactId>mure-testing</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>

@@ -54,7 +54,7 @@
     </dependency>
     <dependency>
       <groupId>dev.mure</groupId>
-      <artifactId>mure-fuzz</artifactId>
+      <artifactId>mure-testing</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>

@@ -76,13 +76,8 @@
       <scope>test</scope>
     </dependency>
     <dependency>
-      <groupId>org.awaitility</groupId>
-      <artifactId>awaitility</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
       <groupId>dev.mure</groupId>
-      <artifactId>mure-fuzz</artifactId>
+      <artifactId>mure-testing</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>

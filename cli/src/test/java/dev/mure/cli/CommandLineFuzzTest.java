@@ -6,7 +6,7 @@ import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.testing.CliRun;
 import dev.mure.cli.testing.FakeTime;
 import dev.mure.cli.testing.StubHttpManager;
-import dev.mure.fuzz.Fuzz;
+import dev.mure.testing.Fuzz;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

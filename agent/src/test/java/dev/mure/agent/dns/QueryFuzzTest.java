@@ -1,6 +1,6 @@
 package dev.mure.agent.dns;
 
-import dev.mure.fuzz.Fuzz;
+import dev.mure.testing.Fuzz;
 import io.netty.handler.codec.DecoderException;
 import io.netty.handler.codec.dns.DnsRecordType;
 import io.netty.handler.codec.dns.DnsResponseCode;

@@ -1,6 +1,6 @@
 package dev.mure.agent.storage;
 
-import dev.mure.fuzz.Fuzz;
+import dev.mure.testing.Fuzz;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

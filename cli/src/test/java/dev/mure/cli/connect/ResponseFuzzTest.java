@@ -3,7 +3,7 @@ package dev.mure.cli.connect;
 import dev.mure.cli.process.CommandException;
 import dev.mure.cli.testing.FakeTime;
 import dev.mure.cli.testing.StubHttpManager;
-import dev.mure.fuzz.Fuzz;
+import dev.mure.testing.Fuzz;
 import dev.mure.v1.ListServicesRequest;
 import dev.mure.v1.ListServicesResponse;
 import dev.mure.v1.ServiceProgress;

@@ -8,7 +8,7 @@ import dev.mure.compose.yaml.ExpansionBudget;
 import dev.mure.compose.yaml.YamlReader;
 import dev.mure.compose.yaml.YamlValue;
 import dev.mure.compose.yaml.YamlWriter;
-import dev.mure.fuzz.Fuzz;
+import dev.mure.testing.Fuzz;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -9,7 +9,7 @@ import com.google.protobuf.Duration;
 import com.google.protobuf.Message;
 import com.google.protobuf.TextFormat;
 import dev.mure.docker.SpecDocument;
-import dev.mure.fuzz.Fuzz;
+import dev.mure.testing.Fuzz;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.Label;
 import dev.mure.v1.Mount;

@@ -1,7 +1,7 @@
 package dev.mure.trust;
 
-import dev.mure.fuzz.Fuzz;
 import dev.mure.node.DataDirectory;
+import dev.mure.testing.Fuzz;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
 import dev.mure.agent.runtime.docker.images.ImagePuller;
-import dev.mure.fuzz.Fuzz;
 import dev.mure.node.registry.ImageName;
+import dev.mure.testing.Fuzz;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.StringReader;

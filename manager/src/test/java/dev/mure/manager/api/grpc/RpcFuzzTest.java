@@ -3,7 +3,6 @@ package dev.mure.manager.api.grpc;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.Message;
-import dev.mure.fuzz.Fuzz;
 import dev.mure.manager.api.common.BytesMarshaller;
 import dev.mure.manager.api.common.Caller;
 import dev.mure.manager.api.common.FakeState;
@@ -16,6 +15,7 @@ import dev.mure.manager.api.common.TestCallers;
 import dev.mure.manager.api.dispatcher.Dispatcher;
 import dev.mure.manager.api.streams.AgentStreams;
 import dev.mure.manager.api.streams.BlobRelay;
+import dev.mure.testing.Fuzz;
 import dev.mure.v1.ControlGrpc;
 import dev.mure.v1.CreateServiceRequest;
 import dev.mure.v1.Mutation;

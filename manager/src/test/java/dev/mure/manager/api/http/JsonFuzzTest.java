@@ -2,9 +2,9 @@ package dev.mure.manager.api.http;
 
 import com.google.protobuf.Message;
 import com.google.protobuf.util.JsonFormat;
-import dev.mure.fuzz.Fuzz;
 import dev.mure.manager.api.common.RandomMessages;
 import dev.mure.manager.api.common.SpecSamples;
+import dev.mure.testing.Fuzz;
 import dev.mure.v1.CreateServiceRequest;
 import dev.mure.v1.ListTasksRequest;
 import dev.mure.v1.UpdateServiceRequest;

@@ -1,6 +1,5 @@
 package dev.mure.manager.replication.raft;
 
-import dev.mure.fuzz.Fuzz;
 import dev.mure.manager.replication.encryption.DataKeys;
 import dev.mure.manager.replication.raft.disk.EntryCodec;
 import dev.mure.manager.replication.raft.disk.RaftIdentity;
@@ -9,6 +8,7 @@ import dev.mure.manager.replication.raft.disk.RaftStartException;
 import dev.mure.manager.replication.raft.disk.SnapshotFile;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.UnsupportedEntryException;
+import dev.mure.testing.Fuzz;
 import dev.mure.v1.Batch;
 import dev.mure.v1.Transaction;
 import java.io.IOException;

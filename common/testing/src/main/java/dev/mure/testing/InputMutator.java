@@ -1,4 +1,4 @@
-package dev.mure.fuzz;
+package dev.mure.testing;
 
 import java.util.Arrays;
 import java.util.List;

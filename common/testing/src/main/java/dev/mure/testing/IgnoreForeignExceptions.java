@@ -1,13 +1,13 @@
-package dev.mure.manager;
+package dev.mure.testing;
 
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
- * Stops Awaitility from failing on uncaught exceptions in other threads. Test classes run in parallel, and Ratis
- * threads throw when another class closes a Raft member. JUnit auto-detects this extension, so no class has to declare
- * it.
+ * Stops Awaitility from failing on uncaught exceptions in other threads. Test classes run in parallel, and Ratis and
+ * gRPC threads throw when another class closes its server. JUnit auto-detects this extension in every module that
+ * depends on this one.
  */
 public final class IgnoreForeignExceptions implements BeforeAllCallback {
 

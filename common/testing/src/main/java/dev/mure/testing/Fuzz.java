@@ -1,4 +1,4 @@
-package dev.mure.fuzz;
+package dev.mure.testing;
 
 import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;

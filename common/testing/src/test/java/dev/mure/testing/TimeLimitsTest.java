@@ -1,4 +1,4 @@
-package dev.mure.fuzz;
+package dev.mure.testing;
 
 import static org.assertj.core.api.Assertions.assertThatNoException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;

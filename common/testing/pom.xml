@@ -9,14 +9,22 @@
     <version>0.1.0-SNAPSHOT</version>
     <relativePath>../../pom.xml</relativePath>
   </parent>
-  <artifactId>mure-fuzz</artifactId>
-  <name>Mure :: fuzz</name>
-  <description>Generates malformed input for parser tests. Not shipped.</description>
+  <artifactId>mure-testing</artifactId>
+  <name>Mure :: testing</name>
+  <description>Shared test support: the fuzzer, and Awaitility with its settings. Not shipped.</description>
 
   <dependencies>
     <dependency>
       <groupId>org.jspecify</groupId>
       <artifactId>jspecify</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.awaitility</groupId>
+      <artifactId>awaitility</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.junit.jupiter</groupId>
+      <artifactId>junit-jupiter-api</artifactId>
     </dependency>
   </dependencies>
 </project>

@@ -133,6 +133,7 @@ all_managers_are_gone() {
     cp -p "$work"/shared1/{backup.mure,passphrase} "$work/shared2/"
     do_step 2 2
     do_step 3 2
+    on 2 'grep -q ^MURE_MANAGER_ARGS= /etc/mure/manager.env' || fail 'n2 lacks the settings that other sections edit'
     do_step 4 3
     replace_manager 1 2
     await_step 7 2 'n1 +Ready' 'n2 .*Ready' 'n3 +Ready' '!Down' "$all_replicas"

@@ -16,6 +16,7 @@ import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.NetworkInterface;
+import java.net.PortUnreachableException;
 import java.net.SocketException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -76,10 +77,19 @@ class DatagramTrafficTest {
         awaitOpen();
     }
 
+    /**
+     * Retries only if the kernel reports a closed port. A probe that was abandoned after a timeout could still reach a
+     * task later, in the middle of the test.
+     */
     private void awaitOpen() {
-        await().atMost(TestNodes.TIMEOUT).ignoreExceptions().until(() -> {
-            try (UdpTestClient client = new UdpTestClient(LOOPBACK, port.getPublishedPort())) {
-                return client.request("open?", SHORT_TIMEOUT_MILLIS).isPresent();
+        await().atMost(TestNodes.TIMEOUT).ignoreException(PortUnreachableException.class).until(() -> {
+            try (DatagramSocket probe = new DatagramSocket()) {
+                probe.connect(LOOPBACK, port.getPublishedPort());
+                probe.setSoTimeout(TIMEOUT_MILLIS);
+                DatagramPacket packet = new DatagramPacket(new byte[1], 1);
+                probe.send(packet);
+                probe.receive(packet);
+                return true;
             }
         });
     }
@@ -149,18 +159,16 @@ class DatagramTrafficTest {
     /** A task finishes the requests that it has already received. */
     @Test
     void deliversALateResponseOfATaskThatLeft() throws Exception {
+        publish(route(port, startTask(0)));
         try (DatagramSocket slow = new DatagramSocket(0, LOOPBACK)) {
+            slow.setSoTimeout(TIMEOUT_MILLIS);
             for (TestNode node : List.of(local, remote)) {
                 local.applyRoute(route(port, node.addTask("slow", (InetSocketAddress) slow.getLocalSocketAddress())))
                         .join();
                 UdpTestClient client = newClient();
                 DatagramPacket request = new DatagramPacket(new byte[100], 100);
-                slow.setSoTimeout(SHORT_TIMEOUT_MILLIS);
-                await().atMost(TestNodes.TIMEOUT).ignoreExceptions().until(() -> {
-                    assertThat(client.request("slow?", 1)).isEmpty();
-                    slow.receive(request);
-                    return true;
-                });
+                assertThat(client.request("slow?", 1)).isEmpty();
+                slow.receive(request);
                 local.applyRoute(route(port, local.addTask("next", server("next").address()))).join();
                 assertThat(client.request("hello", TIMEOUT_MILLIS)).contains("next: hello");
                 slow.send(

@@ -11,13 +11,14 @@ import java.time.Duration;
  * @param exitConfirmationTimeout the time to wait for the engine to confirm the exit of a container whose process is
  *     gone
  * @param defaultGrace the time between the stop signal and the kill, unless the spec sets one
+ * @param outputTimeout the maximum time for which the status of a failed task waits for the last output lines
  */
 public record SupervisionSettings(Duration minRetryDelay, Duration maxRetryDelay, Duration engineTimeout,
         Duration exitConfirmationTimeout,
-        Duration defaultGrace) {
+        Duration defaultGrace, Duration outputTimeout) {
 
     public static SupervisionSettings defaults() {
         return new SupervisionSettings(Duration.ofMillis(100), Duration.ofSeconds(5), Duration.ofSeconds(30),
-                Duration.ofSeconds(5), Duration.ofSeconds(10));
+                Duration.ofSeconds(5), Duration.ofSeconds(10), Duration.ofSeconds(1));
     }
 }

@@ -96,7 +96,7 @@ final class TaskController {
         this.runtime = runtime;
         this.settings = settings;
         this.mayStartAfter = mayStartAfter;
-        reporter = new TaskStatusReporter(taskId, runtime, statuses, hasSuccessor);
+        reporter = new TaskStatusReporter(taskId, runtime, statuses, hasSuccessor, settings.outputTimeout());
         prober = new TaskProber(scope, runtime, settings.maxRetryDelay(), events::release);
         this.container = container;
         existing = found;

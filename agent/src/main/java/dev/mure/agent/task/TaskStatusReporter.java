@@ -29,8 +29,6 @@ final class TaskStatusReporter {
 
     /** Longer error messages are truncated, because they are replicated to every manager. */
     private static final int MAX_ERROR_CHARS = 1_000;
-    /** The maximum time for which the status of a failed task waits for the last output lines. */
-    private static final Duration OUTPUT_TIMEOUT = Duration.ofSeconds(1);
 
     /** A failure status that is waiting for the last output lines of its container. */
     private record PendingFailure(TaskStatus status, ContainerRef container) {}
@@ -39,6 +37,7 @@ final class TaskStatusReporter {
     private final ContainerRuntime runtime;
     private final StatusSink statuses;
     private final Predicate<String> hasSuccessor;
+    private final Duration outputTimeout;
     private Optional<TaskStatus> lastStatus = Optional.empty();
     /** Accessed only by the task's thread. */
     private Optional<PendingFailure> pendingFailure = Optional.empty();
@@ -47,11 +46,13 @@ final class TaskStatusReporter {
      * @param hasSuccessor tests whether another task on this node starts when the given task has terminated; must not
      *     block
      */
-    TaskStatusReporter(String taskId, ContainerRuntime runtime, StatusSink statuses, Predicate<String> hasSuccessor) {
+    TaskStatusReporter(String taskId, ContainerRuntime runtime, StatusSink statuses, Predicate<String> hasSuccessor,
+            Duration outputTimeout) {
         this.taskId = taskId;
         this.runtime = runtime;
         this.statuses = statuses;
         this.hasSuccessor = hasSuccessor;
+        this.outputTimeout = outputTimeout;
     }
 
     /**
@@ -105,7 +106,7 @@ final class TaskStatusReporter {
 
     private List<String> lastOutput(ContainerRef exited) throws InterruptedException {
         try {
-            return OutputSanitizer.lastLines(TimedCall.run("output of " + taskId, OUTPUT_TIMEOUT,
+            return OutputSanitizer.lastLines(TimedCall.run("output of " + taskId, outputTimeout,
                     () -> runtime.logs(exited, OutputSanitizer.MAX_LINES)));
         } catch (ContainerRuntimeException e) {
             log.debug("Task {}: reported without its last lines", taskId, e);

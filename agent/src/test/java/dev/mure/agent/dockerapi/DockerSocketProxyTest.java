@@ -5,11 +5,13 @@ import static dev.mure.agent.dockerapi.ProxyFixture.filters;
 import static dev.mure.agent.dockerapi.ProxyFixture.readAll;
 import static dev.mure.agent.dockerapi.StubBackend.readUntil;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
 import static org.awaitility.Awaitility.await;
 
 import dev.mure.node.docker.ApiVersions;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.UnixDomainSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
 import java.nio.channels.SocketChannel;
@@ -86,6 +88,10 @@ class DockerSocketProxyTest {
     @Test
     void reportsWhichBackendIsUnavailable() throws IOException {
         node.engine.close();
+        // The socket keeps listening until the virtual thread that is blocked in accept has run.
+        UnixDomainSocketAddress engine = UnixDomainSocketAddress.of(directory.resolve("engine.sock"));
+        await().atMost(TIMEOUT)
+                .untilAsserted(() -> assertThatIOException().isThrownBy(() -> SocketChannel.open(engine).close()));
         assertThat(node.call("GET /images/json")).startsWith("HTTP/1.1 503 ")
                 .contains("{'message':'the container engine at " + directory.resolve("engine.sock"));
         assertThat(node.call("GET /services")).startsWith("HTTP/1.1 503 ")

@@ -37,8 +37,17 @@ class DockerSocketTest {
         path = DockerSocket.open(directory, Map.of()).pathForContainer();
         holder = Awaitility.await().atMost(Duration.ofSeconds(30)).until(() -> ProcessHandle.current().children()
                 .filter(child -> child.info().arguments().map(List::of).orElse(List.of()).contains(path.toString())
-                        && Files.exists(Path.of("/proc/" + child.pid() + "/fd/3")))
+                        && holdsSocket(child))
                 .findFirst(), Optional::isPresent).orElseThrow();
+    }
+
+    /** While the shell starts, its dynamic loader uses the same descriptor for libraries. */
+    private static boolean holdsSocket(ProcessHandle process) {
+        try {
+            return Files.readSymbolicLink(Path.of("/proc/" + process.pid() + "/fd/3")).toString().startsWith("socket:");
+        } catch (IOException e) {
+            return false;
+        }
     }
 
     @AfterEach

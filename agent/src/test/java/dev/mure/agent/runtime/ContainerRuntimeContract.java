@@ -6,6 +6,8 @@ import static org.awaitility.Awaitility.await;
 
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.HealthConfig;
+import dev.mure.v1.TaskCommand;
+import dev.mure.v1.TaskOutput;
 import dev.mure.v1.Ulimit;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -345,12 +347,13 @@ public abstract class ContainerRuntimeContract extends RuntimeTestBase {
 
     @Test
     void aHealthyTaskCanBecomeUnhealthyAndRecover() throws Exception {
-        ContainerRef container = startWithImageHealthCheck(
-                "echo ok >>$F; sleep 2; echo bad >>$F; sleep 3; echo ok >>$F; " + RUN_UNTIL_STOPPED,
-                HealthConfig.newBuilder());
+        ContainerRef container =
+                startWithImageHealthCheck("echo ok >>$F; " + RUN_UNTIL_STOPPED, HealthConfig.newBuilder());
         assertThat(awaitHealthMatching(container, health -> health instanceof ContainerHealth.Healthy)).isNotNull();
+        exec(container, "echo bad >>$F");
         assertThat(runtime.awaitHealth(container, new ContainerHealth.Healthy()))
                 .contains(new ContainerHealth.Unhealthy("not ok: bad"));
+        exec(container, "echo ok >>$F");
         assertThat(runtime.awaitHealth(container, new ContainerHealth.Unhealthy("not ok: bad")))
                 .contains(new ContainerHealth.Healthy());
     }
@@ -470,6 +473,17 @@ public abstract class ContainerRuntimeContract extends RuntimeTestBase {
         ContainerRef container = runtime.prepare(scope, request(spec)).container();
         assertThat(runtime.start(container).state()).isInstanceOf(ContainerState.Running.class);
         return container;
+    }
+
+    private void exec(ContainerRef container, String script) throws Exception {
+        TaskCommand request = TaskCommand.newBuilder().addAllCommand(List.of("/bin/sh", "-c", script)).build();
+        try (RunningCommand command = runtime.access().exec(container, request)) {
+            TaskOutput output = command.read();
+            while (!output.hasExitCode()) {
+                output = command.read();
+            }
+            assertThat(output.getExitCode()).isZero();
+        }
     }
 
     private ContainerHealth healthOf(ContainerRef container) throws Exception {

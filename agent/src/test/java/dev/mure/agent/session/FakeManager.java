@@ -135,6 +135,11 @@ public final class FakeManager implements AutoCloseable {
         return session;
     }
 
+    /** Returns the sessions that have an unread report and that {@link #awaitSession} has not returned. */
+    List<FakeSession> sessionsWithReport() {
+        return sessions.stream().filter(FakeSession::hasReport).toList();
+    }
+
     boolean hasSession() {
         return !sessions.isEmpty();
     }

@@ -43,8 +43,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -307,30 +309,35 @@ class SessionClientTest {
         startAgent(new SessionSettings(Duration.ofMillis(1), Duration.ofMillis(10), LONG, LONG, LONG,
                 Duration.ofMillis(50),
                 Duration.ZERO), addressOne);
-        FakeSession first = manager.awaitSession();
         outbox().report("a", status(TaskState.TASK_STATE_RUNNING), ReportPriority.IMMEDIATE);
-        first.awaitReport();
-        StatusReport resent = manager.awaitSession().awaitReport();
+        // The short timeout may also end a session before its report arrives.
+        await().atMost(LONG).until(() -> manager.sessionsWithReport().size() >= 2);
+        StatusReport resent = manager.sessionsWithReport().get(1).awaitReport();
         assertThat(states(resent)).containsExactly(TaskState.TASK_STATE_RUNNING);
     }
 
     @Test
     void failsOverFromAnUnresponsiveManager() throws Exception {
         FakeManager other = startManager(addressTwo, "cluster");
-        List<String> stalled = List.of(addressOne);
-        startAgent(new SessionSettings(Duration.ofMillis(1), Duration.ofMillis(10), LONG, Duration.ofMillis(10),
-                Duration.ofMillis(200), LONG, Duration.ZERO), address -> {
-                    var channel = FakeManager.dial(address);
-                    return stalled.contains(address) ? StalledChannel.wrap(channel) : channel;
-                }, addressOne);
-        manager.awaitSession().sendManagers(List.of(addressOne, addressTwo));
+        Set<String> stalled = ConcurrentHashMap.newKeySet();
+        startAgent(
+                new SessionSettings(Duration.ofMillis(1), Duration.ofMillis(10), LONG, Duration.ofMillis(10), LONG,
+                        LONG, Duration.ZERO),
+                address -> new StalledChannel(FakeManager.dial(address), () -> stalled.contains(address)), addressOne);
+        FakeSession first = manager.awaitSession();
+        first.sendManagers(List.of(addressOne, addressTwo));
+        // Messages are handled in order, so the agent knows both managers once the task runs.
+        first.assign(runAssignment(1, 1, "a"));
+        awaitRunning("a");
+        stalled.add(addressOne);
         assertThat(other.awaitSession().hello().getNodeId()).isEqualTo("node");
     }
 
     @Test
     void connectsOnlyAfterListingItsContainers() throws Exception {
         TestAgent agent = startAgent(addressOne);
-        manager.awaitSession();
+        // The agent stores the cluster id before its first heartbeat.
+        assertThat(manager.awaitSession().awaitHeartbeat()).isTrue();
         agent.close();
         runtime.fail("inventory",
                 new ContainerRuntimeException(ContainerRuntimeException.Kind.UNREACHABLE, "no engine"));

@@ -7,23 +7,25 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 
 /** A channel on which streams stay open but unary calls time out, as with a manager whose process is suspended. */
 final class StalledChannel extends ManagedChannel {
 
     private final ManagedChannel delegate;
+    private final BooleanSupplier stalled;
 
-    private StalledChannel(ManagedChannel delegate) {
+    /**
+     * @param stalled while false, unary calls pass
+     */
+    StalledChannel(ManagedChannel delegate, BooleanSupplier stalled) {
         this.delegate = delegate;
-    }
-
-    static ManagedChannel wrap(ManagedChannel delegate) {
-        return new StalledChannel(delegate);
+        this.stalled = stalled;
     }
 
     @Override
     public <I, O> ClientCall<I, O> newCall(MethodDescriptor<I, O> method, CallOptions options) {
-        return method.getType() == MethodDescriptor.MethodType.UNARY
+        return method.getType() == MethodDescriptor.MethodType.UNARY && stalled.getAsBoolean()
                 ? new DeadlineExceeded<>()
                 : delegate.newCall(method, options);
     }

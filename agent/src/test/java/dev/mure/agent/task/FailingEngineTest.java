@@ -162,6 +162,8 @@ class FailingEngineTest extends SupervisionTestBase {
 
     @Test
     void unavailableLogsDoNotDelayTheStatus() throws Exception {
+        registry.close();
+        registry = newRegistry(SupervisionSettings.defaults());
         registry.adopt("cluster");
         runtime.block("logs slow");
         runtime.fail("logs broken",

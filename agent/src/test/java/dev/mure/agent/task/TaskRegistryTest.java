@@ -59,7 +59,7 @@ class TaskRegistryTest extends SupervisionTestBase {
             assertThat(runtime.calls()).containsSubsequence("clear old-db", "remove old-db", "start db");
             assertThat(runtime.state("other")).isEqualTo(new ContainerState.Running(8));
             assertThat(runtime.state("foreign")).isEqualTo(new ContainerState.Running(9));
-            assertThat(cleanups).hasValue(1);
+            await().atMost(TIMEOUT).untilAsserted(() -> assertThat(cleanups).hasValue(1));
             assertThat(joining.predecessors().neighbours()).isEmpty();
         }
     }

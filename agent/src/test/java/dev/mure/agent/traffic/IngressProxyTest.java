@@ -171,6 +171,9 @@ class IngressProxyTest {
         CountDownLatch received = new CountDownLatch(1);
         TestServer server = closeLater(new TestServer(client -> {
             int first = client.getInputStream().read();
+            if (first < 0) {
+                return; // A port probe.
+            }
             received.countDown();
             client.getOutputStream().write(first);
             client.getInputStream().transferTo(client.getOutputStream());
@@ -187,7 +190,8 @@ class IngressProxyTest {
                 }
                 return null;
             });
-            await().atMost(TestNodes.TIMEOUT).until(() -> isRefused(port));
+            // A connection that is in the backlog when the port closes is reset instead of refused.
+            await().atMost(TestNodes.TIMEOUT).ignoreException(SocketException.class).until(() -> isRefused(port));
             assertThat(shutdown).isNotDone();
             assertThat(request(inFlight, "lo")).isEqualTo("hello");
             shutdown.get();
@@ -413,6 +417,9 @@ class IngressProxyTest {
                 new TestServer(client -> client.getInputStream().transferTo(client.getOutputStream())));
         for (IngressPort published : List.of(port, TestNodes.port().toBuilder().setClientAddressKept(true).build())) {
             small.publish(route(published, small.addTask("a", server.address())));
+            // Connections are accepted in order, so after a response the port probe has left the backlog.
+            await().atMost(TIMEOUT).ignoreExceptions().until(() -> request(connect(published), "hello"),
+                    "hello"::equals);
             await().atMost(TIMEOUT).until(() -> small.proxy.openConnections() == 0);
             List<Socket> idle = new ArrayList<>();
             for (int i = 0; i < 6; i++) {

@@ -65,8 +65,10 @@ final class ShortConnections {
             TestNode local = cluster.node("here", RETURN_PATH, FileDescriptorBudget.ofThisProcess());
             TestNode remote = cluster.node("there");
             IngressPort port = TestNodes.port();
+            // A separate port, because the port probe could otherwise reach the listener that is being replaced.
+            IngressPort transparent = TestNodes.port().toBuilder().setClientAddressKept(true).build();
             int client = FIRST_CLIENT_PORT;
-            for (IngressPort published : List.of(port, port.toBuilder().setClientAddressKept(true).build())) {
+            for (IngressPort published : List.of(port, transparent)) {
                 for (TestNode node : published.getClientAddressKept() ? List.of(local) : List.of(local, remote)) {
                     local.publish(
                             route(published, node.addTask("a", (InetSocketAddress) server.getLocalSocketAddress()))
@@ -83,11 +85,11 @@ final class ShortConnections {
     }
 
     private static void serve(ServerSocket server) {
-        while (true) {
+        while (!server.isClosed()) {
             try (Socket client = server.accept()) {
                 client.getInputStream().transferTo(client.getOutputStream());
             } catch (Exception e) {
-                return;
+                // The proxy resets a connection whose attempt has timed out, and then retries.
             }
         }
     }

@@ -295,7 +295,7 @@ class PushedImageStoreTest {
 
     @Test
     void failsOverFromALostAStalledAndACorruptCopyWithoutRepeatingLayers() throws Exception {
-        restartAgent(Duration.ofSeconds(1), LONG);
+        restartAgent(Duration.ofSeconds(4), LONG);
         manager.addCopy(NEW);
         manager.script.add(manager::serve);
         manager.script.add((request, response) -> {
@@ -311,7 +311,7 @@ class PushedImageStoreTest {
 
         assertThat(engine.images).containsExactly(NEW.digest());
         assertThat(manager.fetches.getLast()).containsExactly(NEW.layers().getLast());
-        assertThat(String.join("\n", progress)).contains("the node is gone", "no progress for 1 s", "is corrupt");
+        assertThat(String.join("\n", progress)).contains("the node is gone", "no progress for 4 s", "is corrupt");
     }
 
     @Test

@@ -84,8 +84,9 @@ class SharedPullsTest {
     void oneSuccessfulRetryReleasesAllWaitingTasks() {
         SharedPulls pulls = pulls(Duration.ofMillis(50), Duration.ofMillis(50), NEVER);
         failure.set(Optional.of(busy));
-        permits.release(3);
         List<Future<?>> waiting = List.of(startPull(pulls, "ann"), startPull(pulls, "ann"));
+        await().atMost(TIMEOUT).until(() -> progressMessages.size() >= 2);
+        permits.release(3);
         await().atMost(TIMEOUT).until(() -> attempts.get() == 4);
         assertThat(progressMessages).contains("registry r is busy; retrying within a minute");
         failure.set(Optional.empty());

@@ -66,8 +66,8 @@ abstract class DispatcherFixture {
         leadership.leader = Optional.of("m1");
         AgentReporter committingReporter = LocalAgentReporter.to(decisions);
         AgentReporter reporter = (request, timeout) -> {
-            reportGate.await();
             reportRequests.add(request);
+            reportGate.await();
             if (failuresToInject.getAndUpdate(remaining -> Math.max(0, remaining - 1)) > 0) {
                 throw Status.UNAVAILABLE.withDescription("told so by the test").asException();
             }

@@ -67,7 +67,7 @@ class StatusReportingTest extends DispatcherFixture {
             reportRequests.clear();
             reportGate = new CountDownLatch(1);
             a.report(1, "t1", TaskState.TASK_STATE_PREPARING);
-            await().until(() -> dispatcher.pendingReportCount() == 0);
+            await().until(() -> reportRequests.size() == 1 && dispatcher.pendingReportCount() == 0);
             b.report(1, "t2", TaskState.TASK_STATE_PREPARING);
             b.report(2, "t2", TaskState.TASK_STATE_RUNNING);
             c.report(1, "t3", TaskState.TASK_STATE_RUNNING);

@@ -68,6 +68,8 @@ import org.junit.jupiter.api.Test;
 /** Tests two managers with real gRPC servers on loopback; the client calls the follower. */
 class LeaderForwardingTest {
 
+    private static final Duration LONG_TIMEOUT = Duration.ofSeconds(15);
+
     private InMemoryManager leader;
     private InMemoryManager follower;
     private ManagedChannel channel;
@@ -76,8 +78,18 @@ class LeaderForwardingTest {
 
     @BeforeEach
     void setUp() throws IOException {
-        leader = new InMemoryManager("m1", new FakeState(), Duration.ofMillis(400));
-        follower = new InMemoryManager("m2", new FakeState(), Duration.ofMillis(400));
+        start(Duration.ofMillis(400));
+    }
+
+    /** For tests in which the wait for a leader must not time out. */
+    private void restartWithLongTimeout() throws IOException {
+        tearDown();
+        start(LONG_TIMEOUT);
+    }
+
+    private void start(Duration leaderTimeout) throws IOException {
+        leader = new InMemoryManager("m1", new FakeState(), leaderTimeout);
+        follower = new InMemoryManager("m2", new FakeState(), leaderTimeout);
         leader.initialise();
         leader.registerManager(follower);
         follower.decisions.leading(false);
@@ -165,7 +177,8 @@ class LeaderForwardingTest {
     }
 
     @Test
-    void failsFastWhenTheQuorumIsLost() {
+    void failsFastWhenTheQuorumIsLost() throws IOException {
+        restartWithLongTimeout();
         follower.leadership.leader = Optional.empty();
         follower.quorum.lost = Optional.of("2 of 3 managers are unreachable: m1 (h:1) since 12:01:05");
         long startNanos = System.nanoTime();
@@ -179,11 +192,12 @@ class LeaderForwardingTest {
                     .isEqualTo("mure.v1.QuorumLost");
             assertDetail(rejection, QuorumLost.class);
         }
-        assertThat(Duration.ofNanos(System.nanoTime() - startNanos)).isLessThan(Duration.ofSeconds(2));
+        assertThat(Duration.ofNanos(System.nanoTime() - startNanos)).isLessThan(LONG_TIMEOUT);
     }
 
     @Test
-    void waitsBrieflyForALeader() {
+    void waitsBrieflyForALeader() throws IOException {
+        restartWithLongTimeout();
         follower.leadership.leader = Optional.empty();
         Thread election = Thread.ofVirtual().unstarted(() -> follower.leadership.leader = Optional.of("m1"));
         election.start();

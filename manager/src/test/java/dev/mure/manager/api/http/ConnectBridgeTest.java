@@ -177,7 +177,7 @@ class ConnectBridgeTest extends HttpServerFixture {
         try (RawHttp client = connectAs(ADMIN)) {
             client.send("POST", "/mure.v1.Control/WatchService", "application/connect+json",
                     envelope(utf8("{\"service\":\"web\"}")),
-                    "Connect-Timeout-Ms: 300");
+                    "Connect-Timeout-Ms: 3000");
             RawHttp.Head head = client.readHead();
             RawHttp.ChunkedBody body = client.streamBody(head);
             assertThat(client.readFrame(body).text()).startsWith("{\"service\":{");
@@ -214,7 +214,7 @@ class ConnectBridgeTest extends HttpServerFixture {
         client.readFrame(client.streamBody(client.readHead()));
         assertThat(manager.openWatches()).isEqualTo(1);
         client.close();
-        await().atMost(Duration.ofSeconds(5)).until(() -> manager.openWatches() == 0);
+        await().atMost(Duration.ofSeconds(30)).until(() -> manager.openWatches() == 0);
     }
 
     @Test

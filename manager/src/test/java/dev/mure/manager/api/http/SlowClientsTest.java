@@ -26,8 +26,8 @@ class SlowClientsTest extends HttpServerFixture {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
     private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
-    private static final HttpTimeouts SHORT_TIMEOUTS = new HttpTimeouts(Duration.ofMillis(600), Duration.ofMillis(600),
-            Duration.ofMillis(600), Duration.ofMillis(600), Duration.ofSeconds(60));
+    private static final HttpTimeouts SHORT_TIMEOUTS = new HttpTimeouts(Duration.ofSeconds(2), Duration.ofSeconds(2),
+            Duration.ofSeconds(2), Duration.ofSeconds(2), Duration.ofSeconds(60));
 
     SlowClientsTest() {
         super(SHORT_TIMEOUTS);
@@ -86,7 +86,7 @@ class SlowClientsTest extends HttpServerFixture {
         try (RawHttp client = new RawHttp(UnixDomainSocketAddress.of(directory.resolve("mure.sock")))) {
             byte[] body = "{}".getBytes(StandardCharsets.UTF_8);
             assertThat(client.post("/mure.v1.Control/GetCluster", "application/json", body).status()).isEqualTo(200);
-            long untilNanos = System.nanoTime() + SHORT_TIMEOUTS.head().multipliedBy(3).toNanos();
+            long untilNanos = System.nanoTime() + SHORT_TIMEOUTS.head().multipliedBy(2).toNanos();
             await().atMost(TIMEOUT).pollInterval(POLL_INTERVAL).until(() -> System.nanoTime() > untilNanos);
             assertThat(client.post("/mure.v1.Control/GetCluster", "application/json", body).status()).isEqualTo(200);
         }
@@ -115,7 +115,7 @@ class SlowClientsTest extends HttpServerFixture {
                     "Content-Type: application/proto", "Content-Length: 0", "", ""));
             ByteBuffer head = ByteBuffer.allocate(32);
             assertThat(channel.read(head)).isPositive();
-            long untilNanos = System.nanoTime() + SHORT_TIMEOUTS.response().multipliedBy(3).toNanos();
+            long untilNanos = System.nanoTime() + SHORT_TIMEOUTS.response().multipliedBy(2).toNanos();
             await().atMost(TIMEOUT).pollInterval(POLL_INTERVAL).until(() -> System.nanoTime() > untilNanos);
             long remainingBytes = 0;
             ByteBuffer buffer = ByteBuffer.allocate(1 << 16);

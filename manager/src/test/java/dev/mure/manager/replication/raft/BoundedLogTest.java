@@ -41,12 +41,13 @@ public class BoundedLogTest {
                     .findFirst()
                     .orElseThrow())) {
                 Path groupDir = member.identity().groupDir(cluster.settingsOf(member));
-                TestCluster.awaitTrue("the log is purged", () -> firstIndex(groupDir) > 50);
+                awaitPurge(cluster, groupDir, 50);
                 TestCluster.awaitTrue("old snapshots are gone", () -> snapshotCount(groupDir) <= 2);
             }
 
-            RaftMember restarted = cluster.restart(lagging);
+            RaftMember restarted = cluster.restartDisconnected(lagging);
             try (Subscription subscription = restarted.feed().subscribe("test", _ -> true)) {
+                cluster.network().reconnect(restarted.peerId());
                 // The member's previous state index was 0, so catching up required the leader's snapshot.
                 cluster.awaitConvergence();
                 TestCluster.awaitTrue("the subscriber was notified of a full change", () -> wasRestored(subscription));
@@ -71,6 +72,17 @@ public class BoundedLogTest {
         RaftServerConfigKeys.Log.setSegmentSizeMax(properties, SizeInBytes.valueOf("4KB"));
         RaftServerConfigKeys.Log.setPreallocatedSize(properties, SizeInBytes.valueOf("4KB"));
         RaftServerConfigKeys.Log.setPurgeGap(properties, 1);
+    }
+
+    /** Keeps committing, because a snapshot that is due while the writer is busy waits for the next entry. */
+    static void awaitPurge(TestCluster cluster, Path groupDir, long upTo) {
+        TestCluster.awaitTrue("the log in " + groupDir + " is purged", () -> {
+            boolean purged = firstIndex(groupDir) > upTo;
+            if (!purged) {
+                cluster.commitWithRetry("n0", "triggers a snapshot");
+            }
+            return purged;
+        });
     }
 
     private static boolean wasRestored(Subscription subscription) {

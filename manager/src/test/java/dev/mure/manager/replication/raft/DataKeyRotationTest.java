@@ -180,8 +180,7 @@ class DataKeyRotationTest {
         }
         cluster.members().stream().filter(member -> member != offline).forEach(member -> {
             Path groupDir = member.identity().groupDir(cluster.settingsOf(member));
-            TestCluster.awaitTrue("the log of " + member.peerId() + " is purged",
-                    () -> BoundedLogTest.firstIndex(groupDir) > 50);
+            BoundedLogTest.awaitPurge(cluster, groupDir, 50);
         });
     }
 

@@ -22,7 +22,7 @@ class LinearizableReadTest {
 
     @Test
     void aReadSeesAllEarlierCommits() throws Exception {
-        try (TestCluster cluster = TestCluster.of(dir, 3)) {
+        try (TestCluster cluster = new TestCluster(dir, TestCluster::withLongTimeouts, _ -> {}).grow(3)) {
             ReadBarrier barrier = cluster.leader().readBarrier(probe(cluster, cluster.leader()));
             for (int i = 0; i < 20; i++) {
                 cluster.commit("node", "value " + i);

@@ -27,7 +27,7 @@ class RaftMemberTest {
 
     @Test
     void threeMembersReplicateTheSameState() throws Exception {
-        try (TestCluster cluster = TestCluster.of(dir, 3)) {
+        try (TestCluster cluster = new TestCluster(dir, TestCluster::withLongTimeouts, _ -> {}).grow(3)) {
             for (int i = 0; i < 20; i++) {
                 assertThat(cluster.commit("n" + i, "name")).isInstanceOf(CommitOutcome.Applied.class);
             }

@@ -124,8 +124,7 @@ class SnapshotTest {
             for (int i = 0; i < 100; i++) {
                 cluster.commitWithRetry("n" + i % 7, "value " + i);
             }
-            TestCluster.awaitTrue("the log does not begin at 0",
-                    () -> BoundedLogTest.firstIndex(groupDir) > 0);
+            BoundedLogTest.awaitPurge(cluster, groupDir, 0);
             List<Object> before = TestCluster.contents(member.feed().current());
             cluster.stop(member);
             RaftMember restarted = cluster.restart(member);

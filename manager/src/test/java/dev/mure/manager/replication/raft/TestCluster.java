@@ -184,10 +184,16 @@ public final class TestCluster implements AutoCloseable {
 
     /** Restarts a stopped member from its data directory. */
     public RaftMember restart(RaftMember member) throws Exception {
+        RaftMember started = restartDisconnected(member);
+        network.reconnect(started.peerId());
+        return started;
+    }
+
+    /** Restarts a stopped member, which receives no messages until the caller reconnects it. */
+    RaftMember restartDisconnected(RaftMember member) throws Exception {
         int position = members.indexOf(member);
         RaftMember started =
                 RaftBootstrap.restart(memberSettings.get(position), environment(memberSettings.get(position)));
-        network.reconnect(started.peerId());
         members.set(position, started);
         stopped.remove(member);
         return started;

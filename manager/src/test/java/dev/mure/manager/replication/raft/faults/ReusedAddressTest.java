@@ -34,7 +34,8 @@ class ReusedAddressTest {
             TestCluster.awaitTrue("the old member is reported unreachable",
                     () -> !leader.reachableVoters(Duration.ofSeconds(1))
                             .contains(wiped.peerId()));
-            assertThat(leader.reachableVoters(Duration.ofSeconds(1))).contains(replacement.peerId());
+            TestCluster.awaitTrue("the new member is reported reachable",
+                    () -> leader.reachableVoters(Duration.ofSeconds(1)).contains(replacement.peerId()));
 
             // Only two of four voters remain, so no write may be acknowledged.
             RaftMember third = cluster.members().stream().filter(member -> member != leader && member != replacement)

@@ -87,7 +87,7 @@ final class ImageReceiver implements AutoCloseable {
         write(TaskInput.newBuilder().setEnd(true).build());
     }
 
-    /** An agent that has failed sends its error and stops reading, so check for that error first. */
+    /** An agent that has failed sends its error and discards all further input, so check for that error first. */
     private void write(TaskInput input) throws StatusException, InterruptedException {
         if (call.hasMessage()) {
             awaitStored();

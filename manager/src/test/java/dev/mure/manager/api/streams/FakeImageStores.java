@@ -85,10 +85,20 @@ final class FakeImageStores implements AgentQueries {
                 call.write(AgentStreamMessage.newBuilder().setBlob(BlobChunk.newBuilder().setDigest(digest)
                         .setData(Objects.requireNonNull(store.blobs.get(digest))).setLast(true)).build());
             }
-            call.halfClose();
+            finish(call);
         } catch (StatusException | InterruptedException e) {
             call.cancel("the stream ended", e);
         }
+    }
+
+    /** Like an agent, discards the remaining input, because the manager keeps writing until it sees an error. */
+    private static void finish(BlockingClientCall<AgentStreamMessage, TaskInput> call)
+            throws StatusException, InterruptedException {
+        call.halfClose();
+        TaskInput discarded;
+        do {
+            discarded = call.read();
+        } while (discarded != null);
     }
 
     private static void receive(Store store, ReceiveImage image, BlockingClientCall<AgentStreamMessage, TaskInput> call)
@@ -104,6 +114,7 @@ final class FakeImageStores implements AgentQueries {
             } else if (!store.writeError.isEmpty()) {
                 call.write(AgentStreamMessage.newBuilder()
                         .setOutput(TaskOutput.newBuilder().setTrouble(store.writeError)).build());
+                return;
             } else if (input.getEnd()) {
                 call.write(AgentStreamMessage.newBuilder().setImageStored(ImageStored.getDefaultInstance()).build());
             } else {

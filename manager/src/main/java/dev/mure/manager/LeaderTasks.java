@@ -12,6 +12,7 @@ import dev.mure.manager.planning.orchestrator.Planners;
 import dev.mure.manager.replication.encryption.DataKeys;
 import dev.mure.manager.replication.leader.BatchLog;
 import dev.mure.manager.replication.leader.DataKeyConfirmation;
+import dev.mure.manager.replication.leader.Decisions;
 import dev.mure.manager.replication.leader.LeaderLoop;
 import dev.mure.manager.replication.leader.LeaderTask;
 import dev.mure.manager.replication.leader.LostManagerDetector;
@@ -57,6 +58,7 @@ final class LeaderTasks implements LeadershipListener {
 
     private final RaftMember member;
     private final TermDecisions leadership;
+    private final Decisions decisions;
     private final PlanningRound planning;
     private final NewCluster newCluster;
     private final IdSource ids;
@@ -80,6 +82,7 @@ final class LeaderTasks implements LeadershipListener {
             RouteAcks routeAcks, VerdictRecorder.RequestSource requests, RandomGenerator random) {
         this.member = member;
         this.leadership = leadership;
+        this.decisions = leadership.withoutConfirmation();
         this.newCluster = newCluster;
         this.ids = ids;
         this.logDecorator = logDecorator;
@@ -100,20 +103,20 @@ final class LeaderTasks implements LeadershipListener {
         leaderChanges.signal();
         Thread.ofVirtual().name("first-decision-" + term.number()).start(this::bootstrapCluster);
         tasks = List.of(
-                new LostManagerDetector(term.number(), leadership, () -> member.reachableVoters(UNRESPONSIVE_AFTER),
+                new LostManagerDetector(term.number(), decisions, () -> member.reachableVoters(UNRESPONSIVE_AFTER),
                         () -> member.timeUntilSilentFor(UNRESPONSIVE_AFTER), MANAGER_CHECK_INTERVAL),
-                new DataKeyConfirmation(term.number(), leadership, member.feed()::current, member.feed()::logIndex,
+                new DataKeyConfirmation(term.number(), decisions, member.feed()::current, member.feed()::logIndex,
                         member::isCommittedByAll, DATA_KEY_CHECK_INTERVAL, member.feed()::awaitNewerThan),
-                new RootRetirement(term.number(), leadership, member.feed()::current,
+                new RootRetirement(term.number(), decisions, member.feed()::current,
                         () -> member.reachableVoters(UNRESPONSIVE_AFTER), MANAGER_CHECK_INTERVAL,
                         member.feed()::awaitNewerThan),
-                new StopReleaser(term.number(), leadership, member.feed()::current, member.feed()::now, routeAcks,
+                new StopReleaser(term.number(), decisions, member.feed()::current, member.feed()::now, routeAcks,
                         STOP_RELEASE_INTERVAL, member.feed()::awaitNewerThan),
-                new CertificateController(term.number(), leadership, member.feed()::current, routeAcks, random,
+                new CertificateController(term.number(), decisions, member.feed()::current, routeAcks, random,
                         CERTIFICATE_INTERVAL, member.feed()::awaitNewerThan),
-                new VerdictRecorder(term.number(), leadership, member.feed()::current, member.feed()::now, requests,
+                new VerdictRecorder(term.number(), decisions, member.feed()::current, member.feed()::now, requests,
                         JUDGING_INTERVAL, member.feed()::awaitNewerThan),
-                new StackController(term.number(), leadership, member.feed()::current, member.feed()::now, ids,
+                new StackController(term.number(), decisions, member.feed()::current, member.feed()::now, ids,
                         STACK_RECONCILE_INTERVAL, member.feed()::awaitNewerThan));
         tasks.forEach(LeaderTask::start);
     }
@@ -135,9 +138,9 @@ final class LeaderTasks implements LeadershipListener {
     /** Writes the initial objects of a new cluster, and records a forced recovery. A no-op for every later leader. */
     private void bootstrapCluster() {
         try {
-            newCluster.completeBootstrap(keys, leadership, BOOTSTRAP_TIMEOUT);
+            newCluster.completeBootstrap(keys, decisions, BOOTSTRAP_TIMEOUT);
             if (member.isRecoveryPending()) {
-                leadership.commit(PostRecovery.decision(member.peerId(), member.hasMoved()), BOOTSTRAP_TIMEOUT);
+                decisions.commit(PostRecovery.decision(member.peerId(), member.hasMoved()), BOOTSTRAP_TIMEOUT);
                 member.clearRecoveryMarker();
                 log.warn("Cluster recovered with this manager as its only member");
             }

@@ -180,10 +180,12 @@ final class ManagerServer {
         events = new EventWatches(state, reads, InstantSource.system());
         RaftMembership membership = new RaftMembership(member, decisions);
         LeaveSwarm leaveSwarm =
-                new LeaveSwarm(releaseRequest(nodeId, member), new LocalLeaveActions(), leadership, state, leader,
+                new LeaveSwarm(releaseRequest(nodeId, member), new LocalLeaveActions(),
+                        leadership.withoutConfirmation(), state, leader,
                         peerHealth);
-        dispatcher = new Dispatcher(nodeId, state, new ReachableLeader(raft, peerHealth),
-                new LeaderReporter(leadership, leader, routeAcks), ids, System::nanoTime);
+        LeaderReporter reporter = new LeaderReporter(leadership.withoutConfirmation(), leader, routeAcks);
+        dispatcher =
+                new Dispatcher(nodeId, state, new ReachableLeader(raft, peerHealth), reporter, ids, System::nanoTime);
         AgentQueryRouter agents = new AgentQueryRouter(nodeId, state, dispatcher, channels);
         AgentStreams streams = new AgentStreams(nodeId, state, agents, ids);
         UsageQuery usage = new UsageQuery(state, agents, System::nanoTime);
@@ -217,7 +219,7 @@ final class ManagerServer {
                         new ExplainCalls(reads, state::nowMillis, peerHealth))),
                 new RequestLimits());
         ServerServiceDefinition peer = withForwarding(callLogger, leader,
-                new PeerService(decisions, state, raft, membership, keys::ring, dispatcher, routeAcks).bindService());
+                new PeerService(decisions, state, raft, membership, keys::ring, dispatcher, reporter).bindService());
         EnrolmentService enrolmentService = new EnrolmentService(decisions, random, InstantSource.system());
         ServerServiceDefinition enrolment = withForwarding(callLogger, leader, enrolmentService.bindService());
         AccessControl access = new AccessControl(state, InstantSource.system(), System::nanoTime);

@@ -4,6 +4,7 @@ import dev.mure.manager.planning.StateTime;
 import dev.mure.manager.state.store.Applier;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Mutation;
+import dev.mure.v1.Service;
 import dev.mure.v1.Transaction;
 import java.util.List;
 
@@ -28,5 +29,10 @@ public final class NextState {
      */
     public static long index(ClusterState pending, List<Mutation> mutations) {
         return pending.index() + (mutations.isEmpty() ? 0 : 1);
+    }
+
+    /** Returns the version that a service has after mutations that write no other service. */
+    public static long specVersion(ClusterState pending, Service service, List<Mutation> mutations) {
+        return mutations.stream().anyMatch(Mutation::hasPutService) ? pending.index() + 1 : service.getSpecVersion();
     }
 }

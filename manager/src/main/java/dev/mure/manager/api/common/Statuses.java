@@ -1,5 +1,6 @@
 package dev.mure.manager.api.common;
 
+import com.google.common.collect.Lists;
 import com.google.protobuf.Any;
 import com.google.protobuf.Message;
 import dev.mure.manager.replication.leader.NotLeadingException;
@@ -7,6 +8,7 @@ import dev.mure.manager.replication.leader.OutcomeUnknownException;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.v1.AnswerForgotten;
 import dev.mure.v1.ManagerLocked;
+import dev.mure.v1.NothingChanged;
 import dev.mure.v1.OutcomeUnknown;
 import dev.mure.v1.QuorumLost;
 import io.grpc.Metadata;
@@ -14,6 +16,7 @@ import io.grpc.Status;
 import io.grpc.StatusException;
 import io.grpc.StatusRuntimeException;
 import io.grpc.protobuf.ProtoUtils;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeoutException;
 
@@ -25,10 +28,10 @@ public final class Statuses {
             Metadata.Key.of("mure-not-leading", Metadata.ASCII_STRING_MARSHALLER);
 
     /**
-     * The trailer that names the type of an error's (empty) detail message. The HTTP server forwards it as an error
-     * detail.
+     * The trailer that names the type of each (empty) detail message of an error. The HTTP server forwards them as error
+     * details.
      */
-    public static final Metadata.Key<String> DETAIL_TYPE =
+    private static final Metadata.Key<String> DETAIL_TYPE =
             Metadata.Key.of("mure-error-detail", Metadata.ASCII_STRING_MARSHALLER);
 
     /** The standard trailer for gRPC error details. */
@@ -38,31 +41,57 @@ public final class Statuses {
     private Statuses() {}
 
     public static StatusRuntimeException of(RejectedException rejection) {
-        Status status = switch (rejection.kind()) {
-            case INVALID -> Status.INVALID_ARGUMENT;
-            case NOT_FOUND -> Status.NOT_FOUND;
-            case ALREADY_EXISTS -> Status.ALREADY_EXISTS;
-            case FAILED_PRECONDITION -> Status.FAILED_PRECONDITION;
-            case CONFLICT -> Status.ABORTED;
-            case OUTCOME_UNKNOWN -> Status.UNKNOWN;
-            case INTERNAL -> Status.INTERNAL;
-        };
-        Status described = status.withDescription(rejection.getMessage());
-        return rejection.kind() == RejectedException.Kind.OUTCOME_UNKNOWN
-                ? described.asRuntimeException(
-                        withDetail(described, AnswerForgotten.getDefaultInstance(), new Metadata()))
-                : described.asRuntimeException();
+        Status status = codeOf(rejection.kind()).toStatus().withDescription(rejection.getMessage());
+        return status.asRuntimeException(rejection.kind() == RejectedException.Kind.OUTCOME_UNKNOWN
+                ? details(status, AnswerForgotten.getDefaultInstance())
+                : nothingChanged(status));
     }
 
-    /** Adds an error detail to the trailers, both in the standard gRPC encoding and by type name. */
-    private static Metadata withDetail(Status status, Message detail, Metadata trailers) {
-        trailers.put(STATUS_DETAILS, com.google.rpc.Status.newBuilder()
+    static Status.Code codeOf(RejectedException.Kind kind) {
+        return switch (kind) {
+            case INVALID -> Status.Code.INVALID_ARGUMENT;
+            case NOT_FOUND -> Status.Code.NOT_FOUND;
+            case ALREADY_EXISTS -> Status.Code.ALREADY_EXISTS;
+            case FAILED_PRECONDITION -> Status.Code.FAILED_PRECONDITION;
+            case CONFLICT -> Status.Code.ABORTED;
+            case OUTCOME_UNKNOWN -> Status.Code.UNKNOWN;
+            case INTERNAL -> Status.Code.INTERNAL;
+        };
+    }
+
+    /** The inverse of {@link #codeOf}. A code that only a later release stores is a failed precondition. */
+    static RejectedException.Kind kindOf(Status.Code code) {
+        for (RejectedException.Kind kind : RejectedException.Kind.values()) {
+            if (codeOf(kind) == code) {
+                return kind;
+            }
+        }
+        return RejectedException.Kind.FAILED_PRECONDITION;
+    }
+
+    /** Returns the trailers that guarantee that the call that ends with this status had no effect. */
+    public static Metadata nothingChanged(Status status) {
+        return details(status, NothingChanged.getDefaultInstance());
+    }
+
+    /** Returns trailers with error details, both in the standard gRPC encoding and by type name. */
+    private static Metadata details(Status status, Message... details) {
+        Metadata trailers = new Metadata();
+        com.google.rpc.Status.Builder encoded = com.google.rpc.Status.newBuilder()
                 .setCode(status.getCode().value())
-                .setMessage(Objects.requireNonNullElse(status.getDescription(), ""))
-                .addDetails(Any.pack(detail))
-                .build());
-        trailers.put(DETAIL_TYPE, detail.getDescriptorForType().getFullName());
+                .setMessage(Objects.requireNonNullElse(status.getDescription(), ""));
+        for (Message detail : details) {
+            encoded.addDetails(Any.pack(detail));
+            trailers.put(DETAIL_TYPE, detail.getDescriptorForType().getFullName());
+        }
+        trailers.put(STATUS_DETAILS, encoded.build());
         return trailers;
+    }
+
+    /** Returns the full names of an error's details. */
+    public static List<String> detailTypes(Metadata trailers) {
+        Iterable<String> types = trailers.getAll(DETAIL_TYPE);
+        return types == null ? List.of() : Lists.newArrayList(types);
     }
 
     /** Returns the trailers of an error; empty if it has none. */
@@ -71,18 +100,15 @@ public final class Statuses {
     }
 
     public static StatusRuntimeException of(NotLeadingException e) {
-        return Status.UNAVAILABLE.withDescription("no leader here: " + e.getMessage() + "; try again")
-                .asRuntimeException(notLeadingTrailers());
+        return notLeading("no leader here: " + e.getMessage() + "; try again");
     }
 
-    /**
-     * Returns the trailers that, with UNAVAILABLE, guarantee that the request had no effect and can be retried on
-     * another manager.
-     */
-    public static Metadata notLeadingTrailers() {
-        Metadata trailers = new Metadata();
+    /** Returns an error that guarantees that the request had no effect and can be retried on another manager. */
+    public static StatusRuntimeException notLeading(String message) {
+        Status status = Status.UNAVAILABLE.withDescription(message);
+        Metadata trailers = nothingChanged(status);
         trailers.put(NOT_LEADING, "1");
-        return trailers;
+        return status.asRuntimeException(trailers);
     }
 
     /** Returns the status for any request from a removed node. Retrying on another manager is pointless. */
@@ -97,7 +123,9 @@ public final class Statuses {
     /** Returns the error for a lost quorum: the request had no effect, and an immediate retry is pointless. */
     public static StatusException quorumLost(String message) {
         Status status = Status.UNAVAILABLE.withDescription(message);
-        return status.asException(withDetail(status, QuorumLost.getDefaultInstance(), notLeadingTrailers()));
+        Metadata trailers = details(status, QuorumLost.getDefaultInstance(), NothingChanged.getDefaultInstance());
+        trailers.put(NOT_LEADING, "1");
+        return status.asException(trailers);
     }
 
     /**
@@ -105,14 +133,15 @@ public final class Statuses {
      */
     public static StatusException locked(String message) {
         Status status = Status.UNAVAILABLE.withDescription(message);
-        return status.asException(withDetail(status, ManagerLocked.getDefaultInstance(), new Metadata()));
+        return status
+                .asException(details(status, ManagerLocked.getDefaultInstance(), NothingChanged.getDefaultInstance()));
     }
 
     public static StatusRuntimeException of(OutcomeUnknownException e) {
         Status status = Status.UNKNOWN
                 .withDescription("outcome unknown: " + e.getMessage()
                         + "; retry with the same request id, or check whether it took effect");
-        return status.asRuntimeException(withDetail(status, OutcomeUnknown.getDefaultInstance(), new Metadata()));
+        return status.asRuntimeException(details(status, OutcomeUnknown.getDefaultInstance()));
     }
 
     public static StatusRuntimeException of(TimeoutException e) {

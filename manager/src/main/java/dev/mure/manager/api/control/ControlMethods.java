@@ -87,11 +87,13 @@ public final class ControlMethods {
         return methods.service.build();
     }
 
-    /** Binds a write. A retry with the same request id gets the original response. */
+    /** Binds a write. All attempts with the same request id have one outcome. */
     public <Q extends Message, R extends Message> void write(MethodDescriptor<Q, R> method,
             WriteHandler<Q, R> handler) {
-        unary(method, request -> decisions.commit(
-                new IdempotentRequest<>(method, request, handler.decision(request)), LeaderForwarding.timeLeft()));
+        unary(method, request -> {
+            Decision<R> decision = Decision.prepare(() -> handler.decision(request));
+            return new IdempotentRequest<>(method, request).commit(decisions, decision, LeaderForwarding.timeLeft());
+        });
     }
 
     public <Q extends Message, R extends Message> void read(MethodDescriptor<Q, R> method, ReadHandler<Q, R> handler) {

@@ -144,8 +144,7 @@ public record DockerRequest(String method, List<String> path, Map<String, String
     }
 
     private static boolean isRetryable(StatusRuntimeException e) {
-        String detail = Statuses.trailers(e).get(Statuses.DETAIL_TYPE);
         return e.getStatus().getCode() == Status.Code.UNAVAILABLE
-                || OutcomeUnknown.getDescriptor().getFullName().equals(detail);
+                || Statuses.detailTypes(Statuses.trailers(e)).contains(OutcomeUnknown.getDescriptor().getFullName());
     }
 }

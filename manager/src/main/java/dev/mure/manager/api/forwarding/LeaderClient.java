@@ -130,10 +130,12 @@ public final class LeaderClient {
     private <R> Optional<Outcome<R>> checkFeatureLevel(NewFields newFields, String address) {
         try {
             int leaderLevel = FeatureLevel.of(queryTerm(channels.to(address)).getFeatureLevel());
-            return leaderLevel >= newFields.level()
-                    ? Optional.empty()
-                    : Optional.of(new Outcome.Failed<>(Status.FAILED_PRECONDITION.withDescription(
-                            newFields.summary() + ": needs a newer version on " + nameAt(address)), new Metadata()));
+            if (leaderLevel >= newFields.level()) {
+                return Optional.empty();
+            }
+            Status tooOld = Status.FAILED_PRECONDITION
+                    .withDescription(newFields.summary() + ": needs a newer version on " + nameAt(address));
+            return Optional.of(new Outcome.Failed<>(tooOld, Statuses.nothingChanged(tooOld)));
         } catch (StatusRuntimeException e) {
             return Optional.of(new Outcome.NotApplied<>("the leader at " + address + " does not answer"));
         }

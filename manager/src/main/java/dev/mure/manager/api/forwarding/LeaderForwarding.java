@@ -99,7 +99,8 @@ public final class LeaderForwarding implements ServerInterceptor {
         public void onHalfClose() {
             Q requestMessage = request;
             if (requestMessage == null) {
-                call.close(Status.INVALID_ARGUMENT.withDescription("the request has no message"), new Metadata());
+                Status empty = Status.INVALID_ARGUMENT.withDescription("the request has no message");
+                call.close(empty, Statuses.nothingChanged(empty));
                 return;
             }
             try {
@@ -166,8 +167,8 @@ public final class LeaderForwarding implements ServerInterceptor {
         }
 
         private static <R> Response<R> notLeading(String description) {
-            return new Response<>(new Metadata(), Optional.empty(), Status.UNAVAILABLE.withDescription(description),
-                    Statuses.notLeadingTrailers());
+            StatusRuntimeException error = Statuses.notLeading(description);
+            return new Response<>(new Metadata(), Optional.empty(), error.getStatus(), Statuses.trailers(error));
         }
     }
 

@@ -22,6 +22,7 @@ import io.grpc.ServerInterceptor;
 import io.grpc.ServerTransportFilter;
 import io.grpc.Status;
 import io.grpc.StatusException;
+import io.grpc.StatusRuntimeException;
 import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -90,7 +91,7 @@ public final class AccessControl implements ServerInterceptor {
         Peer peer = Peer.of(certificate);
         Optional<Status> rejection = checkOperatorCertificate(peer).or(() -> checkNotRemoved(peer.caller));
         if (rejection.isPresent()) {
-            throw rejection.get().asException();
+            throw rejection.get().asException(Statuses.nothingChanged(rejection.get()));
         }
         return effectiveCaller(peer);
     }
@@ -150,13 +151,13 @@ public final class AccessControl implements ServerInterceptor {
      * done nothing wrong.
      */
     private static <Q, R> ServerCall.Listener<Q> rejectForwardedCall(ServerCall<Q, R> call) {
-        call.close(Status.UNAVAILABLE.withDescription(LeaderClient.CALLER_NOT_A_MANAGER),
-                Statuses.notLeadingTrailers());
+        StatusRuntimeException error = Statuses.notLeading(LeaderClient.CALLER_NOT_A_MANAGER);
+        call.close(error.getStatus(), Statuses.trailers(error));
         return new ServerCall.Listener<>() {};
     }
 
     private static <Q, R> ServerCall.Listener<Q> reject(ServerCall<Q, R> call, Status status) {
-        call.close(status, new Metadata());
+        call.close(status, Statuses.nothingChanged(status));
         return new ServerCall.Listener<>() {};
     }
 

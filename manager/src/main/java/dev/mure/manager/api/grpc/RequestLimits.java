@@ -1,6 +1,7 @@
 package dev.mure.manager.api.grpc;
 
 import com.google.protobuf.Message;
+import dev.mure.manager.api.common.Statuses;
 import dev.mure.spec.InvalidSpecException;
 import dev.mure.spec.RequestSizes;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
@@ -28,7 +29,8 @@ public final class RequestLimits implements ServerInterceptor {
                 Optional<String> error = rejected ? Optional.empty() : validate((Message) message);
                 if (error.isPresent()) {
                     rejected = true;
-                    call.close(Status.INVALID_ARGUMENT.withDescription(error.get()), new Metadata());
+                    Status tooLarge = Status.INVALID_ARGUMENT.withDescription(error.get());
+                    call.close(tooLarge, Statuses.nothingChanged(tooLarge));
                 } else if (!rejected) {
                     super.onMessage(message);
                 }

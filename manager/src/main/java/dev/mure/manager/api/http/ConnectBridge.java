@@ -2,6 +2,7 @@ package dev.mure.manager.api.http;
 
 import com.google.protobuf.Message;
 import dev.mure.manager.api.common.Caller;
+import dev.mure.manager.api.common.Statuses;
 import dev.mure.manager.state.limits.HttpTimeouts;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
@@ -114,7 +115,9 @@ public final class ConnectBridge extends Handler.Abstract {
             Message message = parse(codec.get(), RequestBody.read(request, timeouts.body()), method);
             body = codec.get().write(ClientCalls.blockingUnaryCall(channel, method, options, message));
         } catch (StatusException e) {
-            JsonResponse.error(response, callback, e.getStatus());
+            // The request was rejected before the call.
+            JsonResponse.error(response, callback,
+                    ConnectErrorBody.of(e.getStatus(), Statuses.nothingChanged(e.getStatus())));
             return;
         } catch (StatusRuntimeException e) {
             JsonResponse.error(response, callback, ConnectErrorBody.of(e.getStatus(), e.getTrailers()));

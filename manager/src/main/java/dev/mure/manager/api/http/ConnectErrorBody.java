@@ -6,9 +6,9 @@ import dev.mure.manager.api.common.Statuses;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,9 +16,9 @@ import org.jspecify.annotations.Nullable;
  *
  * @param httpStatus the HTTP status code; unused for streams, which have already responded with 200
  * @param code the protocol's name for the gRPC status code
- * @param detail the type name of the (empty) error detail message, if there is one
+ * @param details the type names of the (empty) error detail messages
  */
-record ConnectErrorBody(int httpStatus, String code, String message, Optional<String> detail) {
+record ConnectErrorBody(int httpStatus, String code, String message, List<String> details) {
 
     static ConnectErrorBody of(Status status) {
         return of(status, new Metadata());
@@ -27,7 +27,7 @@ record ConnectErrorBody(int httpStatus, String code, String message, Optional<St
     static ConnectErrorBody of(Status status, @Nullable Metadata trailers) {
         return new ConnectErrorBody(httpStatus(status.getCode()), codeName(status.getCode()),
                 Objects.requireNonNullElse(status.getDescription(), ""),
-                Optional.ofNullable(trailers).map(metadata -> metadata.get(Statuses.DETAIL_TYPE)));
+                trailers == null ? List.of() : Statuses.detailTypes(trailers));
     }
 
     /** Returns {@code {"code":…,"message":…}}. */
@@ -48,14 +48,16 @@ record ConnectErrorBody(int httpStatus, String code, String message, Optional<St
         if (!message.isEmpty()) {
             error.addProperty("message", message);
         }
-        detail.ifPresent(type -> {
+        JsonArray entries = new JsonArray();
+        for (String type : details) {
             JsonObject entry = new JsonObject();
             entry.addProperty("type", type);
             entry.addProperty("value", "");
-            JsonArray details = new JsonArray();
-            details.add(entry);
-            error.add("details", details);
-        });
+            entries.add(entry);
+        }
+        if (!entries.isEmpty()) {
+            error.add("details", entries);
+        }
         return error;
     }
 

@@ -34,14 +34,11 @@ public final class LeaderReporter implements AgentReporter {
 
     @Override
     public ReportResponse report(ReportRequest request, Duration timeout) throws StatusException, InterruptedException {
-        return decisions.isLeader() ? commitLocally(request, timeout) : sendToLeader(request, timeout);
-    }
-
-    private ReportResponse commitLocally(ReportRequest request, Duration timeout)
-            throws StatusException, InterruptedException {
-        routeAcks.record(request);
+        if (!decisions.isLeader()) {
+            return sendToLeader(request, timeout);
+        }
         try {
-            return decisions.commit(new AgentReport(request), timeout);
+            return commit(request, timeout);
         } catch (RejectedException e) {
             throw Statuses.of(e).getStatus().asException();
         } catch (NotLeadingException e) {
@@ -49,6 +46,13 @@ public final class LeaderReporter implements AgentReporter {
         } catch (OutcomeUnknownException e) {
             throw Statuses.of(e).getStatus().asException();
         }
+    }
+
+    /** Commits a report of this or another manager through the local leader loop. */
+    ReportResponse commit(ReportRequest request, Duration timeout)
+            throws RejectedException, NotLeadingException, OutcomeUnknownException, InterruptedException {
+        routeAcks.record(request);
+        return decisions.commit(new AgentReport(request), timeout);
     }
 
     private ReportResponse sendToLeader(ReportRequest request, Duration timeout)

@@ -16,7 +16,6 @@ import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decisions;
 import dev.mure.manager.replication.leader.RejectedException;
-import dev.mure.manager.replication.leader.RouteAcks;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.Deadline;
 import dev.mure.spec.SpecValidation;
@@ -59,24 +58,23 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
     private final Membership membership;
     private final Supplier<KeyRing> keys;
     private final AgentQueries agents;
-    private final RouteAcks routeAcks;
+    private final LeaderReporter reporter;
 
     /**
      * Creates the service of one manager.
      *
      * @param keys this manager's data keys
      * @param agents queries the agents whose sessions this manager holds
-     * @param routeAcks the leader's record of the routes that nodes have acknowledged
      */
     public PeerService(Decisions decisions, AppliedState state, ReadIndex readIndex, Membership membership,
-            Supplier<KeyRing> keys, AgentQueries agents, RouteAcks routeAcks) {
+            Supplier<KeyRing> keys, AgentQueries agents, LeaderReporter reporter) {
         this.decisions = decisions;
         this.state = state;
         this.readIndex = readIndex;
         this.membership = membership;
         this.keys = keys;
         this.agents = agents;
-        this.routeAcks = routeAcks;
+        this.reporter = reporter;
     }
 
     @Override
@@ -103,7 +101,12 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
     @Override
     public void admitManager(AdmitManagerRequest request, StreamObserver<AdmitManagerResponse> out) {
         UnaryHandler.respond(out, () -> {
-            validate(request);
+            try {
+                validate(request);
+            } catch (RejectedException rejection) {
+                // The joining manager gives up, so the rejection must not come from a deposed leader's state.
+                return decisions.commit(Decision.rejecting(rejection), LeaderForwarding.timeLeft());
+            }
             membership.admit(request, LeaderForwarding.timeLeft());
             return AdmitManagerResponse.getDefaultInstance();
         });
@@ -168,8 +171,7 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
     public void report(ReportRequest request, StreamObserver<ReportResponse> out) {
         UnaryHandler.respond(out, () -> {
             requireSelf(request.getManagerId());
-            routeAcks.record(request);
-            return decisions.commit(new AgentReport(request), LeaderForwarding.timeLeft());
+            return reporter.commit(request, LeaderForwarding.timeLeft());
         });
     }
 

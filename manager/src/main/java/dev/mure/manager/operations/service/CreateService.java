@@ -75,6 +75,7 @@ public record CreateService(String id, ServiceSpec spec, RequestLogin login, Res
         return new DecisionResult<>(mutations, Optional.empty(), CreateServiceResponse.newBuilder()
                 .setId(id)
                 .setIndex(pending.index() + 1)
+                .setSpecVersion(pending.index() + 1)
                 .addAllWarnings(image.warnings())
                 .addAllWarnings(AnonymousVolumes.onCreate(spec,
                         image.details().orElse(ImageDetails.getDefaultInstance())))

@@ -48,6 +48,7 @@ public record RollbackService(RollbackServiceRequest request) implements Decisio
         List<Mutation> mutations = Rollback.to(pending, recorded, target, MESSAGE, nowMillis);
         return new DecisionResult<>(mutations, Optional.empty(), response(service, target.getNumber())
                 .setIndex(NextState.index(pending, mutations))
+                .setSpecVersion(NextState.specVersion(pending, service, mutations))
                 .build());
     }
 
@@ -79,7 +80,8 @@ public record RollbackService(RollbackServiceRequest request) implements Decisio
                     + ": resume its rollout, or specify another revision as to_revision (--to)");
         }
         return DecisionResult.unchanged(
-                response(service, service.getRevision()).setUnchanged(true).setIndex(pending.index()).build());
+                response(service, service.getRevision()).setUnchanged(true).setIndex(pending.index())
+                        .setSpecVersion(service.getSpecVersion()).build());
     }
 
     private static RollbackServiceResponse.Builder response(Service service, long revision) {

@@ -270,6 +270,7 @@ public record UpdateService(UpdateServiceRequest request, ResolvedImage image,
                 .setRevision(revision)
                 .setForcedRun(forcedRun(service, mutations))
                 .setIndex(NextState.index(pending, mutations))
+                .setSpecVersion(NextState.specVersion(pending, service, mutations))
                 .addAllWarnings(image.warnings())
                 .addAllWarnings(AnonymousVolumes.onUpdate(request.getSpec(),
                         imageDetails(pending, service, revision, mutations)))

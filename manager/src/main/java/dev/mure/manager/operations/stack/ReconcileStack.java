@@ -47,8 +47,8 @@ record ReconcileStack(String id, IdSource ids) implements Decision<Boolean> {
                 .allMatch(step -> step.getFilesOnly() || pending.serviceByName(step.getServiceName()).isEmpty())) {
             transaction.removeObject(id);
         }
-        return new DecisionResult<>(transaction.mutations(), Optional.empty(), !transaction.mutations().isEmpty(),
-                rollout.getAuthor());
+        return new DecisionResult<>(transaction.mutations(), Optional.empty(), Optional.empty(),
+                !transaction.mutations().isEmpty(), rollout.getAuthor());
     }
 
     private static NamedObject advance(TransactionBuilder transaction, IdSource ids, NamedObject stack) {

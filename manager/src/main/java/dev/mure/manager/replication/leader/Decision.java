@@ -20,4 +20,29 @@ public interface Decision<R> {
      *     only after the state that it depends on is committed
      */
     DecisionResult<R> decide(ClusterState pending, long nowMillis) throws RejectedException;
+
+    /** Work that precedes a decision, outside the leader thread. */
+    @FunctionalInterface
+    interface Preparation<R> {
+        Decision<R> run() throws RejectedException, NotLeadingException, OutcomeUnknownException, InterruptedException;
+    }
+
+    /**
+     * Runs a preparation, and turns its rejection into a decision. The preparation may have read a stale state, so its
+     * rejection must not reach the caller before the leadership is confirmed.
+     */
+    static <R> Decision<R> prepare(Preparation<R> preparation)
+            throws NotLeadingException, OutcomeUnknownException, InterruptedException {
+        try {
+            return preparation.run();
+        } catch (RejectedException rejection) {
+            return rejecting(rejection);
+        }
+    }
+
+    static <R> Decision<R> rejecting(RejectedException rejection) {
+        return (_, _) -> {
+            throw rejection;
+        };
+    }
 }

@@ -41,10 +41,10 @@ final class DecisionQueue implements AutoCloseable {
         deadlineThread.start();
     }
 
-    /** See {@link Decisions#commit}. */
-    <R> R commit(Decision<R> decision, Duration timeout)
+    /** See {@link Decisions#commit} and {@link PendingDecision}. */
+    <R> R commit(Decision<R> decision, boolean needsConfirmation, Duration timeout)
             throws RejectedException, NotLeadingException, OutcomeUnknownException, InterruptedException {
-        PendingDecision<R> request = new PendingDecision<>(decision, timeout, System.nanoTime());
+        PendingDecision<R> request = new PendingDecision<>(decision, needsConfirmation, timeout, System.nanoTime());
         outstanding.add(request);
         if (idle) {
             LockSupport.unpark(deadlineThread);

@@ -11,11 +11,12 @@ public interface Decisions {
     boolean isLeader();
 
     /**
-     * Evaluates the decision against the pending state and waits for the commit.
+     * Evaluates the decision against the pending state and waits for the commit. A rejection, or a response without
+     * mutations, is returned only once a quorum has confirmed that this manager was the leader when it decided.
      *
      * @throws RejectedException if the decision rejects the request; nothing has changed
-     * @throws NotLeadingException if this manager is not the leader, or is too busy to start: definitely not applied,
-     *     so retry here or on another manager
+     * @throws NotLeadingException if this manager is not the leader, is too busy to start, or got no confirmation:
+     *     definitely not applied, so retry here or on another manager
      * @throws OutcomeUnknownException if the term ended or the timeout expired before the commit was known: possibly
      *     applied
      */

@@ -90,8 +90,8 @@ public final class FeatureLevelGate implements Decisions {
             if (fields.level() > pending.featureLevel()) {
                 mutations.add(Mutation.newBuilder().setRaiseFeatureLevel(fields.level()).build());
             }
-            return new DecisionResult<>(mutations, result.request(), new Attempt.Committed<>(result.response()),
-                    result.author());
+            return new DecisionResult<>(mutations, result.request(), result.noOp(),
+                    new Attempt.Committed<>(result.response()), result.author());
         };
     }
 }

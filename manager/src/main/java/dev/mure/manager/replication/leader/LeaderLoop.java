@@ -11,12 +11,11 @@ import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TransactionResult;
 import dev.mure.v1.LeaderBegan;
 import dev.mure.v1.Mutation;
-import dev.mure.v1.Precondition;
-import dev.mure.v1.RequestRecord;
 import dev.mure.v1.Transaction;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -115,10 +114,10 @@ public final class LeaderLoop implements AutoCloseable {
         return decisionQueue.size();
     }
 
-    /** See {@link Decisions#commit}. */
-    <R> R commit(Decision<R> decision, Duration timeout)
+    /** See {@link Decisions#commit} and {@link PendingDecision}. */
+    <R> R commit(Decision<R> decision, boolean needsConfirmation, Duration timeout)
             throws RejectedException, NotLeadingException, OutcomeUnknownException, InterruptedException {
-        return decisionQueue.commit(decision, timeout);
+        return decisionQueue.commit(decision, needsConfirmation, timeout);
     }
 
     private void run() {
@@ -143,7 +142,7 @@ public final class LeaderLoop implements AutoCloseable {
      * Builds the entry that records that there is a leader again. It must precede any decision based on elapsed time.
      */
     private PendingEntry firstEntry() {
-        PendingEntry first = new PendingEntry(term);
+        PendingEntry first = newEntry();
         if (pending.cluster().isPresent()) {
             appendWithoutPlanning(newTransaction(now()).addMutations(
                     Mutation.newBuilder().setLeaderBegan(LeaderBegan.getDefaultInstance())).build(), first);
@@ -163,7 +162,7 @@ public final class LeaderLoop implements AutoCloseable {
 
     private void runRound(long maxWaitMillis) throws InterruptedException {
         List<PendingDecision<?>> requests = awaitWork(maxWaitMillis);
-        PendingEntry entry = new PendingEntry(term);
+        PendingEntry entry = newEntry();
         for (PendingDecision<?> request : requests) {
             entry = decide(request, entry);
         }
@@ -202,11 +201,15 @@ public final class LeaderLoop implements AutoCloseable {
         long now = now();
         try {
             DecisionResult<R> result = decideSafely(request, now);
-            if (result.mutations().isEmpty()) {
-                afterPriorCommits(entry, () -> request.complete(result.response()));
+            Optional<Transaction.Builder> decided = result.transaction();
+            if (decided.isEmpty()) {
+                respondUnchanged(request, entry, () -> request.complete(result.response()));
                 return entry;
             }
-            Transaction transaction = buildTransaction(result, now);
+            if (result.mutations().isEmpty()) {
+                request.markUnchanged();
+            }
+            Transaction transaction = withClocks(decided.get(), now).build();
             if (transaction.getSerializedSize() > MAX_REQUEST_BYTES) {
                 throw new RejectedException(RejectedException.Kind.INVALID,
                         "the request makes a change of " + transaction.getSerializedSize()
@@ -217,7 +220,7 @@ public final class LeaderLoop implements AutoCloseable {
             target.afterCommit(() -> request.complete(result.response()));
             return target;
         } catch (RejectedException rejection) {
-            afterPriorCommits(entry, () -> request.reject(rejection));
+            respondUnchanged(request, entry, () -> request.reject(rejection));
             return entry;
         }
     }
@@ -236,12 +239,19 @@ public final class LeaderLoop implements AutoCloseable {
         }
     }
 
-    /** A response without mutations still depends on earlier decisions, so it waits for their commits. */
-    private void afterPriorCommits(PendingEntry entry, Runnable callback) {
-        if (entry.isEmpty()) {
-            var _ = lastCommit.thenRun(callback);
+    /**
+     * A response without mutations still depends on earlier decisions, so it waits for their commits. These may be long
+     * past, and this manager deposed since; only the commit of a later entry proves that the state was current.
+     */
+    private void respondUnchanged(PendingDecision<?> request, PendingEntry entry, Runnable respond) {
+        request.markUnchanged();
+        if (request.needsConfirmation()) {
+            entry.confirmLeadership();
+        }
+        if (entry.needsCommit()) {
+            entry.afterCommit(respond);
         } else {
-            entry.afterCommit(callback);
+            var _ = lastCommit.thenRun(respond);
         }
     }
 
@@ -270,7 +280,7 @@ public final class LeaderLoop implements AutoCloseable {
             return entry;
         }
         submit(entry);
-        return new PendingEntry(term);
+        return newEntry();
     }
 
     private void append(Transaction transaction, String author, PendingEntry entry) {
@@ -300,7 +310,7 @@ public final class LeaderLoop implements AutoCloseable {
     }
 
     private void submit(PendingEntry entry) throws InterruptedException {
-        if (entry.isEmpty()) {
+        if (!entry.needsCommit()) {
             return;
         }
         inFlightPermits.acquire();
@@ -332,21 +342,16 @@ public final class LeaderLoop implements AutoCloseable {
         throw new CompletionException("term " + term + " is over", cause);
     }
 
-    private Transaction buildTransaction(DecisionResult<?> result, long now) {
-        Transaction.Builder transaction = newTransaction(now).addAllMutations(result.mutations());
-        result.request().ifPresent(request -> {
-            transaction.setRequest(request);
-            transaction.addPreconditions(notYetRecorded(request));
-        });
-        return transaction.build();
-    }
-
-    private static Precondition notYetRecorded(RequestRecord request) {
-        return Precondition.newBuilder().setRequestUnknown(request.getId()).build();
+    private PendingEntry newEntry() {
+        return new PendingEntry(term, pending.featureLevel());
     }
 
     private Transaction.Builder newTransaction(long now) {
-        return Transaction.newBuilder().setClockMillis(now).setWallTime(wallClock.get());
+        return withClocks(Transaction.newBuilder(), now);
+    }
+
+    private Transaction.Builder withClocks(Transaction.Builder transaction, long now) {
+        return transaction.setClockMillis(now).setWallTime(wallClock.get());
     }
 
     private long now() {

@@ -17,10 +17,13 @@ final class PendingDecision<R> {
     private enum Stage {
         QUEUED,
         CLAIMED,
+        /** Decided without mutations, so the request has no effect whether or not the commit succeeds. */
+        UNCHANGED,
         CANCELLED
     }
 
     private final Decision<R> decision;
+    private final boolean needsConfirmation;
     private final Duration timeout;
     private final long deadlineNanos;
     private final AtomicReference<Stage> stage = new AtomicReference<>(Stage.QUEUED);
@@ -29,11 +32,13 @@ final class PendingDecision<R> {
     /**
      * Creates a queued decision.
      *
+     * @param needsConfirmation true if even a result without mutations must be confirmed by a quorum
      * @param timeout the maximum time that the caller waits
      * @param nowNanos monotonic time
      */
-    PendingDecision(Decision<R> decision, Duration timeout, long nowNanos) {
+    PendingDecision(Decision<R> decision, boolean needsConfirmation, Duration timeout, long nowNanos) {
         this.decision = decision;
+        this.needsConfirmation = needsConfirmation;
         this.timeout = timeout;
         this.deadlineNanos = nowNanos + timeout.toNanos();
     }
@@ -48,6 +53,14 @@ final class PendingDecision<R> {
 
     DecisionResult<R> decide(ClusterState pending, long nowMillis) throws RejectedException {
         return decision.decide(pending, nowMillis);
+    }
+
+    boolean needsConfirmation() {
+        return needsConfirmation;
+    }
+
+    void markUnchanged() {
+        stage.set(Stage.UNCHANGED);
     }
 
     void complete(R value) {
@@ -71,10 +84,12 @@ final class PendingDecision<R> {
         }
     }
 
-    private void fail(String notStartedMessage, String unknown) {
-        response.completeExceptionally(stage.compareAndSet(Stage.QUEUED, Stage.CANCELLED)
-                ? new NotLeadingException(notStartedMessage)
-                : new OutcomeUnknownException(unknown));
+    private void fail(String notStarted, String notCommitted) {
+        response.completeExceptionally(switch (stage.compareAndExchange(Stage.QUEUED, Stage.CANCELLED)) {
+            case QUEUED, CANCELLED -> new NotLeadingException(notStarted);
+            case UNCHANGED -> new NotLeadingException(notCommitted);
+            case CLAIMED -> new OutcomeUnknownException(notCommitted);
+        });
     }
 
     R await() throws RejectedException, NotLeadingException, OutcomeUnknownException, InterruptedException {

@@ -13,9 +13,10 @@ final class PendingEntry {
     private final Batch.Builder batch;
     private final List<Runnable> callbacks = new ArrayList<>();
     private int bytes;
+    private boolean confirmsLeadership;
 
-    PendingEntry(long term) {
-        batch = Batch.newBuilder().setTerm(term);
+    PendingEntry(long term, int featureLevel) {
+        batch = Batch.newBuilder().setTerm(term).setFeatureLevel(featureLevel);
     }
 
     /**
@@ -31,6 +32,15 @@ final class PendingEntry {
     /** Registers a callback to run after the commit. */
     void afterCommit(Runnable callback) {
         callbacks.add(callback);
+    }
+
+    /** Has the entry committed even if it stays empty: a quorum that accepts it has not elected a later leader. */
+    void confirmLeadership() {
+        confirmsLeadership = true;
+    }
+
+    boolean needsCommit() {
+        return confirmsLeadership || !isEmpty();
     }
 
     boolean isEmpty() {

@@ -40,6 +40,11 @@ public final class RejectedException extends Exception {
         return new RejectedException(kind, part + ": " + getMessage());
     }
 
+    /** True if the rejection is a verdict on the request, rather than a failure to reach one. */
+    public boolean isFinal() {
+        return kind != Kind.OUTCOME_UNKNOWN && kind != Kind.INTERNAL;
+    }
+
     public Kind kind() {
         return kind;
     }

@@ -43,7 +43,7 @@ public final class TermDecisions implements Decisions {
         }
         try {
             // A decision without mutations completes only after all earlier decisions are committed.
-            boolean _ = last.commit((pending, now) -> DecisionResult.unchanged(true), timeout);
+            boolean _ = last.commit((pending, now) -> DecisionResult.unchanged(true), false, timeout);
         } catch (RejectedException | NotLeadingException | OutcomeUnknownException e) {
             log.info("Leadership ended with uncommitted changes: {}", e.getMessage());
         } finally {
@@ -70,8 +70,30 @@ public final class TermDecisions implements Decisions {
     @Override
     public <R> R commit(Decision<R> decision, Duration timeout)
             throws RejectedException, NotLeadingException, OutcomeUnknownException, InterruptedException {
-        LeaderLoop active = current().orElseThrow(() -> new NotLeadingException("this manager is not the leader"));
-        return active.commit(decision, timeout);
+        return requireLoop().commit(decision, true, timeout);
+    }
+
+    /**
+     * Returns a view that skips the confirmation of results without mutations, which costs a log entry. For callers that
+     * poll and promise nobody anything about the state: leader tasks and agents' reports.
+     */
+    public Decisions withoutConfirmation() {
+        return new Decisions() {
+            @Override
+            public boolean isLeader() {
+                return TermDecisions.this.isLeader();
+            }
+
+            @Override
+            public <R> R commit(Decision<R> decision, Duration timeout)
+                    throws RejectedException, NotLeadingException, OutcomeUnknownException, InterruptedException {
+                return requireLoop().commit(decision, false, timeout);
+            }
+        };
+    }
+
+    private LeaderLoop requireLoop() throws NotLeadingException {
+        return current().orElseThrow(() -> new NotLeadingException("this manager is not the leader"));
     }
 
     private synchronized Optional<LeaderLoop> current() {

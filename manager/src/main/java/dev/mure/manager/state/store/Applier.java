@@ -26,7 +26,7 @@ public final class Applier {
     /** Retention of request ids, in state time. */
     public static final long REQUEST_RETENTION_MILLIS = 10 * 60 * 1000L;
 
-    /** Maximum number of retained request ids. */
+    /** Maximum number of retained ids of requests that made a change, and likewise of those that made none. */
     public static final int MAX_REQUESTS = 10_000;
 
     /** Retention of events, in state time. */
@@ -37,6 +37,9 @@ public final class Applier {
 
     /** The feature level that a manager needs to store events. */
     static final int EVENTS_SINCE_LEVEL = 7;
+
+    /** The feature level that a manager needs to store the outcomes of requests that changed nothing. */
+    static final int NO_OPS_SINCE_LEVEL = 13;
 
     private Applier() {}
 
@@ -86,6 +89,13 @@ public final class Applier {
         }
         if (transaction.hasRequest()) {
             draft.putRequest(transaction.getRequest().toBuilder()
+                    .setIndex(draft.index())
+                    .setClockMillis(draft.clockMillis())
+                    .build());
+            draft.expireRequests(MAX_REQUESTS, REQUEST_RETENTION_MILLIS);
+        }
+        if (transaction.hasNoOp()) {
+            draft.putNoOp(transaction.getNoOp().toBuilder()
                     .setIndex(draft.index())
                     .setClockMillis(draft.clockMillis())
                     .build());

@@ -8,6 +8,7 @@ import dev.mure.v1.Cluster;
 import dev.mure.v1.Event;
 import dev.mure.v1.ManagerRole;
 import dev.mure.v1.NamedObject;
+import dev.mure.v1.NoOpRecord;
 import dev.mure.v1.Node;
 import dev.mure.v1.RequestRecord;
 import dev.mure.v1.Revision;
@@ -35,7 +36,8 @@ public final class ClusterState {
     private static final int FORMAT_WITH_LEVEL = 2;
     private static final ClusterState EMPTY = new ClusterState(0, 0, Timestamp.getDefaultInstance(), Optional.empty(),
             TreePMap.empty(), ServiceTable.EMPTY, RevisionTable.EMPTY, TreePMap.empty(), TaskTable.EMPTY,
-            RequestTable.emptyWithHorizon(0), ObjectTable.EMPTY, EventTable.EMPTY, FeatureLevel.CURRENT);
+            RequestTable.emptyWithHorizon(0), NoOpTable.EMPTY, ObjectTable.EMPTY, EventTable.EMPTY,
+            FeatureLevel.CURRENT);
 
     private final long index;
     private final long clockMillis;
@@ -47,6 +49,7 @@ public final class ClusterState {
     private final TreePMap<String, Rollout> rollouts;
     private final TaskTable tasks;
     private final RequestTable requests;
+    private final NoOpTable noOps;
     private final ObjectTable objects;
     private final EventTable events;
     /** Not replicated: lowered only on the copy that one decision sees. */
@@ -54,7 +57,8 @@ public final class ClusterState {
 
     ClusterState(long index, long clockMillis, Timestamp wallTime, Optional<Cluster> cluster,
             TreePMap<String, Node> nodes, ServiceTable services, RevisionTable revisions,
-            TreePMap<String, Rollout> rollouts, TaskTable tasks, RequestTable requests, ObjectTable objects,
+            TreePMap<String, Rollout> rollouts, TaskTable tasks, RequestTable requests, NoOpTable noOps,
+            ObjectTable objects,
             EventTable events, int levelCeiling) {
         this.index = index;
         this.clockMillis = clockMillis;
@@ -66,6 +70,7 @@ public final class ClusterState {
         this.rollouts = rollouts;
         this.tasks = tasks;
         this.requests = requests;
+        this.noOps = noOps;
         this.objects = objects;
         this.events = events;
         this.levelCeiling = levelCeiling;
@@ -114,7 +119,7 @@ public final class ClusterState {
     /** Returns a copy of this state for a decision that must not use optional features above the given level. */
     public ClusterState withLevelCeiling(int level) {
         return new ClusterState(index, clockMillis, wallTime, cluster, nodes, services, revisions, rollouts, tasks,
-                requests, objects, events, level);
+                requests, noOps, objects, events, level);
     }
 
     /**
@@ -123,7 +128,7 @@ public final class ClusterState {
      */
     public ClusterState withClocks(long nowMillis, Timestamp now) {
         return new ClusterState(index, nowMillis, now, cluster, nodes, services, revisions, rollouts, tasks,
-                requests, objects, events, levelCeiling);
+                requests, noOps, objects, events, levelCeiling);
     }
 
     int levelCeiling() {
@@ -340,11 +345,27 @@ public final class ClusterState {
         return requests.find(id);
     }
 
+    /** Returns the stored outcome of a request that changed nothing, while it is retained. */
+    public Optional<NoOpRecord> noOp(String id, ByteString requestDigest) {
+        return noOps.find(id, requestDigest);
+    }
+
+    /** True if the outcomes of requests that change nothing can be stored. As with events, every manager must do so. */
+    public boolean storesNoOps() {
+        return cluster.isPresent()
+                && nodes.values().stream().allMatch(node -> !node.hasManager() || supportsNoOps(node.getManager()));
+    }
+
+    static boolean supportsNoOps(ManagerRole manager) {
+        return FeatureLevel.of(manager.getFeatureLevel()) >= Applier.NO_OPS_SINCE_LEVEL;
+    }
+
     /** Returns the records of a snapshot, grouped by kind and in key order. */
     public Stream<SnapshotRecord> records() {
         return Stream.of(
                 cluster.stream().map(
-                        value -> SnapshotRecord.newBuilder().setCluster(value).addAllEvents(events.all().toList())),
+                        value -> SnapshotRecord.newBuilder().setCluster(value).addAllEvents(events.all().toList())
+                                .addAllNoOps(noOps.byIndex().values())),
                 nodes.values().stream().map(value -> SnapshotRecord.newBuilder().setNode(value)),
                 services().stream().map(value -> SnapshotRecord.newBuilder().setService(value)),
                 revisions.all().map(value -> SnapshotRecord.newBuilder().setRevision(value)),
@@ -410,6 +431,7 @@ public final class ClusterState {
             case CLUSTER -> {
                 draft.putCluster(record.getCluster());
                 draft.restoreEvents(record.getEventsList());
+                record.getNoOpsList().forEach(draft::putNoOp);
             }
             case NODE -> draft.putNode(record.getNode());
             case SERVICE -> draft.putService(record.getService());
@@ -446,6 +468,10 @@ public final class ClusterState {
 
     RequestTable requestTable() {
         return requests;
+    }
+
+    NoOpTable noOpTable() {
+        return noOps;
     }
 
     ObjectTable objectTable() {

@@ -191,6 +191,9 @@ final class Mutations {
             // drop them.
             draft.clearEvents();
         }
+        if (set.hasRole() && !ClusterState.supportsNoOps(set.getRole())) {
+            draft.clearNoOps();
+        }
         return updateNode(set.getNodeId(), node -> {
             if (set.hasRole()) {
                 node.setManager(set.getRole());

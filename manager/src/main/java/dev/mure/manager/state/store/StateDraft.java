@@ -4,6 +4,7 @@ import com.google.protobuf.Timestamp;
 import dev.mure.v1.Cluster;
 import dev.mure.v1.Event;
 import dev.mure.v1.NamedObject;
+import dev.mure.v1.NoOpRecord;
 import dev.mure.v1.Node;
 import dev.mure.v1.RequestRecord;
 import dev.mure.v1.Revision;
@@ -32,6 +33,7 @@ final class StateDraft {
     private TreePMap<String, Rollout> rollouts;
     private TaskTable tasks;
     private RequestTable requests;
+    private NoOpTable noOps;
     private ObjectTable objects;
     private EventTable events;
     private final int levelCeiling;
@@ -49,6 +51,7 @@ final class StateDraft {
         rollouts = base.rolloutTable();
         tasks = base.taskTable();
         requests = base.requestTable();
+        noOps = base.noOpTable();
         objects = base.objectTable();
         events = base.eventTable();
         levelCeiling = base.levelCeiling();
@@ -66,7 +69,7 @@ final class StateDraft {
     /** Returns the draft's current state. */
     ClusterState build() {
         return new ClusterState(index, clockMillis, wallTime, cluster, nodes, services, revisions, rollouts, tasks,
-                requests, objects, events, levelCeiling);
+                requests, noOps, objects, events, levelCeiling);
     }
 
     /** Returns the changes since the draft was created. */
@@ -257,8 +260,17 @@ final class StateDraft {
         requests = requests.plus(request);
     }
 
-    /** Evicts the oldest request ids beyond the maximum count or age (in state time). */
+    void putNoOp(NoOpRecord record) {
+        noOps = noOps.plus(record);
+    }
+
+    void clearNoOps() {
+        noOps = NoOpTable.EMPTY;
+    }
+
+    /** Evicts request ids beyond the maximum count or age (in state time) from both tables. */
     void expireRequests(int maxCount, long maxAgeMillis) {
         requests = requests.pruned(maxCount, clockMillis - maxAgeMillis);
+        noOps = noOps.pruned(maxCount, clockMillis - maxAgeMillis);
     }
 }

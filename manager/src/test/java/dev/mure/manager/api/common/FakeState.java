@@ -33,12 +33,15 @@ public final class FakeState implements AppliedState {
         return apply(mutations, request, "");
     }
 
-    public synchronized ClusterState apply(List<Mutation> mutations, Optional<RequestRecord> request, String author) {
-        Transaction.Builder transaction = Transaction.newBuilder()
-                .setClockMillis(nowMillis)
-                .setWallTime(Timestamp.newBuilder().setSeconds(1_700_000_000L + nowMillis / 1000))
-                .addAllMutations(mutations);
+    public ClusterState apply(List<Mutation> mutations, Optional<RequestRecord> request, String author) {
+        Transaction.Builder transaction = Transaction.newBuilder().addAllMutations(mutations);
         request.ifPresent(transaction::setRequest);
+        return apply(transaction, author);
+    }
+
+    public synchronized ClusterState apply(Transaction.Builder transaction, String author) {
+        transaction.setClockMillis(nowMillis)
+                .setWallTime(Timestamp.newBuilder().setSeconds(1_700_000_000L + nowMillis / 1000));
         ApplyResult applied = TransactionWithEvents.of(state, transaction.build(), author).applied();
         set(applied.state(), applied.delta());
         return state;

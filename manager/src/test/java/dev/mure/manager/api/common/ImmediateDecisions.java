@@ -60,8 +60,8 @@ public final class ImmediateDecisions implements Decisions {
         DecisionResult<R> result = decision.decide(state.current(), state.nowMillis());
         if (!result.mutations().isEmpty()) {
             transactions.add(result.mutations());
-            state.apply(result.mutations(), result.request(), result.author());
         }
+        result.transaction().ifPresent(transaction -> state.apply(transaction, result.author()));
         if (loseOutcomes) {
             throw new OutcomeUnknownException("told so by the test");
         }

@@ -298,7 +298,7 @@ public final class InMemoryManager implements AutoCloseable {
                 new StreamCalls(state, streams), events, overview,
                 new ExplainCalls(reads, state::nowMillis, quorum));
         PeerService peer = new PeerService(decisions, state, readIndex, membership,
-                () -> KEYS, this::queryAgent, routeAcks);
+                () -> KEYS, this::queryAgent, reporter);
         LeaderForwarding forwarding =
                 new LeaderForwarding(decisions, leaderClient, leaderChanges, quorum, leaderTimeout);
         services = List.of(ServerInterceptors.intercept(control, forwarding, new RequestLimits()),

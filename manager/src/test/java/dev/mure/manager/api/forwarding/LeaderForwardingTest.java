@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import static org.awaitility.Awaitility.await;
 
+import com.google.protobuf.Any;
 import com.google.protobuf.Message;
 import dev.mure.manager.api.common.Caller;
 import dev.mure.manager.api.common.FakeState;
@@ -34,6 +35,7 @@ import dev.mure.v1.ListServicesRequest;
 import dev.mure.v1.ManagerRole;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.NodeView;
+import dev.mure.v1.NothingChanged;
 import dev.mure.v1.OutcomeUnknown;
 import dev.mure.v1.PeerGrpc;
 import dev.mure.v1.QuorumLost;
@@ -60,6 +62,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -188,9 +191,9 @@ class LeaderForwardingTest {
             assertThat(rejection.getStatus().getCode()).isEqualTo(Status.Code.UNAVAILABLE);
             assertThat(rejection.getStatus().getDescription())
                     .isEqualTo("2 of 3 managers are unreachable: m1 (h:1) since 12:01:05");
-            assertThat(Objects.requireNonNull(rejection.getTrailers()).get(Statuses.DETAIL_TYPE))
-                    .isEqualTo("mure.v1.QuorumLost");
-            assertDetail(rejection, QuorumLost.class);
+            assertThat(Statuses.detailTypes(Statuses.trailers(rejection)))
+                    .containsExactly("mure.v1.QuorumLost", "mure.v1.NothingChanged");
+            assertDetails(rejection, QuorumLost.getDefaultInstance(), NothingChanged.getDefaultInstance());
         }
         assertThat(Duration.ofNanos(System.nanoTime() - startNanos)).isLessThan(LONG_TIMEOUT);
     }
@@ -232,16 +235,16 @@ class LeaderForwardingTest {
         leader.decisions.loseOutcomes(true);
         StatusRuntimeException error = catchThrowableOfType(StatusRuntimeException.class, () -> create("web"));
         assertThat(error).hasMessageStartingWith("UNKNOWN: outcome unknown: ");
-        assertDetail(error, OutcomeUnknown.class);
+        assertDetails(error, OutcomeUnknown.getDefaultInstance());
         assertThat(leader.decisions.transactions()).hasSize(1);
     }
 
     /** Asserts the error detail as any standard gRPC client decodes it. */
-    private static void assertDetail(StatusRuntimeException error, Class<? extends Message> detail) {
+    private static void assertDetails(StatusRuntimeException error, Message... details) {
         com.google.rpc.Status status = Objects.requireNonNull(StatusProto.fromThrowable(error));
         assertThat(status.getCode()).isEqualTo(error.getStatus().getCode().value());
         assertThat(status.getMessage()).isEqualTo(error.getStatus().getDescription());
-        assertThat(status.getDetailsList()).singleElement().matches(any -> any.is(detail));
+        assertThat(status.getDetailsList()).containsExactlyElementsOf(Stream.of(details).map(Any::pack).toList());
     }
 
     @Test

@@ -91,7 +91,8 @@ class ConnectBridgeTest extends HttpServerFixture {
             assertThat(second.status()).isEqualTo(409);
             assertThat(second.text())
                     .isEqualTo("{\"code\":\"already_exists\",\"message\":\"name conflicts with an existing object:"
-                            + " service web already exists\"}");
+                            + " service web already exists\","
+                            + "\"details\":[{\"type\":\"mure.v1.NothingChanged\",\"value\":\"\"}]}");
         }
     }
 
@@ -106,7 +107,8 @@ class ConnectBridgeTest extends HttpServerFixture {
             assertThat(response.status()).isEqualTo(503);
             assertThat(response.text())
                     .isEqualTo("{\"code\":\"unavailable\",\"message\":\"2 of 3 managers are unreachable\","
-                            + "\"details\":[{\"type\":\"mure.v1.QuorumLost\",\"value\":\"\"}]}");
+                            + "\"details\":[{\"type\":\"mure.v1.QuorumLost\",\"value\":\"\"},"
+                            + "{\"type\":\"mure.v1.NothingChanged\",\"value\":\"\"}]}");
         }
     }
 

@@ -18,6 +18,7 @@ import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Batch;
 import dev.mure.v1.Cluster;
 import dev.mure.v1.Mutation;
+import dev.mure.v1.NoOpRecord;
 import dev.mure.v1.Node;
 import dev.mure.v1.NodeState;
 import dev.mure.v1.PutNode;
@@ -164,21 +165,60 @@ class LeaderLoopTest {
         Future<String> _ = commitAsync(put("n1"));
         ProposedBatch entry = proposals.take();
         Future<Boolean> read = commitAsync((pending, now) -> DecisionResult.unchanged(pending.node("n1").isPresent()));
+        ProposedBatch afterRead = proposals.take();
         Future<Boolean> rejected = commitAsync((pending, now) -> {
             throw new RejectedException(RejectedException.Kind.ALREADY_EXISTS, "there is n1 already");
         });
-        Future<String> later = commitAsync(put("n2"));
-        ProposedBatch next = proposals.take();
+        commit(entry);
+        ProposedBatch afterRejection = proposals.take();
         assertThat(read.isDone()).isFalse();
         assertThat(rejected.isDone()).isFalse();
 
-        commit(entry);
-        commit(next);
+        commit(afterRead);
+        commit(afterRejection);
 
-        assertThat(later.get()).isEqualTo("n2 at 2");
         assertThat(read.get()).isTrue();
         assertThatThrownBy(rejected::get).cause().isInstanceOf(RejectedException.class)
                 .hasMessage("there is n1 already");
+    }
+
+    @Test
+    void aResponseWithoutMutationsWaitsForAnEmptyEntryThatConfirmsTheLeadership() throws Exception {
+        startLeading();
+        Future<Boolean> read = commitAsync((pending, now) -> DecisionResult.unchanged(true));
+        ProposedBatch confirmation = proposals.take();
+        assertThat(read.isDone()).isFalse();
+
+        commit(confirmation);
+
+        assertThat(read.get()).isTrue();
+        assertThat(applied.index()).isZero();
+    }
+
+    @Test
+    void aDeposedLeaderReportsResultsWithoutMutationsAsNotApplied() throws Exception {
+        List<Decision<String>> decisions = List.of((_, _) -> DecisionResult.unchanged("stale"),
+                Decision.rejecting(new RejectedException(RejectedException.Kind.NOT_FOUND, "stale")),
+                (_, _) -> new DecisionResult<>(List.of(), Optional.empty(),
+                        Optional.of(NoOpRecord.newBuilder().setId("r1").build()), "stale", ""));
+        for (Decision<String> decision : decisions) {
+            startLeading();
+            Future<String> response = commitAsync(decision);
+
+            proposals.take().outcome().complete(new CommitOutcome.Unknown(new IllegalStateException("no quorum")));
+
+            assertThatThrownBy(response::get).cause().isInstanceOf(NotLeadingException.class);
+        }
+    }
+
+    @Test
+    void aLeaderTaskThatChangesNothingWritesNothing() throws Exception {
+        startLeading();
+
+        String response = leadership.withoutConfirmation().commit((_, _) -> DecisionResult.unchanged("idle"), TIMEOUT);
+
+        assertThat(response).isEqualTo("idle");
+        assertThat(proposals).isEmpty();
     }
 
     @Test
@@ -187,6 +227,7 @@ class LeaderLoopTest {
         Future<String> failing = commitAsync((pending, now) -> {
             throw new IllegalStateException("a mistake");
         });
+        commit(proposals.take());
         assertThatThrownBy(failing::get).cause().isInstanceOfSatisfying(RejectedException.class,
                 rejection -> assertThat(rejection.kind()).isEqualTo(RejectedException.Kind.INTERNAL));
         Future<String> next = commitAsync(put("n1"));
@@ -342,11 +383,13 @@ class LeaderLoopTest {
         startLeading();
         Future<String> response = commitAsync((pending, now) -> new DecisionResult<>(
                 List.of(putNode("n1", "x".repeat(2 << 20))), Optional.empty(), "never"));
+        ProposedBatch confirmation = proposals.take();
+        commit(confirmation);
 
         assertThatThrownBy(response::get).isInstanceOf(ExecutionException.class).cause()
                 .isInstanceOf(RejectedException.class)
                 .hasMessageContaining("make it smaller");
-        assertThat(proposals).isEmpty();
+        assertThat(confirmation.batch().getTransactionsList()).isEmpty();
     }
 
     @Test

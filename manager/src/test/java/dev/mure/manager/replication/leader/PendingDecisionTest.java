@@ -16,7 +16,7 @@ class PendingDecisionTest {
     private static final long DEADLINE_NANOS = START_NANOS + TIMEOUT.toNanos();
 
     private final PendingDecision<String> decision =
-            new PendingDecision<>((pending, now) -> DecisionResult.unchanged("done"), TIMEOUT, START_NANOS);
+            new PendingDecision<>((pending, now) -> DecisionResult.unchanged("done"), true, TIMEOUT, START_NANOS);
 
     @Test
     void aTimeoutWhileQueuedReportsThatNothingStarted() {

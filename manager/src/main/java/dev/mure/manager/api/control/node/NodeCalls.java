@@ -1,19 +1,30 @@
 package dev.mure.manager.api.control.node;
 
+import dev.mure.manager.api.common.IdempotentRequest;
 import dev.mure.manager.api.common.KnownLeader;
 import dev.mure.manager.api.common.Membership;
 import dev.mure.manager.api.control.ControlMethods;
 import dev.mure.manager.api.control.Forecaster;
 import dev.mure.manager.api.forwarding.LeaderForwarding;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decisions;
+import dev.mure.manager.replication.leader.NotLeadingException;
+import dev.mure.manager.replication.leader.OutcomeUnknownException;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.v1.CertificateRole;
 import dev.mure.v1.ControlGrpc;
+import dev.mure.v1.UpdateNodeRequest;
+import dev.mure.v1.UpdateNodeResponse;
+import io.grpc.StatusException;
 
 /** Handles the Control API calls for nodes. */
 public final class NodeCalls implements ControlMethods.MethodGroup {
 
+    private final Decisions decisions;
     private final NodeViews views;
-    private final NodeUpdates updates;
-    private final RemoveNode removal;
+    private final KnownLeader leadership;
+    private final Membership membership;
+    private final VoterRemoval voterRemoval;
     private final NodePlans plans;
 
     /**
@@ -26,18 +37,37 @@ public final class NodeCalls implements ControlMethods.MethodGroup {
             Membership membership,
             LeaveSwarm leaveSwarm) {
         this.views = views;
-        this.updates = new NodeUpdates(decisions, membership, leaveSwarm);
-        this.removal = new RemoveNode(decisions, membership, leadership);
+        this.decisions = decisions;
+        this.leadership = leadership;
+        this.membership = membership;
+        this.voterRemoval = new VoterRemoval(decisions, membership, leaveSwarm);
         this.plans = new NodePlans(forecaster);
     }
 
     @Override
     public void addTo(ControlMethods methods) {
         methods.list(ControlGrpc.getListNodesMethod(), (request, state) -> views.list(state, request));
-        methods.unary(ControlGrpc.getUpdateNodeMethod(),
-                request -> updates.update(request, LeaderForwarding.timeLeft()));
+        methods.unary(ControlGrpc.getUpdateNodeMethod(), this::update);
         methods.unary(ControlGrpc.getPlanNodeUpdateMethod(), request -> plans.plan(request.getUpdate()));
-        methods.unary(ControlGrpc.getRemoveNodeMethod(),
-                request -> removal.remove(request, LeaderForwarding.timeLeft()));
+        methods.unary(ControlGrpc.getRemoveNodeMethod(), request -> {
+            RemoveNode removal = new RemoveNode(request, membership, leadership);
+            return voterRemoval.run(new IdempotentRequest<>(ControlGrpc.getRemoveNodeMethod(), request),
+                    (pending, _) -> DecisionResult.unchanged(removal.votes(pending)), removal,
+                    LeaderForwarding.timeLeft());
+        });
+    }
+
+    private UpdateNodeResponse update(UpdateNodeRequest request) throws RejectedException, NotLeadingException,
+            OutcomeUnknownException, StatusException, InterruptedException {
+        IdempotentRequest<UpdateNodeResponse> idempotent =
+                new IdempotentRequest<>(ControlGrpc.getUpdateNodeMethod(), request);
+        UpdateNode update = new UpdateNode(request);
+        if (request.getRole() != CertificateRole.CERTIFICATE_ROLE_WORKER) {
+            return idempotent.commit(decisions, update, LeaderForwarding.timeLeft());
+        }
+        return voterRemoval.run(idempotent, (pending, now) -> {
+            String nodeId = update.decide(pending, now).response().getId();
+            return DecisionResult.unchanged(new VoterRemoval.Votes(nodeId, membership.votersOf(nodeId)));
+        }, update, LeaderForwarding.timeLeft());
     }
 }

@@ -54,6 +54,7 @@ public record UpdateNode(UpdateNodeRequest request) implements Decision<UpdateNo
         return new DecisionResult<>(mutations, Optional.empty(), UpdateNodeResponse.newBuilder()
                 .setId(node.getId())
                 .setIndex(NextState.index(pending, mutations))
+                .setSpecVersion(unchanged ? node.getSpecVersion() : pending.index() + 1)
                 .build());
     }
 

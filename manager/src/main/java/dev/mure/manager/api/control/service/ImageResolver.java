@@ -39,6 +39,7 @@ import dev.mure.v1.StackService;
 import dev.mure.v1.TaskSpec;
 import dev.mure.v1.UpdateServiceRequest;
 import dev.mure.v1.UpdateServiceResponse;
+import io.grpc.StatusException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -145,7 +146,7 @@ public final class ImageResolver {
         boolean lookUp = request.getImageChoice() == ImageChoice.IMAGE_CHOICE_LOOK_UP;
         ClusterState state = reads.stale();
         if (!(lookUp || request.getRefreshImage())
-                || IdempotentRequest.isRecorded(state, ControlGrpc.getCreateServiceMethod(), request)) {
+                || IdempotentRequest.isApplied(state, ControlGrpc.getCreateServiceMethod(), request)) {
             return ResolvedImage.NONE;
         }
         ImageRequest imageRequest =
@@ -166,7 +167,7 @@ public final class ImageResolver {
             return resolvePushed(state, request.getSpec(), currentRevision(state, request.getSpec()));
         }
         if ((choice == ImageChoice.IMAGE_CHOICE_UNSPECIFIED && !request.getRefreshImage())
-                || IdempotentRequest.isRecorded(state, ControlGrpc.getUpdateServiceMethod(), request)) {
+                || IdempotentRequest.isApplied(state, ControlGrpc.getUpdateServiceMethod(), request)) {
             return ResolvedImage.NONE;
         }
         boolean lookUp = choice == ImageChoice.IMAGE_CHOICE_LOOK_UP;
@@ -181,7 +182,12 @@ public final class ImageResolver {
                                     "the image was not looked up: querying registries requires permission to update services")
                     : supplied;
         }
-        Service service = ObjectLookup.service(state, request.getService());
+        Service service;
+        try {
+            service = ObjectLookup.service(state, request.getService());
+        } catch (RejectedException e) {
+            return supplied; // Left to the decision, whose state may be newer.
+        }
         Optional<Revision> next = newRevision(state, service, request, supplied);
         if (next.isEmpty() && (!lookUp || supplied.digest().isPresent())) {
             // Scaling and similar updates must work without a registry.
@@ -231,7 +237,7 @@ public final class ImageResolver {
     public Map<String, ResolvedImage> resolve(DeployStackRequest request)
             throws RejectedException, InterruptedException {
         ClusterState state = reads.stale();
-        if (IdempotentRequest.isRecorded(state, ControlGrpc.getDeployStackMethod(), request)) {
+        if (IdempotentRequest.isApplied(state, ControlGrpc.getDeployStackMethod(), request)) {
             return Map.of();
         }
         Duration timeLeft = LeaderForwarding.timeLeft();
@@ -309,11 +315,12 @@ public final class ImageResolver {
         return new ResolvedImage(Optional.of(digest), List.of());
     }
 
-    LookUpImageResponse lookUp(LookUpImageRequest request) throws RejectedException, InterruptedException {
+    LookUpImageResponse lookUp(LookUpImageRequest request)
+            throws RejectedException, StatusException, InterruptedException {
         TaskSpec task = TaskSpec.newBuilder().setContainer(ContainerSpec.newBuilder().setImage(request.getImage()))
                 .build();
         RequestChecks.requireValid(() -> SpecValidation.checkImage(request.getImage()));
-        ClusterState state = reads.stale();
+        ClusterState state = reads.linearizable(LeaderForwarding.timeLeft());
         Optional<NamedObject> pushed = PushedImages.newest(state, request.getImage());
         if (pushed.isPresent() && ImageName.parse(request.getImage()).digest().isEmpty()) {
             return LookUpImageResponse.newBuilder().setDigest(PushedImages.digest(pushed.get())).build();

@@ -9,6 +9,7 @@ import dev.mure.manager.operations.service.RollbackService;
 import dev.mure.manager.operations.service.UpdateDifferences;
 import dev.mure.manager.operations.service.UpdateService;
 import dev.mure.manager.planning.forecast.Forecast;
+import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.NotLeadingException;
 import dev.mure.manager.replication.leader.OutcomeUnknownException;
 import dev.mure.manager.replication.leader.RejectedException;
@@ -47,7 +48,8 @@ final class UpdatePlans {
 
     PlanUpdateResponse plan(UpdateServiceRequest update)
             throws RejectedException, NotLeadingException, OutcomeUnknownException, InterruptedException {
-        DryRun<UpdateServiceResponse> dryRun = forecaster.dryRun(new UpdateService(update, images.resolve(update)));
+        DryRun<UpdateServiceResponse> dryRun =
+                forecaster.dryRun(Decision.prepare(() -> new UpdateService(update, images.resolve(update))));
         UpdateServiceResponse response = dryRun.result().response();
         Service service = dryRun.state().service(response.getId()).orElseThrow();
         ServiceSpec requested = ResolvedSpec.of(dryRun.state(), response.getId(), update.getSpec());

@@ -93,9 +93,10 @@ public final class StackCalls implements ControlMethods.MethodGroup {
     /** Plans outside the leader thread, which only supplies the state. */
     private PlanStackResponse plan(DeployStackRequest request)
             throws RejectedException, NotLeadingException, OutcomeUnknownException, InterruptedException {
-        Map<String, ResolvedImage> resolved = resolveImages(request);
+        // First, because it confirms the leadership, and resolving may reject the request from the local state.
         ClusterState state =
                 decisions.commit((pending, _) -> DecisionResult.unchanged(pending), LeaderForwarding.timeLeft());
+        Map<String, ResolvedImage> resolved = resolveImages(request);
         long now = stateClock.getAsLong();
         ClusterState afterPush = NextState.of(state, assumedPushes(state, request), now);
         DeployStackResponse planned = new DeployStack(request, resolved, ids, "").decide(afterPush, now).response();

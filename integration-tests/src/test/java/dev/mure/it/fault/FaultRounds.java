@@ -47,9 +47,15 @@ final class FaultRounds {
 
     private final ClusterHarness cluster;
     private final Network network;
+    private final RegisterClients.Workload workload;
 
     /** The cluster must have three managers and at least one agent. */
     FaultRounds(ClusterHarness cluster, Network network) {
+        this(cluster, network, RegisterClients.Workload.ALL);
+    }
+
+    FaultRounds(ClusterHarness cluster, Network network, RegisterClients.Workload workload) {
+        this.workload = workload;
         this.cluster = cluster;
         this.network = network;
     }
@@ -70,7 +76,7 @@ final class FaultRounds {
         List<Task> before = service.tasks();
         Map<String, SortedSet<Long>> bystanderProcesses = bystander.processes();
         int checkedCalls;
-        try (RegisterClients clients = RegisterClients.start(cluster, id)) {
+        try (RegisterClients clients = RegisterClients.start(cluster, id, workload)) {
             cluster.control().update(service.name(), current -> Specs.withImage(current, NEW_IMAGE));
             inject(disruption);
             service.awaitRollout(RolloutState.ROLLOUT_STATE_COMPLETED);

@@ -3,168 +3,157 @@ package dev.mure.it.fault;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.client.MureClient;
-import dev.mure.it.Specs;
-import dev.mure.it.history.Linearizability;
-import dev.mure.it.history.RegisterOperation;
 import dev.mure.lab.ClusterHarness;
-import dev.mure.lab.ManagerNode;
-import dev.mure.v1.Label;
-import dev.mure.v1.ServiceSpec;
-import io.grpc.StatusRuntimeException;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Queue;
 import java.util.Random;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.UnaryOperator;
 
 /**
- * Clients that read and compare-and-swap a few registers while a test injects faults, each client starting at a
- * different manager. A register is a label on a service without tasks. The clients' observations form one history per
- * register.
+ * Clients that use a few registers while a test injects faults. Each client sends every operation to its own manager
+ * first, so some keep calling a leader that was just cut off.
  */
 final class RegisterClients implements AutoCloseable {
+
+    /** The operations that the clients choose from. */
+    enum Workload {
+        /** Reads and compare-and-swaps, which earlier releases handle correctly too. */
+        SWAPS,
+        /** Also writes that change nothing, removals, creations and delayed first attempts. */
+        ALL
+    }
 
     private static final int REGISTERS = 3;
     private static final int CLIENTS = 4;
     private static final long OPERATION_INTERVAL_NANOS = 10_000_000;
-    private static final String LABEL = "value";
-    private static final long INITIAL_VALUE = 0;
+    private static final Duration ATTEMPT_TIMEOUT = Duration.ofSeconds(2);
+    /** The number of later writes of its client that overtake a delayed attempt. */
+    private static final int OVERTAKING_WRITES = 3;
 
-    private final Map<String, Queue<RegisterOperation>> histories = new ConcurrentHashMap<>();
-    private final AtomicLong lastValue = new AtomicLong(INITIAL_VALUE);
+    private final List<Register> registers = new ArrayList<>();
     private final List<Thread> clients = new ArrayList<>();
     private final Queue<Throwable> failures = new ConcurrentLinkedQueue<>();
-    private final List<String> registers = new ArrayList<>();
+    private final Queue<String> secondOutcomes = new ConcurrentLinkedQueue<>();
+    private final ClusterHarness cluster;
+    private final Workload workload;
     private volatile boolean stopped;
 
-    private final ClusterHarness cluster;
-
-    private RegisterClients(ClusterHarness cluster) {
+    private RegisterClients(ClusterHarness cluster, Workload workload) {
         this.cluster = cluster;
+        this.workload = workload;
     }
 
-    static RegisterClients start(ClusterHarness cluster, String id) {
-        RegisterClients group = new RegisterClients(cluster);
+    static RegisterClients start(ClusterHarness cluster, String id, Workload workload) {
+        RegisterClients group = new RegisterClients(cluster, workload);
         for (int i = 0; i < REGISTERS; i++) {
-            String register = "register-" + i + "-" + id;
-            cluster.control().create(withValue(Specs.service(register, "steered:1", 0), INITIAL_VALUE));
+            Register register = new Register("register-" + i + "-" + id);
+            Register.Client creator = new Register.Client(-1, List.of(cluster.control()));
+            assertThat(register.write(creator, register.create()).response()).isPresent();
             group.registers.add(register);
-            group.histories.put(register, new ConcurrentLinkedQueue<>());
         }
-        for (int client = 0; client < CLIENTS; client++) {
-            group.clients.add(group.start(cluster.managers(), client, new Random(id.hashCode() + client)));
+        for (int number = 0; number < CLIENTS; number++) {
+            RandomClient client = group.new RandomClient(number, new Random(id.hashCode() + number));
+            group.clients.add(Thread.ofVirtual().name("register-client-" + number).start(client));
         }
         return group;
     }
 
-    private Thread start(List<ManagerNode> managers, int client, Random random) {
-        List<ManagerNode> ordered = new ArrayList<>(managers);
-        Collections.rotate(ordered, client);
-        List<Path> sockets = ordered.stream().map(ManagerNode::socket).toList();
-        return Thread.ofVirtual().name("register-client-" + client).start(() -> {
+    private record DecidedWrite(Register.Write write, Register.Result result) {}
+
+    private final class RandomClient implements Runnable {
+        private final int number;
+        private final Random random;
+        private final List<Path> sockets = new ArrayList<>();
+        /** The last version seen in a read or in the response to a write; often outdated. */
+        private final Map<Register, Register.Version> known = new HashMap<>();
+        private final Queue<DecidedWrite> delayed = new ArrayDeque<>();
+
+        RandomClient(int number, Random random) {
+            this.number = number;
+            this.random = random;
+            cluster.managers().forEach(manager -> sockets.add(manager.socket()));
+            Collections.rotate(sockets, number);
+        }
+
+        @Override
+        public void run() {
             try {
                 while (!stopped) {
-                    // Use a new client each time: a reused one would avoid a manager that had failed.
-                    runOperation(MureClient.local(sockets), client, registers.get(random.nextInt(REGISTERS)),
-                            random.nextInt(3) == 0);
+                    runOperation(registers.get(random.nextInt(REGISTERS)));
                     LockSupport.parkNanos(OPERATION_INTERVAL_NANOS);
                 }
             } catch (Throwable e) {
                 failures.add(e);
             }
-        });
-    }
-
-    private void runOperation(MureClient control, int client, String register, boolean write) {
-        long invoked = System.nanoTime();
-        if (write) {
-            new CompareAndSwap(client, register, invoked).run(control);
-        } else {
-            long observed = value(control.service(register).getSpec());
-            record(register, client, new RegisterOperation.Read(observed), invoked, System.nanoTime());
-        }
-    }
-
-    /** One compare-and-swap: reads the register, then conditionally writes the next value. */
-    private final class CompareAndSwap implements UnaryOperator<ServiceSpec> {
-        private final int client;
-        private final String register;
-        private final long next = lastValue.incrementAndGet();
-        private final long readInvoked;
-        private long observed;
-        private Optional<Long> writeInvoked = Optional.empty();
-
-        private CompareAndSwap(int client, String register, long readInvoked) {
-            this.client = client;
-            this.register = register;
-            this.readInvoked = readInvoked;
         }
 
-        @Override
-        public ServiceSpec apply(ServiceSpec current) {
-            observed = value(current);
-            long now = System.nanoTime();
-            record(register, client, new RegisterOperation.Read(observed), readInvoked, now);
-            writeInvoked = Optional.of(now);
-            return withValue(current, next);
-        }
-
-        void run(MureClient control) {
-            try {
-                control.update(register, this);
-                recordWrite(new RegisterOperation.Swap(observed, next, true), System.nanoTime());
-            } catch (StatusRuntimeException e) {
-                switch (e.getStatus().getCode()) {
-                    case ABORTED -> recordWrite(new RegisterOperation.Rejected(observed), System.nanoTime());
-                    // No manager responded in time, so the outcome is unknown.
-                    case UNAVAILABLE, UNKNOWN ->
-                            recordWrite(new RegisterOperation.Swap(observed, next, false), Long.MAX_VALUE);
-                    default -> throw e;
-                }
+        private void runOperation(Register register) {
+            List<Path> othersFirst = new ArrayList<>(sockets);
+            Collections.rotate(othersFirst, -1);
+            Register.Client client =
+                    new Register.Client(number, List.of(once(sockets.getFirst()), MureClient.local(othersFirst)));
+            if (random.nextInt(3) > 0) {
+                register.read(client).ifPresent(current -> known.put(register, current));
+            }
+            Register.Version version = known.get(register);
+            if (version == null || random.nextBoolean()) {
+                return;
+            }
+            switch (workload == Workload.ALL ? random.nextInt(10) : -1) {
+                case 0 -> write(register, client, register.remove());
+                case 1, 2 -> write(register, client, register.create());
+                case 3 -> write(register, client, register.rewrite(version, true));
+                // Without an id, a later attempt may have another outcome.
+                case 4 -> register.write(client, register.rewrite(version, false));
+                default -> write(register, client, register.swap(version));
             }
         }
 
-        private void recordWrite(RegisterOperation.Call call, long returned) {
-            writeInvoked.ifPresent(invoked -> record(register, client, call, invoked, returned));
+        private void write(Register register, Register.Client client, Register.Write write) {
+            Register.Result result = register.write(client, write);
+            Register.versionAfter(write, result).ifPresent(version -> known.put(register, version));
+            if (workload == Workload.ALL && result.isVerdict()) {
+                delayed.add(new DecidedWrite(write, result));
+            }
+            if (delayed.size() > OVERTAKING_WRITES) {
+                deliverLate(delayed.remove());
+            }
+        }
+
+        /** Sends a write again after its verdict, as if that had been the verdict on a retry. */
+        private void deliverLate(DecidedWrite decided) {
+            Register.Result late = decided.write().attempt(once(sockets.getFirst()));
+            if (late.isVerdict() && !late.equals(decided.result())) {
+                secondOutcomes.add(decided.write().effect() + ": first " + decided.result() + ", then " + late);
+            }
+        }
+
+        private static MureClient once(Path socket) {
+            return MureClient.local(List.of(socket)).withoutRetries().withTimeout(ATTEMPT_TIMEOUT);
         }
     }
 
-    private void record(String register, int client, RegisterOperation.Call call, long invoked, long returned) {
-        Optional.ofNullable(histories.get(register)).orElseThrow()
-                .add(new RegisterOperation(client, call, invoked, returned));
-    }
-
     /**
-     * Stops the clients and asserts that the history of each register is linearizable. Returns the total number of
-     * operations.
+     * Stops the clients, and asserts that the history of each register is linearizable and that each request had one
+     * outcome. Returns the total number of operations.
      */
     int assertLinearizable() {
         close();
-        registers.forEach(cluster.control()::remove);
         assertThat(failures).as("failures of clients").isEmpty();
-        histories.forEach((register, history) -> {
-            assertThat(history).as("history of %s", register).isNotEmpty();
-            assertThat(Linearizability.violation(List.copyOf(history), INITIAL_VALUE)).as("violations in %s", register)
-                    .isEmpty();
-        });
-        return histories.values().stream().mapToInt(Queue::size).sum();
-    }
-
-    private static ServiceSpec withValue(ServiceSpec spec, long value) {
-        return spec.toBuilder().clearLabels()
-                .addLabels(Label.newBuilder().setKey(LABEL).setValue(Long.toString(value))).build();
-    }
-
-    private static long value(ServiceSpec spec) {
-        return Long.parseLong(spec.getLabels(0).getValue());
+        int operations = 0;
+        for (Register register : registers) {
+            operations += register.removeAndCheck(cluster.control());
+        }
+        assertThat(secondOutcomes).as("requests with two outcomes").isEmpty();
+        return operations;
     }
 
     @Override

@@ -83,7 +83,7 @@ class RollingUpgradeIT {
                 ClusterHarness.start(ClusterShape.of(3, 3), new AgentRuntime.Processes(), network, previous)) {
             TestImages.addTo(cluster);
             try {
-                FaultRounds rounds = new FaultRounds(cluster, network);
+                FaultRounds rounds = new FaultRounds(cluster, network, RegisterClients.Workload.SWAPS);
                 assertThat(createWithNewFeature(cluster.cli(current)).err()).contains(REJECTION);
                 rounds.run("managers-upgraded", () -> switchManagersTo(cluster, current));
                 rounds.run("agents-upgraded", () -> switchAgentsTo(cluster, current));

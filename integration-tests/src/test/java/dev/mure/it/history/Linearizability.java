@@ -51,7 +51,7 @@ public final class Linearizability {
                 furthest = state;
             }
             List<Integer> next = candidates(state.linearized);
-            if (next.stream().noneMatch(index -> operations.get(index).call().confirmed())) {
+            if (next.stream().noneMatch(index -> operations.get(index).confirmed())) {
                 return Optional.empty();
             }
             for (int index : next.reversed()) {

@@ -1,5 +1,6 @@
 package dev.mure.it.history;
 
+import static dev.mure.it.history.RegisterOperation.ABSENT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.ArrayList;
@@ -56,6 +57,29 @@ class LinearizabilityTest {
         assertNotLinearizable(read(1, 0, 1), unacknowledged(0, 1, 2));
     }
 
+    @Test
+    void detectsAnAcknowledgedWriteOfAnOutdatedValue() {
+        assertLinearizable(swap(0, 0, 0, 1), swap(0, 1, 2, 3));
+        assertNotLinearizable(swap(0, 1, 0, 1), swap(0, 0, 2, 3));
+    }
+
+    @Test
+    void rejectionsMustAgreeWithRemovalAndCreation() {
+        RegisterOperation removal = call(new RegisterOperation.Remove(), 0, 1);
+        assertLinearizable(removal, read(ABSENT, 2, 3), call(new RegisterOperation.Create(1), 4, 5),
+                call(new RegisterOperation.Exists(), 6, 7));
+        assertNotLinearizable(call(new RegisterOperation.Create(1), 0, 1));
+        assertNotLinearizable(removal, call(new RegisterOperation.Remove(), 2, 3));
+        assertNotLinearizable(removal, call(new RegisterOperation.Exists(), 2, 3));
+        assertNotLinearizable(removal, rejected(0, 2, 3));
+    }
+
+    @Test
+    void detectsARejectedRemovalThatTakesEffectLater() {
+        assertNotLinearizable(call(new RegisterOperation.Remove(), 0, 1), read(ABSENT, 2, 3),
+                call(new RegisterOperation.Create(1), 4, 5), read(ABSENT, 6, 7));
+    }
+
     /** Generates histories of a correct register, with as many clients as any test uses. */
     @Test
     void acceptsHistoriesOfACorrectRegister() {
@@ -94,16 +118,16 @@ class LinearizabilityTest {
             long invoked = Math.max(idleFrom[client], time - random.nextInt(300));
             long returned = time + random.nextInt(300);
             idleFrom[client] = returned + 1;
-            RegisterOperation.Call call = switch (random.nextInt(5)) {
-                case 0 -> new RegisterOperation.Swap(value, i, true);
-                case 1 -> new RegisterOperation.Rejected(-i);
-                case 2 -> new RegisterOperation.Swap(value, i, false);
+            int kind = random.nextInt(5);
+            RegisterOperation.Call call = switch (kind) {
+                case 0, 1 -> new RegisterOperation.Swap(value, i);
+                case 2 -> new RegisterOperation.Rejected(-i);
                 default -> new RegisterOperation.Read(value);
             };
-            if (!call.confirmed()) {
-                returned = Long.MAX_VALUE;
+            if (kind == 1) {
+                returned = RegisterOperation.NEVER;
             }
-            boolean takesEffect = call instanceof RegisterOperation.Swap && (call.confirmed() || random.nextBoolean());
+            boolean takesEffect = kind == 0 || (kind == 1 && random.nextBoolean());
             value = takesEffect ? i : value;
             history.add(new RegisterOperation(client, call, invoked, returned));
         }
@@ -121,12 +145,16 @@ class LinearizabilityTest {
         return idle.isEmpty() ? -1 : idle.getFirst();
     }
 
+    private static RegisterOperation call(RegisterOperation.Call call, long invoked, long returned) {
+        return new RegisterOperation(0, call, invoked, returned);
+    }
+
     private static RegisterOperation read(long observed, long invoked, long returned) {
         return new RegisterOperation(0, new RegisterOperation.Read(observed), invoked, returned);
     }
 
     private static RegisterOperation swap(long expected, long next, long invoked, long returned) {
-        return new RegisterOperation(0, new RegisterOperation.Swap(expected, next, true), invoked, returned);
+        return new RegisterOperation(0, new RegisterOperation.Swap(expected, next), invoked, returned);
     }
 
     private static RegisterOperation rejected(long expected, long invoked, long returned) {
@@ -134,7 +162,7 @@ class LinearizabilityTest {
     }
 
     private static RegisterOperation unacknowledged(long expected, long next, long invoked) {
-        return new RegisterOperation(0, new RegisterOperation.Swap(expected, next, false), invoked, Long.MAX_VALUE);
+        return new RegisterOperation(0, new RegisterOperation.Swap(expected, next), invoked, RegisterOperation.NEVER);
     }
 
     private static void assertLinearizable(RegisterOperation... operations) {

@@ -58,7 +58,7 @@ record FailureActions(ClusterState state, Service service, UpdatePolicy policy, 
      */
     private boolean actsOnFailures() {
         return policy.failureAction() != FailureAction.CONTINUE
-                && (RolloutStates.isInProgress(progress.rollout().buildPartial())
+                && (progress.isAdvancing()
                         || switch (progress.rollout().getPauseCause()) {
                             case PAUSE_CAUSE_CANARY, PAUSE_CAUSE_STAGE -> true;
                             default -> false;

@@ -188,7 +188,7 @@ public final class RolloutControl {
                 : RolloutStart.resume(paused, UpdatePolicy.of(service, paused.getPolicy(), transitions.size()),
                         nowMillis);
         Rollout.Builder next = resumed.toBuilder();
-        Stages.pass(next, progress.started());
+        SlotStages.pass(next, progress.started());
         ShareStages.onResume(paused, next);
         List<Mutation> mutations = new ArrayList<>();
         mutations.add(Mutation.newBuilder().setPutRollout(adjust.apply(next)).build());

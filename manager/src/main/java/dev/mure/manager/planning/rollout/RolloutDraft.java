@@ -1,5 +1,6 @@
 package dev.mure.manager.planning.rollout;
 
+import dev.mure.manager.planning.RolloutStates;
 import dev.mure.v1.Rollout;
 import dev.mure.v1.SlotProgress;
 import java.util.Collection;
@@ -20,6 +21,16 @@ final class RolloutDraft {
 
     Rollout.Builder rollout() {
         return rollout;
+    }
+
+    /** True if the rollout is advancing on its own, neither paused nor completed. */
+    boolean isAdvancing() {
+        return RolloutStates.isInProgress(rollout.buildPartial());
+    }
+
+    /** Returns the nearest stage, of either kind, that the rollout has not passed. */
+    Optional<Stage> nextStage(UpdatePolicy policy) {
+        return Stage.upcoming(rollout, policy.config(), policy.slots()).stream().findFirst();
     }
 
     /** Returns the progress of a slot that was started, or whose new task failed while being prepared ahead. */

@@ -89,9 +89,8 @@ public final class RolloutPlanner implements Planner {
         Optional<Rollout> current = currentRollout(state, service, transitions, existing, nowMillis);
         if (current.isPresent()) {
             Plan.Builder taskPlan = new Plan.Builder();
-            Rollout next =
-                    new RolloutRound(state, service, current.get().getPolicy(), slots, transitions, ids, nowMillis)
-                            .advance(current.get(), taskPlan);
+            Rollout next = RolloutRound.advance(state, service, current.get(), slots, transitions, ids, nowMillis,
+                    taskPlan);
             if (!existing.equals(Optional.of(next))) {
                 // Store the rollout first, so that no slot is modified before it is recorded as started, even if the
                 // plan is only partially applied.

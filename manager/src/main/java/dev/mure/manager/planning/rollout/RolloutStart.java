@@ -160,8 +160,7 @@ final class RolloutStart {
                 .setStartedClockMillis(Math.max(1, nowMillis))
                 .setSettledClockMillis(settled ? Math.max(1, nowMillis) : 0)
                 .setGood(settled)
-                .setDeadlineClockMillis(nowMillis + transition.graceMillis() + policy.startDeadlineMillis()
-                        + policy.minHealthyMillis())
+                .setDeadlineClockMillis(policy.slotDeadline(transition, nowMillis))
                 .setOrder(transition.runsAlongside() ? UpdateConfig.Order.START_FIRST : UpdateConfig.Order.STOP_FIRST)
                 .setRetryClockMillis(!settled && transition.waitsForRestart() ? Math.max(1, nowMillis) : 0)
                 .build();

@@ -21,7 +21,7 @@ import java.util.OptionalLong;
  * Implements the stages by share of requests, for one step of a rollout. Both revisions must serve during such a stage,
  * so one slot retains its old task: if its turn comes, it is updated start-first and runs both tasks.
  */
-final class ShareStages {
+final class ShareStages implements Stages {
 
     private final ClusterState state;
     private final Service service;
@@ -88,19 +88,19 @@ final class ShareStages {
      * node. The restart policy does not replace that task, because the old task still holds the slot.
      */
     void requeueLostSlots() {
-        if (remain()) {
-            transitions.stream()
-                    .filter(transition -> !transition.serving().isEmpty() && transition.successor().isEmpty()
-                            && isHealthy(transition))
-                    .forEach(transition -> progress.requeue(transition.number()));
+        if (!remain()) {
+            return;
+        }
+        for (SlotTransition transition : transitions) {
+            if (!transition.serving().isEmpty() && transition.successor().isEmpty() && isHealthy(transition)) {
+                progress.requeue(transition.number());
+            }
         }
     }
 
-    /**
-     * Records whether the current stage's share is in effect. That is the case once its slots have settled, provided
-     * that an old task is left.
-     */
-    boolean updateReached() {
+    /** The current stage's share is in effect once its slots have settled, provided that an old task is left. */
+    @Override
+    public boolean updateReached() {
         Rollout.Builder rollout = progress.rollout();
         List<Integer> shares = RolloutStates.remainingShares(rollout);
         boolean reached = !shares.isEmpty() && hasUpdatedSlotsFor(shares.getFirst());
@@ -123,13 +123,9 @@ final class ShareStages {
                         || dirty.stream().allMatch(transition -> progress.started(transition.number())));
     }
 
-    /**
-     * Ends the stage that has been reached: by a pause if the policy has no wait, and otherwise after the wait and the
-     * verdict.
-     *
-     * @return the time of the next check, if the stage lasts until then
-     */
-    OptionalLong pauseOrPass() {
+    /** Pauses if the policy has no wait, and otherwise passes the stage after the wait and the verdict. */
+    @Override
+    public OptionalLong pauseOrPass() {
         Rollout.Builder rollout = progress.rollout();
         long monitoredUntil = progress.lastSettledMillis() + policy.monitorMillis();
         if (policy.canaryWaitMillis() == 0) {

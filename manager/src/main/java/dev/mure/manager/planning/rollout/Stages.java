@@ -1,89 +1,17 @@
 package dev.mure.manager.planning.rollout;
 
-import dev.mure.manager.planning.StateTime;
-import dev.mure.manager.state.store.ClusterState;
-import dev.mure.v1.PauseCause;
-import dev.mure.v1.Rollout;
-import java.util.List;
-import java.util.Optional;
 import java.util.OptionalLong;
 
-/**
- * Implements a rollout's planned pauses: after its canary, after the stages of its policy, and after the steps that a
- * user requested. A stage is reached when its number of slots has been started, all of them have settled, and the last
- * one has been monitored for the monitor time. Share stages limit the slots too, but {@link ShareStages} ends them.
- */
-final class Stages {
+/** The planned pauses of one kind in a rollout: by number of slots, or by share of requests. */
+interface Stages {
 
-    private final UpdatePolicy policy;
-    private final long nowMillis;
-
-    Stages(UpdatePolicy policy, long nowMillis) {
-        this.policy = policy;
-        this.nowMillis = nowMillis;
-    }
-
-    /** Returns how many more slots may start before the next stage. */
-    long slotsUntilNextStage(RolloutDraft progress) {
-        return nextStage(progress.rollout()).map(stage -> Math.max(0L, (long) stage.slots() - progress.started()))
-                .orElse(Long.MAX_VALUE);
-    }
+    /** Records in the rollout whether it has reached its next stage of this kind, and returns true if it has. */
+    boolean updateReached();
 
     /**
-     * Pauses the rollout at a stage that has been reached, unless no slots remain. A canary with a wait time is passed
-     * automatically after that time.
+     * Ends the stage that has been reached, if its time is up: pauses the rollout, or lets it continue.
      *
-     * @return the time of the next check, if the stage is being monitored until then
+     * @return the time of the next check, if the stage lasts until then
      */
-    OptionalLong pauseOrPass(ClusterState state, List<SlotTransition> transitions, RolloutDraft progress) {
-        Rollout.Builder rollout = progress.rollout();
-        Optional<Stage> stage = nextStage(rollout).filter(next -> next.percent() == 0);
-        boolean reached = stage.filter(next -> progress.started() >= next.slots()).isPresent()
-                && transitions.stream().noneMatch(transition -> progress.isInProgress(transition.number()))
-                && transitions.stream().anyMatch(SlotTransition::isDirty);
-        if (!reached) {
-            // A canary that is being monitored may have grown because the service was scaled up.
-            rollout.clearCanaryUntilClockMillis();
-            return OptionalLong.empty();
-        }
-        long monitoredUntil = progress.lastSettledMillis() + policy.monitorMillis();
-        if (nowMillis < monitoredUntil) {
-            return OptionalLong.of(monitoredUntil);
-        }
-        PauseCause cause = stage.get().cause();
-        if (cause != PauseCause.PAUSE_CAUSE_CANARY || policy.canaryWaitMillis() == 0) {
-            RolloutTransitions.pause(rollout, cause, pauseMessage(cause, progress.started(), rollout.getSlotsTotal()),
-                    StateTime.wallTime(state, nowMillis));
-            return OptionalLong.empty();
-        }
-        long until = progress.lastSettledMillis() + policy.canaryWaitMillis();
-        if (nowMillis < until) {
-            rollout.setCanaryUntilClockMillis(until);
-            return OptionalLong.of(until);
-        }
-        pass(rollout, progress.started());
-        progress.recordProgress(nowMillis, policy);
-        return OptionalLong.empty();
-    }
-
-    /** Marks all stages up to the given number of slots as passed. */
-    static void pass(Rollout.Builder rollout, int slots) {
-        rollout.setReleasedSlots(Math.max(rollout.getReleasedSlots(), slots)).clearCanaryUntilClockMillis();
-        if (rollout.getStepUntilSlots() <= slots) {
-            rollout.clearStepUntilSlots();
-        }
-    }
-
-    private Optional<Stage> nextStage(Rollout.Builder rollout) {
-        return Stage.upcoming(rollout, policy.config(), policy.slots()).stream().findFirst();
-    }
-
-    private static String pauseMessage(PauseCause cause, int started, int total) {
-        String done = started + " of " + total + " tasks";
-        return switch (cause) {
-            case PAUSE_CAUSE_CANARY -> "after its canary of " + done + ": promote, resume or abort it";
-            case PAUSE_CAUSE_STEP -> "after the requested steps, " + done;
-            default -> "after a stage of " + done + ": resume or promote it";
-        };
-    }
+    OptionalLong pauseOrPass();
 }

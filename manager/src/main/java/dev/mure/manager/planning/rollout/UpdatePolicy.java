@@ -56,6 +56,11 @@ public record UpdatePolicy(UpdateConfig config, int slots, long drainMillis) {
         return DisruptionBudget.startDeadlineMillis(config);
     }
 
+    /** Returns the state time by which a slot that starts or swaps at the given time must be healthy. */
+    long slotDeadline(SlotTransition transition, long atMillis) {
+        return atMillis + transition.graceMillis() + startDeadlineMillis() + minHealthyMillis();
+    }
+
     /** Returns the configured progress deadline, but at least the time that a single slot may take. */
     long progressDeadlineMillis() {
         return Math.max(orDefault(config.getProgressDeadline(), DEFAULT_PROGRESS_DEADLINE_MILLIS),

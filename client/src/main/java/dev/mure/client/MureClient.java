@@ -152,7 +152,7 @@ public final class MureClient implements AutoCloseable {
         });
     }
 
-    /** Rolls back to the newest stable revision other than the current one. */
+    /** Rolls back to the last stable revision that is not rejected, or undoes a manual rollback directly before. */
     public RollbackServiceResponse rollback(String service) {
         return control().rollbackService(RollbackServiceRequest.newBuilder().setService(service).build());
     }

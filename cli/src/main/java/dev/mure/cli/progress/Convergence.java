@@ -85,7 +85,10 @@ public final class Convergence {
         waitReasons.observe(progress.getRollout().getWaitingForList(), nowNanos);
         sawUpdate |= state == RolloutState.ROLLOUT_STATE_UPDATING;
         if (state == RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED) {
-            rollbackReason = progress.getService().getRollout().getMessage();
+            // The command that requests a rollback has already named the target.
+            rollbackReason = progress.getService().getRollout().getMessage() + (goal instanceof ConvergenceGoal.RolledBack
+                    ? ""
+                    : " (target: revision " + progress.getService().getRevision() + ")");
         } else if (state == RolloutState.ROLLOUT_STATE_UPDATING) {
             rollbackReason = "";
         }

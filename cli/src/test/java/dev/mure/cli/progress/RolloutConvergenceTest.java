@@ -277,7 +277,7 @@ class RolloutConvergenceTest {
                         .toBuilder().setFromRevision(2).setToRevision(1);
         watch.observe(progress(1, rollback.build()), 0);
 
-        assertThat(snapshot(watch, 0).rollbackReason()).isEqualTo("manually requested rollback");
+        assertThat(snapshot(watch, 0).rollbackReason()).isEqualTo("manually requested rollback (target: revision 1)");
         assertThat(snapshot(watch, 0).overall()).isEqualTo("overall progress: rolling back update: 0 out of 3 tasks");
         assertThat(watch.evaluate(0)).isEqualTo(new ConvergenceResult.Pending());
 

@@ -46,6 +46,7 @@ import dev.mure.v1.Transaction;
 import dev.mure.v1.UpdateConfig;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
@@ -129,8 +130,14 @@ public final class Scenario {
 
     /** Starts a manual rollback, as the API does. */
     public Scenario rollback() {
-        Revision target = Rollback.target(state(), service()).orElseThrow();
-        return commit(Rollback.to(state(), service(), target, "manually requested rollback", now()));
+        Revision target = Rollback.manualTarget(state(), service()).orElseThrow();
+        return rollbackTo(target.getNumber());
+    }
+
+    public Scenario rollbackTo(long revision) {
+        Optional<Revision> target = state().revision(service().getId(), revision);
+        return commit(Rollback.manuallyTo(state(), service(), target.orElseThrow(),
+                Rollback.undoTarget(state(), service()).equals(target), now()));
     }
 
     public Scenario rollbackPolicy(UnaryOperator<UpdateConfig.Builder> change) {

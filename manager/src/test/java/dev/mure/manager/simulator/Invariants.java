@@ -39,6 +39,7 @@ final class Invariants {
     private final DisruptionBudgetInvariant budget = new DisruptionBudgetInvariant();
     private final FailureCountInvariant failures = new FailureCountInvariant();
     private final RolloutInvariants rollouts = new RolloutInvariants(failures);
+    private final RejectionInvariant rejections = new RejectionInvariant();
     private final Set<Transaction> userTransactions = Collections.newSetFromMap(new IdentityHashMap<>());
     /** Tasks that were on a node while it was marked down; they may run concurrently with their successors. */
     private final Set<String> exemptTasks = new HashSet<>();
@@ -48,6 +49,10 @@ final class Invariants {
     Invariants(Trace trace, SimulatedVolumes volumes) {
         this.trace = trace;
         this.volumes = volumes;
+    }
+
+    RejectionInvariant rejections() {
+        return rejections;
     }
 
     /** Marks the transaction as requested by a user. */
@@ -73,11 +78,18 @@ final class Invariants {
                         volumes.onReleased(mutation.getPutObject());
                     }
                 }
-                case PUT_REVISION -> checkStableRevision(before, after, mutation.getPutRevision());
+                case PUT_REVISION -> {
+                    Revision revision = mutation.getPutRevision();
+                    checkStableRevision(before, after, revision);
+                    if (before.revision(revision.getServiceId(), revision.getNumber()).isEmpty()) {
+                        rejections.onRevisionCreated(after, revision);
+                    }
+                }
                 default -> {}
             }
         }
         services.forEach(id -> rollouts.check(before, after, id, byUser));
+        services.forEach(id -> rejections.check(before, after, id, byUser));
         if (!byUser) {
             SimulatedShares.check(before, after);
         }

@@ -225,11 +225,18 @@ final class SimulatedClient {
     }
 
     private List<Mutation> rollBack(ClusterState state, Service service, long nowMillis) {
+        boolean byDefault = random.nextBoolean();
         Optional<Revision> target =
-                random.nextBoolean() ? Rollback.target(state, service) : Optional.of(randomRevision(state, service));
-        return target.filter(revision -> revision.getNumber() != service.getRevision())
-                .map(revision -> Rollback.to(state, service, revision, "manually requested rollback", nowMillis))
-                .orElseGet(List::of);
+                byDefault ? Rollback.manualTarget(state, service) : Optional.of(randomRevision(state, service));
+        if (target.isEmpty() || target.get().getNumber() == service.getRevision()) {
+            return List.of();
+        }
+        List<Mutation> mutations = Rollback.manuallyTo(state, service, target.get(),
+                Rollback.undoTarget(state, service).equals(target), nowMillis);
+        if (byDefault) {
+            simulation.invariants().rejections().expectDefaultTarget(mutations.getFirst().getPutRollout());
+        }
+        return mutations;
     }
 
     private Revision randomRevision(ClusterState state, Service service) {

@@ -12,6 +12,9 @@ public final class RolloutPlan {
             "Dry run: show which tasks would be replaced, in which waves, how long it would take"
                     + " and what would block it. Exits with 1 if there are blockers.";
 
+    /** Follows the target of a rollback that returns to the revision which the previous rollback left. */
+    public static final String UNDOES_ROLLBACK = ", which undoes the previous rollback";
+
     private RolloutPlan() {}
 
     /**
@@ -22,7 +25,8 @@ public final class RolloutPlan {
     public static ExitCode show(Invocation invocation, String service, PlanRolloutRequest.Builder request) {
         PlanUpdateResponse plan = invocation.client().call(request.build(), PlanUpdateResponse.getDefaultInstance());
         invocation.out().append(switch (plan.getEffect()) {
-            case NEW_REVISION -> service + " would roll back to revision " + plan.getRevision() + ".\n";
+            case NEW_REVISION -> service + " would roll back to revision " + plan.getRevision()
+                    + (plan.getUndoesRollback() ? UNDOES_ROLLBACK : "") + ".\n";
             case UNCHANGED -> "Nothing would change.\n";
             case RESUMED, SPEC_CHANGED, UNRECOGNIZED ->
                     service + " would continue to revision " + plan.getRevision() + ".\n";

@@ -15,7 +15,7 @@ final class RolloutAbort implements Command {
     @Override
     public CommandSpec spec() {
         return FlagSpecs
-                .command("[OPTIONS] SERVICE", "Abort a rollout and roll back to the newest stable revision.", "",
+                .command("[OPTIONS] SERVICE", "Abort a rollout and roll back to the last revision that worked.", "",
                         "Uses the service's rollback policy; 'rollout watch' shows the progress.")
                 .flag("--plan", RolloutPlan.HELP).build();
     }

@@ -24,7 +24,8 @@ final class ServiceHistory implements Command {
     public CommandSpec spec() {
         return StaleReads.declare(FormatFlags.declareForTables(FlagSpecs.command("[OPTIONS] SERVICE",
                 "List the revisions of a service.", "",
-                "STATE marks the current revision, stable revisions (all tasks ran them) and the rollback target."),
+                "STATE marks the current revision, stable revisions (all tasks ran them), rejected ones (rolled back"
+                        + " from, or judged bad) and the target of 'service rollback'."),
                 "Print only revision numbers.")).build();
     }
 
@@ -71,6 +72,9 @@ final class ServiceHistory implements Command {
         }
         if (view.getRevision().getStable()) {
             states.add("stable");
+        }
+        if (view.getRevision().getRejected()) {
+            states.add("rejected");
         }
         if (view.getRollbackTarget()) {
             states.add("rollback target");

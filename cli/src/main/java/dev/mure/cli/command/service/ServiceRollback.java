@@ -8,6 +8,7 @@ import dev.mure.cli.command.follow.ChangeFollower;
 import dev.mure.cli.command.plan.RolloutPlan;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.progress.ConvergenceGoal;
+import dev.mure.docker.DockerText;
 import dev.mure.v1.PlanRolloutRequest;
 import dev.mure.v1.RollbackServiceRequest;
 import dev.mure.v1.RollbackServiceResponse;
@@ -18,8 +19,9 @@ final class ServiceRollback implements Command {
     @Override
     public CommandSpec spec() {
         return FlagSpecs.command("[OPTIONS] SERVICE", "Roll back a service to an older revision.", "",
-                "Without --to, the target is the newest stable revision (its rollout completed) whose spec differs"
-                        + " from the current one. Replicas, labels and policies are not changed. Exits with 10 if"
+                "Without --to, the target is the last stable revision (its rollout completed) that is not rejected"
+                        + " (rolled back from, or judged bad). Directly after a manual rollback from a stable"
+                        + " revision, it undoes that rollback. Replicas, labels and policies are not changed. Exits with 10 if"
                         + " the rollback is paused, 12 if it fails.")
                 .value("--to", "REVISION", "Revision to roll back to, as listed by 'service history'.")
                 .flag("--plan", RolloutPlan.HELP)
@@ -37,7 +39,7 @@ final class ServiceRollback implements Command {
     /**
      * Rolls a service back and follows the rollback; with {@code --plan}, only prints the plan.
      *
-     * @param toRevision 0 for the newest stable revision whose spec differs from the current one
+     * @param toRevision 0 for the default target
      */
     static ExitCode rollBack(Invocation invocation, String service, long toRevision) {
         RollbackServiceRequest.Builder request =
@@ -53,6 +55,11 @@ final class ServiceRollback implements Command {
             invocation.out()
                     .append("revision " + response.getRevision() + " is already running, nothing was changed\n");
             return ExitCode.OK;
+        }
+        if (!invocation.flags().isSet("--quiet") || response.getUndoesRollback()) {
+            invocation.out().append("rolling back to revision " + response.getRevision()
+                    + (response.getImage().isEmpty() ? "" : " (" + DockerText.withoutDigest(response.getImage()) + ")")
+                    + (response.getUndoesRollback() ? RolloutPlan.UNDOES_ROLLBACK : "") + "\n");
         }
         return ChangeFollower.follow(invocation, service, response.getId(), response.getIndex(),
                 new ConvergenceGoal.RolledBack(response.getRevision()));

@@ -25,6 +25,12 @@ final class StackRollback implements Command {
         RollBackStackResponse response = invocation.client()
                 .call(RollBackStackRequest.newBuilder().setRequest(invocation.newRequestId(0)).setStack(stack).build(),
                         RollBackStackResponse.getDefaultInstance());
+        if (!invocation.flags().isSet("--quiet") && response.getTargetsCount() > 0) {
+            invocation.out().append("Targets of the rollback:\n");
+            for (String target : response.getTargetsList()) {
+                invocation.out().append("  " + target + "\n");
+            }
+        }
         return new StackFollower(invocation, stack).followRollback(response.getRolloutIndex());
     }
 }

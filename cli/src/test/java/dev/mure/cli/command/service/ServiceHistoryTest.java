@@ -93,6 +93,7 @@ class ServiceHistoryTest extends TestWithManager {
                         PauseCause.PAUSE_CAUSE_UNSPECIFIED)))
                 .isEqualTo(new CliRun(ExitCode.OK, """
                         redis
+                        rolling back to revision 1
                         rollback: manually requested rollback
                         overall progress: rolling back update: 0 out of 3 tasks
                         1/3: \s
@@ -105,6 +106,24 @@ class ServiceHistoryTest extends TestWithManager {
         assertThat(RollbackServiceRequest.parseFrom(manager.bodies("RollbackService").getFirst()))
                 .isEqualTo(RollbackServiceRequest.newBuilder().setService("redis").setToRevision(1)
                         .setRequest(RequestId.newBuilder().setId("request-1")).build());
+    }
+
+    @Test
+    void saysEvenWhenQuietThatARollbackUndoesThePreviousOne() {
+        manager.respond("RollbackService", RollbackServiceResponse.newBuilder().setRevision(2)
+                .setImage("redis:3.0.7@sha256:x").setUndoesRollback(true).build());
+
+        assertThat(mure("service", "rollback", "-d", "-q", "redis").out())
+                .isEqualTo("redis\nrolling back to revision 2 (redis:3.0.7), which undoes the previous rollback\n");
+    }
+
+    @Test
+    void marksRejectedRevisions() {
+        RevisionView.Builder rejected = revision(2, "redis:3.0.7", true);
+        rejected.getRevisionBuilder().setRejected(true);
+        manager.respond("ListRevisions", ListRevisionsResponse.newBuilder().addRevisions(rejected).build());
+
+        assertThat(mure("service", "history", "--format", "{{.State}}", "redis").out()).isEqualTo("stable, rejected\n");
     }
 
     @Test

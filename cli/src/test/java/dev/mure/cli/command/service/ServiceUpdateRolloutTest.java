@@ -115,7 +115,7 @@ class ServiceUpdateRolloutTest extends ServiceUpdateFixture {
                         1/3: \s
                         2/3: \s
                         3/3: \s
-                        rollback: update rolled back due to failure or early termination of task 7ial
+                        rollback: update rolled back due to failure or early termination of task 7ial (target: revision 1)
                         overall progress: rolling back update: 2 out of 3 tasks
                         overall progress: rolling back update: 3 out of 3 tasks
                         verify: Service redis converged

@@ -394,7 +394,7 @@ class ServiceUpdateTest extends ServiceUpdateFixture {
                 RollbackServiceResponse.newBuilder().setId(SampleViews.REDIS_ID).setRevision(1).setIndex(5).build());
 
         assertThat(mure("service", "update", "-d", "--rollback", "redis"))
-                .isEqualTo(new CliRun(ExitCode.OK, "redis\n", ""));
+                .isEqualTo(new CliRun(ExitCode.OK, "redis\nrolling back to revision 1\n", ""));
         assertThat(RollbackServiceRequest.parseFrom(manager.bodies("RollbackService").getFirst()))
                 .isEqualTo(RollbackServiceRequest.newBuilder().setService("redis")
                         .setRequest(RequestId.newBuilder().setId("request-1")).build());

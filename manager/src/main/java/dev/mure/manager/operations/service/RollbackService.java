@@ -18,12 +18,17 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Makes an older revision current again. Without a revision number, the target is the newest stable revision, not
+ * Makes an older revision current again. Without a revision number, the target is the last revision that worked, not
  * simply the previous one. First checks that the cluster can still run the target.
+ *
+ * @param stackReason the message for the user, if the rollback is part of a stack's
  */
-public record RollbackService(RollbackServiceRequest request) implements Decision<RollbackServiceResponse> {
+public record RollbackService(RollbackServiceRequest request,
+        Optional<String> stackReason) implements Decision<RollbackServiceResponse> {
 
-    private static final String MESSAGE = "manually requested rollback";
+    public RollbackService(RollbackServiceRequest request) {
+        this(request, Optional.empty());
+    }
 
     @Override
     public DecisionResult<RollbackServiceResponse> decide(ClusterState pending, long nowMillis)
@@ -43,10 +48,15 @@ public record RollbackService(RollbackServiceRequest request) implements Decisio
             return alreadyCurrent(pending, service);
         }
         RevisionRequirements.require(pending, service, target);
+        boolean undoes = Rollback.undoTarget(pending, service).equals(Optional.of(target));
         Service recorded =
                 service.toBuilder().setPrevious(StoredSpec.previous(pending, service, target.getNumber())).build();
-        List<Mutation> mutations = Rollback.to(pending, recorded, target, MESSAGE, nowMillis);
+        List<Mutation> mutations = stackReason.isPresent()
+                ? Rollback.to(pending, recorded, target, stackReason.get(), nowMillis)
+                : Rollback.manuallyTo(pending, recorded, target, undoes, nowMillis);
         return new DecisionResult<>(mutations, Optional.empty(), response(service, target.getNumber())
+                .setImage(target.getTask().getContainer().getImage())
+                .setUndoesRollback(undoes)
                 .setIndex(NextState.index(pending, mutations))
                 .build());
     }
@@ -55,7 +65,7 @@ public record RollbackService(RollbackServiceRequest request) implements Decisio
         if (request.getToRevision() != 0) {
             return ObjectLookup.revision(pending, service, request.getToRevision());
         }
-        return Rollback.target(pending, service)
+        return Rollback.manualTarget(pending, service)
                 .orElseThrow(() -> new RejectedException(RejectedException.Kind.FAILED_PRECONDITION,
                         "service " + service.getName()
                                 + " has no stable revision to roll back to: specify a retained revision ("

@@ -3,6 +3,7 @@ package dev.mure.manager.operations.stack;
 import dev.mure.manager.operations.NextState;
 import dev.mure.manager.operations.ObjectLookup;
 import dev.mure.manager.planning.IdSource;
+import dev.mure.manager.planning.stack.StackRollbackPlan;
 import dev.mure.manager.planning.stack.StackStates;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
@@ -50,6 +51,7 @@ public record RollBackStack(String name, IdSource ids, String author) implements
         }
         return new DecisionResult<>(transaction.mutations(), Optional.empty(), RollBackStackResponse.newBuilder()
                 .setRolloutIndex(target.getIndex())
+                .addAllTargets(StackRollbackPlan.describeTargets(target))
                 .setIndex(NextState.index(pending, transaction.mutations()))
                 .build());
     }

@@ -199,7 +199,7 @@ final class StackPlanBuilder {
         if (consumer.isEmpty()) {
             return draft;
         }
-        new StepApplier(dryRun, ids).updateFiles(draft.toBuilder(), consumers, false);
+        new StepApplier(dryRun, ids).updateFiles(draft.toBuilder(), consumers, StackRollout.getDefaultInstance());
         response.addChangesBuilder().setKind("service").setName(draft.getServiceName()).setEffect(Effect.CHANGED)
                 .setReason(usageReason(consumer.get()))
                 .addAllDifferences(UpdateDifferences.asLines(before, consumer.get(),

@@ -125,7 +125,6 @@ record StackRolloutRound(TransactionBuilder transaction, IdSource ids, StackRoll
     }
 
     private void startReadySteps() {
-        boolean rollingBack = StackStates.isRollback(rollout);
         List<StackStep> steps = List.copyOf(rollout.getStepsList());
         JobWaits jobs = new JobWaits(transaction.state(), rollout, transaction.nowMillis());
         ReadySteps readySteps = new ReadySteps(transaction.state(), rollout, jobs);
@@ -146,9 +145,9 @@ record StackRolloutRound(TransactionBuilder transaction, IdSource ids, StackRoll
             }
             try {
                 if (step.getFilesOnly()) {
-                    new StepApplier(transaction, ids).updateFiles(step, consumers, rollingBack);
+                    new StepApplier(transaction, ids).updateFiles(step, consumers, rollout);
                 } else {
-                    new StepApplier(transaction, ids).apply(step, rollingBack);
+                    new StepApplier(transaction, ids).apply(step, rollout);
                 }
             } catch (RejectedException rejection) {
                 fail(step,

@@ -10,7 +10,9 @@ import dev.mure.manager.operations.service.TaskPolicies;
 import dev.mure.manager.operations.service.UpdateService;
 import dev.mure.manager.planning.IdSource;
 import dev.mure.manager.planning.ServiceLogins;
+import dev.mure.manager.planning.rollout.RevisionMarks;
 import dev.mure.manager.planning.stack.JobRuns;
+import dev.mure.manager.planning.stack.StackStates;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.v1.CreateServiceResponse;
@@ -19,6 +21,7 @@ import dev.mure.v1.RollbackServiceRequest;
 import dev.mure.v1.Service;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.ServiceVersion;
+import dev.mure.v1.StackRolloutOrBuilder;
 import dev.mure.v1.StackStep;
 import dev.mure.v1.StackStep.Progress;
 import dev.mure.v1.StackStepOrBuilder;
@@ -32,7 +35,8 @@ import java.util.Optional;
 record StepApplier(TransactionBuilder transaction, IdSource ids) {
 
     /** Brings the service to the step's target version, and records its previous version in the step. */
-    void apply(StackStep.Builder step, boolean rollingBack) throws RejectedException {
+    void apply(StackStep.Builder step, StackRolloutOrBuilder rollout) throws RejectedException {
+        boolean rollingBack = StackStates.isRollback(rollout);
         Optional<Service> service = transaction.state().serviceByName(step.getServiceName());
         if (rollingBack && step.getGoes() && service.filter(Service::hasJob).isPresent()
                 && new JobRollback(transaction, service.get()).tryKeep(step)) {
@@ -57,7 +61,7 @@ record StepApplier(TransactionBuilder transaction, IdSource ids) {
                     && !JobRuns.isRunning(transaction.state(), found) && !target.getSpec().hasSchedule();
             update(found, withCurrentReplicas(target, found), rerun);
         } else {
-            restore(service.get(), withCurrentReplicas(target, service.get()));
+            restore(service.get(), withCurrentReplicas(target, service.get()), rollout);
         }
         if (!step.getTouched()) {
             current.ifPresent(step::setBefore);
@@ -75,7 +79,7 @@ record StepApplier(TransactionBuilder transaction, IdSource ids) {
      * Updates a service that is not in the stack's files to the current versions of the replaced secrets and configs.
      * Its other settings belong to its owner, who may change them at any time, so the rollback uses this method too.
      */
-    void updateFiles(StackStep.Builder step, FileConsumers consumers, boolean rollingBack) throws RejectedException {
+    void updateFiles(StackStep.Builder step, FileConsumers consumers, StackRolloutOrBuilder rollout) throws RejectedException {
         Optional<Service> consumer = transaction.state().serviceByName(step.getServiceName())
                 .filter(service -> !service.hasJob() && !consumers.outdatedFiles(service).isEmpty());
         if (consumer.isEmpty()) {
@@ -90,8 +94,8 @@ record StepApplier(TransactionBuilder transaction, IdSource ids) {
                 .setSpec(consumers.withCurrentVersions(spec(service)))
                 .setRevision(step.getBefore().getRevision())
                 .build();
-        if (rollingBack && service.getRevision() == step.getRevision()) {
-            restore(service, target);
+        if (StackStates.isRollback(rollout) && service.getRevision() == step.getRevision()) {
+            restore(service, target, rollout);
         } else {
             update(service, target);
         }
@@ -118,12 +122,22 @@ record StepApplier(TransactionBuilder transaction, IdSource ids) {
                 : version;
     }
 
-    private void restore(Service service, ServiceVersion before) throws RejectedException {
+    private void restore(Service service, ServiceVersion before, StackRolloutOrBuilder rollout) throws RejectedException {
         if (service.hasScheduleStatus()) {
             restoreScheduledJob(service, before);
-        } else if (!tryRollback(service, before)) {
+        } else if (!tryRollback(service, before, rollbackReason(rollout))) {
             update(service, before);
+            Revision restored = transaction.state().service(service.getId())
+                    .flatMap(transaction.state()::currentRevision).orElseThrow();
+            transaction.add(RevisionMarks
+                    .toMutations(RevisionMarks.rolledBack(transaction.state(), service.getRevision(), restored)));
         }
+    }
+
+    private static String rollbackReason(StackRolloutOrBuilder rollout) {
+        return rollout.getFailedService().isEmpty()
+                ? "manually requested rollback of the stack"
+                : "stack rolled back due to failure of service " + rollout.getFailedService();
     }
 
     /** Starts no run, not even if the job had no schedule before. */
@@ -155,7 +169,7 @@ record StepApplier(TransactionBuilder transaction, IdSource ids) {
      * similar settings are restored first, because a rollback leaves them alone. Returns false if that is impossible:
      * the revision may have been pruned, or the old ports may not fit the current tasks.
      */
-    private boolean tryRollback(Service service, ServiceVersion before) {
+    private boolean tryRollback(Service service, ServiceVersion before, String reason) {
         TaskSpec task = before.getSpec().getTask();
         if (service.getRevision() == before.getRevision()
                 || transaction.state().revision(service.getId(), before.getRevision())
@@ -171,7 +185,7 @@ record StepApplier(TransactionBuilder transaction, IdSource ids) {
             attempt.add(new RollbackService(RollbackServiceRequest.newBuilder()
                     .setService(service.getId())
                     .setToRevision(before.getRevision())
-                    .build()));
+                    .build(), Optional.of(reason)));
         } catch (RejectedException rejection) {
             return false;
         }

@@ -167,9 +167,7 @@ final class FailureAdvice {
     private Optional<Advice> rollbackAdvice(Service service, Task failed) {
         return failed.getRevision() == service.getRevision()
                 ? Rollback.target(state, service)
-                        .map(target -> new Advice("roll back to revision " + target.getNumber() + ", which worked",
-                                "mure service rollback " + service.getName())
-                                .withAction(Action.Kind.ROLL_BACK, service))
+                        .map(target -> Remediation.rollBack(state, service, target, ", which worked"))
                 : Optional.empty();
     }
 

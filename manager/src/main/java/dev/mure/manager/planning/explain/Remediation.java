@@ -309,10 +309,7 @@ final class Remediation {
         String name = stopped.service().getName();
         return switch (stopped.problem()) {
             case UPDATE_FAILED, UPDATE_STUCK -> Rollback.target(state, stopped.service())
-                    .map(target -> new Advice(
-                            "roll back to revision " + target.getNumber() + ", or update to a fixed image",
-                            "mure service rollback " + name)
-                            .withAction(Action.Kind.ROLL_BACK, stopped.service()))
+                    .map(target -> rollBack(state, stopped.service(), target, ", or update to a fixed image"))
                     .orElseGet(() -> new Advice("update to a fixed image", "mure service update --image IMAGE " + name)
                             .withAction(Action.Kind.UPDATE_IMAGE, stopped.service()));
             case CANARY_WAITS ->
@@ -325,6 +322,15 @@ final class Remediation {
             default -> new Advice("resume; 'mure rollout abort " + name + "' rolls back", "mure rollout resume " + name)
                     .withAction(Action.Kind.RESUME, stopped.service());
         };
+    }
+
+    /** Recommends a rollback. The command names the target if it would otherwise undo a manual rollback. */
+    static Advice rollBack(ClusterState state, Service service, Revision target, String suffix) {
+        boolean isDefault = Rollback.undoTarget(state, service).isEmpty();
+        return new Advice("roll back to revision " + target.getNumber() + suffix,
+                "mure service rollback " + (isDefault ? "" : "--to " + target.getNumber() + ' ') + service.getName(),
+                Optional.of(Action.newBuilder().setKind(Action.Kind.ROLL_BACK).setTarget(service.getId())
+                        .setTargetName(service.getName()).setRevision(isDefault ? 0 : target.getNumber()).build()));
     }
 
     // ---- helpers

@@ -58,6 +58,10 @@ public final class RevisionPlanner implements Planner {
             if (!updated.equals(current.get())) {
                 plan.put(updated);
             }
+            if (updated.getStable() && !updated.getRejected()) {
+                // A rejected release was deployed again, and works.
+                RevisionMarks.setRejected(state, updated, false).forEach(plan::put);
+            }
         }
         return plan.build();
     }
@@ -108,7 +112,7 @@ public final class RevisionPlanner implements Planner {
                 lastStart.getAsLong() + UpdatePolicy.of(service, service.getUpdate(), slots.size()).monitorMillis();
         if (nowMillis < stableAt) {
             plan.wakeAt(TimerKey.service(service.getId()), stableAt);
-            boolean anyStable = state.revisionsOf(service.getId()).stream().anyMatch(Revision::getStable);
+            boolean anyStable = state.revisionsOf(service.getId()).stream().anyMatch(other -> other.getStable() && !other.getRejected());
             if (!anyStable && !revision.hasStableAt()) {
                 revision.setStableAt(StateTime.wallTime(state, nowMillis));
             }

@@ -11,9 +11,11 @@ import dev.mure.v1.Revision;
 import dev.mure.v1.Rollout;
 import dev.mure.v1.RolloutState;
 import dev.mure.v1.Service;
+import dev.mure.v1.TaskSpec;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Predicate;
 
 /**
  * Makes an older revision the current one again. Unlike in Docker, a rollback targets the last revision that is known
@@ -21,50 +23,100 @@ import java.util.function.Predicate;
  */
 public final class Rollback {
 
+    /** Orders revisions by when they last became current. */
+    private static final Comparator<Revision> BY_LAST_USE = Comparator
+            .comparingLong((Revision revision) -> Math.max(revision.getNumber(), revision.getRestoredAfter()))
+            .thenComparingLong(Revision::getRestoredAfter);
+
     private Rollback() {}
 
     /**
-     * Returns the default rollback target: the newest stable revision whose spec differs from the current one or, if
-     * there is none, the newest revision that all slots ran at least briefly. Specs are compared because a user who
-     * retries an update after a rollback has two revisions of the same spec, and wants to leave both. Revisions that
-     * refer to a removed secret, config or network are skipped, as are those with host access that has been disabled
-     * or with a host port that now serves domains.
+     * Returns the default rollback target: the stable revision that ran last or, if there is none, the last one that all
+     * slots ran at least briefly. Skips revisions that are rejected, equal to the current one or no longer runnable.
      */
     public static Optional<Revision> target(ClusterState state, Service service) {
-        Optional<Revision> current = state.currentRevision(service);
-        List<Revision> others = state.revisionsOf(service.getId())
+        List<Revision> candidates = state.revisionsOf(service.getId())
                 .stream()
-                .filter(revision -> revision.getNumber() != service.getRevision())
-                .filter(revision -> current.filter(currentRevision -> CurrentSpec.equal(currentRevision, revision))
-                        .isEmpty())
-                .filter(revision -> FileReference.firstMissing(state, revision.getTask()).isEmpty()
-                        && TaskNetworks.firstMissing(state, revision.getTask()).isEmpty())
-                .filter(revision -> HostAccessPolicy.allows(state, revision.getTask()))
-                .filter(revision -> DomainPorts.findConflict(state, revision.getTask()).isEmpty())
+                .filter(revision -> !revision.getRejected() && isAlternative(state, service, revision))
                 .toList();
-        return newest(others, Revision::getStable).or(() -> newest(others, Revision::hasStableAt));
+        return candidates.stream().filter(Revision::getStable).max(BY_LAST_USE)
+                .or(() -> candidates.stream().filter(Revision::hasStableAt).max(BY_LAST_USE));
     }
 
-    private static Optional<Revision> newest(List<Revision> revisions, Predicate<Revision> filter) {
-        return revisions.stream().filter(filter).reduce((older, newer) -> newer);
+    /** Returns the target of a manual rollback that names no revision. */
+    public static Optional<Revision> manualTarget(ClusterState state, Service service) {
+        return undoTarget(state, service).or(() -> target(state, service));
     }
 
     /**
-     * Returns the mutations of a rollback: its rollout replaces any existing one, and the target becomes the current
-     * revision. The rollout comes first because it fully describes the rollback, so a leader that finds only this
-     * mutation applied can complete the rest.
+     * Returns the revision that the service's last change left, if that was a manual rollback which another one undoes,
+     * as in Docker. This is the only rejected revision that a rollback reaches without its number.
+     */
+    public static Optional<Revision> undoTarget(ClusterState state, Service service) {
+        boolean updatedSince = service.getPrevious().hasUpdatedClockMillis();
+        return state.rollout(service.getId())
+                .filter(rollout -> rollout.getUndoable() && rollout.getToRevision() == service.getRevision()
+                        && !updatedSince)
+                .flatMap(rollout -> state.revision(service.getId(), rollout.getFromRevision()))
+                .filter(revision -> isAlternative(state, service, revision));
+    }
+
+    private static boolean isAlternative(ClusterState state, Service service, Revision revision) {
+        return revision.getNumber() != service.getRevision()
+                && state.currentRevision(service).filter(current -> CurrentSpec.equal(current, revision)).isEmpty()
+                && isRunnable(state, revision);
+    }
+
+    /**
+     * False if the revision refers to a removed secret, config or network, needs host access that has been disabled, or
+     * has a host port that now serves domains.
+     */
+    public static boolean isRunnable(ClusterState state, Revision revision) {
+        TaskSpec task = revision.getTask();
+        return FileReference.firstMissing(state, task).isEmpty() && TaskNetworks.firstMissing(state, task).isEmpty()
+                && HostAccessPolicy.allows(state, task) && DomainPorts.findConflict(state, task).isEmpty();
+    }
+
+    /**
+     * Returns the mutations of a rollback that a user requested for this service alone.
+     *
+     * @param undoes true if the target is the {@link #undoTarget}
+     */
+    public static List<Mutation> manuallyTo(ClusterState state, Service service, Revision target, boolean undoes,
+            long nowMillis) {
+        Rollout rollout = start(state, service, target,
+                "manually requested rollback" + (undoes ? ", which undoes the previous one" : ""), nowMillis);
+        boolean undoable = !rollout.hasVerdict()
+                && state.currentRevision(service).filter(left -> left.getStable() && !left.getRejected()).isPresent();
+        return mutations(state, service, rollout.toBuilder().setUndoable(undoable).build());
+    }
+
+    /**
+     * Returns the mutations of a rollback that ends an update or a stack's deployment.
      *
      * @param message the message for the user, in Docker's wording of UpdateStatus.Message
      */
     public static List<Mutation> to(ClusterState state, Service service, Revision target, String message,
             long nowMillis) {
+        return mutations(state, service, start(state, service, target, message, nowMillis));
+    }
+
+    private static Rollout start(ClusterState state, Service service, Revision target, String message, long nowMillis) {
         Service rolledBack = service.toBuilder().setRevision(target.getNumber()).build();
-        Rollout rollout =
-                RolloutStart.forRollback(state, service, rolledBack, state.rollout(service.getId()), message,
-                        nowMillis);
-        return List.of(
-                Mutation.newBuilder().setPutRollout(rollout).build(),
-                Mutation.newBuilder().setPutService(rolledBack).build());
+        return RolloutStart.forRollback(state, service, rolledBack, state.rollout(service.getId()), message, nowMillis);
+    }
+
+    /**
+     * The rollout replaces any existing one, and its target becomes the current revision. The rollout comes first
+     * because it fully describes the rollback, so a leader that finds only this mutation applied can complete the rest.
+     */
+    private static List<Mutation> mutations(ClusterState state, Service service, Rollout rollout) {
+        List<Mutation> mutations = new ArrayList<>();
+        mutations.add(Mutation.newBuilder().setPutRollout(rollout).build());
+        mutations.addAll(RevisionMarks.toMutations(RevisionMarks.impliedBy(state, service, rollout)));
+        mutations.add(
+                Mutation.newBuilder().setPutService(service.toBuilder().setRevision(rollout.getToRevision())).build());
+        return mutations;
     }
 
     /**

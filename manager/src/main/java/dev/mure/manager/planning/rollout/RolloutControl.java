@@ -98,7 +98,7 @@ public final class RolloutControl {
                 && Verdicts.isFailing(rollout.getVerdict());
     }
 
-    /** Rolls back to the newest stable revision. */
+    /** Rolls back to the default target. */
     public static Outcome abort(ClusterState state, Service service, long nowMillis) {
         Optional<Rollout> existing = state.rollout(service.getId());
         if (existing.filter(RolloutStates::isRollback).isPresent()) {
@@ -192,6 +192,11 @@ public final class RolloutControl {
         ShareStages.onResume(paused, next);
         List<Mutation> mutations = new ArrayList<>();
         mutations.add(Mutation.newBuilder().setPutRollout(adjust.apply(next)).build());
+        if (Verdicts.isFailing(paused.getVerdict()) && !RolloutStates.isRollback(paused)) {
+            // The verdict is overruled, or the revision is judged again.
+            state.currentRevision(service).ifPresent(revision -> mutations
+                    .addAll(RevisionMarks.toMutations(RevisionMarks.setRejected(state, revision, false))));
+        }
         if (resetFailures) {
             transitions.stream()
                     .filter(transition -> progress.started(transition.number()) && transition.waitsForRestart())

@@ -76,6 +76,8 @@ public final class RolloutPlanner implements Planner {
 
     private void plan(ClusterState state, Service service, long nowMillis, Plan.Builder plan) {
         Optional<Rollout> existing = state.rollout(service.getId());
+        // Before the rollout can be replaced, and its verdict or its rollback be forgotten.
+        existing.ifPresent(rollout -> RevisionMarks.impliedBy(state, service, rollout).forEach(plan::put));
         Optional<Service> rolledBack = Rollback.unfinished(service, existing);
         if (rolledBack.isPresent()) {
             plan.put(rolledBack.get());

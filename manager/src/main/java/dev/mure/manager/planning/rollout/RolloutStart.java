@@ -5,7 +5,6 @@ import dev.mure.manager.planning.StateTime;
 import dev.mure.manager.planning.judging.Verdicts;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
-import dev.mure.v1.Revision;
 import dev.mure.v1.Rollout;
 import dev.mure.v1.RolloutState;
 import dev.mure.v1.Service;
@@ -73,7 +72,7 @@ final class RolloutStart {
                 || transitions.stream()
                         .flatMap(transition -> transition.successor().filter(TaskStates::isRunning).stream())
                         .flatMap(task -> state.revision(service.getId(), task.getRevision()).stream())
-                        .anyMatch(Revision::getStable);
+                        .anyMatch(revision -> revision.getStable() && !revision.getRejected());
     }
 
     /**

@@ -3,6 +3,7 @@ package dev.mure.manager.planning.stack;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Service;
 import dev.mure.v1.ServiceSpec;
+import dev.mure.v1.StackRollout;
 import dev.mure.v1.StackStep;
 import dev.mure.v1.StackStep.Progress;
 import java.util.List;
@@ -43,6 +44,31 @@ public final class StackRollbackPlan {
         return (before.hasReplicatedJob() || before.hasGlobalJob()) && !scheduled
                 ? step.build()
                 : step.setNext(step.getBefore()).setProgress(Progress.WAITING).build();
+    }
+
+    /** Describes the target of each service that a rollback of the deployment changes, for the user. */
+    public static List<String> describeTargets(StackRollout deployment) {
+        return deployment.getStepsList().stream()
+                .filter(step -> step.getTouched() && !(step.getGoes() && !step.hasBefore()))
+                .map(step -> step.getServiceName() + ": " + describeTarget(step))
+                .toList();
+    }
+
+    private static String describeTarget(StackStep step) {
+        ServiceSpec before = step.getBefore().getSpec();
+        if (!step.hasBefore()) {
+            return "removed, because the deployment added it";
+        }
+        if (changedOnlyFiles(step)) {
+            return "its previous secrets and configs";
+        }
+        if (before.hasReplicatedJob() || before.hasGlobalJob()) {
+            return "not run again, and its work is not undone";
+        }
+        String image = before.getTask().getContainer().getImage();
+        return step.getGoes() || step.getBefore().getRevision() == 0
+                ? "restored with " + image
+                : "revision " + step.getBefore().getRevision() + " (" + image + ")";
     }
 
     /**

@@ -7,6 +7,7 @@ import static dev.mure.manager.operations.stack.StackScenario.replicas;
 import static dev.mure.v1.RolloutState.ROLLOUT_STATE_COMPLETED;
 import static dev.mure.v1.RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED;
 import static dev.mure.v1.RolloutState.ROLLOUT_STATE_ROLLBACK_PAUSED;
+import static dev.mure.v1.RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -16,8 +17,12 @@ import dev.mure.manager.operations.service.RemoveService;
 import dev.mure.manager.operations.service.RequestLogin;
 import dev.mure.manager.operations.service.ResolvedImage;
 import dev.mure.manager.planning.ServiceLogins;
+import dev.mure.manager.planning.rollout.Rollback;
 import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.v1.Mutation;
 import dev.mure.v1.NamedObject.KindCase;
+import dev.mure.v1.Rollout;
+import dev.mure.v1.Service;
 import dev.mure.v1.UpdateConfig;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -111,6 +116,34 @@ class StackRollbackTest {
 
         assertThat(shop.advance(20).runningImages()).isEqualTo("web=web:1");
         assertThatThrownBy(shop::rollBack).hasMessageContaining("has no earlier deployment");
+    }
+
+    @Test
+    void namesItsTargetsAndRejectsTheRevisionsThatItLeaves() throws Exception {
+        shop.service("web", "web:1").service("old", "old:1").service("db", "db:1").deploySuccessfully();
+        shop.service("web", "web:2").service("cache", "cache:1").without("old").deploy(true);
+        shop.runToEnd();
+        assertThat(shop.view().getRollbackTargetsList()).containsExactlyInAnyOrder("shop_web: revision 1 (web:1)",
+                "shop_old: restored with old:1", "shop_cache: removed, because the deployment added it");
+
+        shop.rollBack();
+        shop.runToEnd();
+
+        Service web = shop.storedService("web");
+        assertThat(shop.state().revision(web.getId(), 2).orElseThrow().getRejected()).isTrue();
+        assertThat(Rollback.manualTarget(shop.state(), web)).isEmpty();
+    }
+
+    @Test
+    void aServicesPartInAnAutomaticRollbackNamesTheFailedService() throws Exception {
+        shop.service("db", "db:1").service("web", "web:1", "db").deploySuccessfully();
+        shop.service("db", "db:2").service("web", "crash:2", "db").deploy();
+
+        shop.runToEnd();
+
+        assertThat(shop.cluster.history().stream().flatMap(transaction -> transaction.getMutationsList().stream())
+                .map(Mutation::getPutRollout).filter(rollout -> rollout.getState() == ROLLOUT_STATE_ROLLBACK_STARTED)
+                .map(Rollout::getMessage)).containsOnly("stack rolled back due to failure of service shop_web");
     }
 
     @Test

@@ -7,6 +7,7 @@ import dev.mure.manager.planning.Scenario;
 import dev.mure.manager.planning.explain.Explanations;
 import dev.mure.manager.planning.explain.ManagerObservations;
 import dev.mure.manager.planning.explain.RolloutViews;
+import dev.mure.manager.planning.rollout.Rollback;
 import dev.mure.manager.planning.rollout.RolloutControl;
 import dev.mure.v1.Explanation;
 import dev.mure.v1.Share;
@@ -63,6 +64,38 @@ class RolloutJudgeTest {
         assertThat(web.countRunning("v2")).isZero();
         assertThat(web.rollout().getVerdict().getSummary()).isEqualTo(BLAMED);
         assertThat(explanations()).containsExactly("rolled back to revision 1: " + BLAMED);
+    }
+
+    @Test
+    void aRevisionThatWasJudgedBadIsNoRollbackTargetAlthoughItBecameStable() {
+        updateByShare(2, 30, FailureAction.CONTINUE);
+        assertThat(traffic.errorRate(2, 0.2).run(60).update()).isEqualTo(COMPLETED);
+        assertThat(web.state().revision("web", 2).orElseThrow().getStable()).isTrue();
+
+        web.update("v3");
+
+        assertThat(Rollback.target(web.state(), web.service()).orElseThrow().getNumber()).isEqualTo(1);
+    }
+
+    @Test
+    void aRollbackFromAStableRevisionThatWasJudgedBadIsNotUndone() {
+        updateByShare(2, 30, FailureAction.CONTINUE);
+        assertThat(traffic.errorRate(2, 0.2).run(60).update()).isEqualTo(COMPLETED);
+
+        web.rollback().settleFor(20_000);
+
+        assertThat(Rollback.manualTarget(web.state(), web.service())).isEmpty();
+    }
+
+    @Test
+    void aPromotionClearsTheRejection() {
+        updateByShare(2, 600, FailureAction.PAUSE);
+        traffic.errorRate(2, 0.2).run(30);
+        assertThat(web.state().revision("web", 2).orElseThrow().getRejected()).isTrue();
+
+        web.control(RolloutControl.promote(web.state(), web.service(), web.now())).settleFor(20_000);
+
+        assertThat(web.state().revision("web", 2).orElseThrow().getRejected()).isFalse();
     }
 
     @Test

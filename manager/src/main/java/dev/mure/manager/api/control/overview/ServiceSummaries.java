@@ -168,7 +168,7 @@ public final class ServiceSummaries {
             }
         });
         if (!service.hasJob() && activeRollout.filter(RolloutStates::isRollback).isEmpty()
-                && Rollback.target(state, service).isPresent()) {
+                && Rollback.manualTarget(state, service).isPresent()) {
             activeRollout.ifPresent(_ -> actions.add(Action.Kind.ABORT));
             actions.add(Action.Kind.ROLL_BACK);
         }

@@ -22,7 +22,7 @@ final class RevisionViews {
 
     static ResultPage<RevisionView> of(ClusterState state, Service service, ResultPage.PageRequest page)
             throws RejectedException {
-        Optional<Long> target = Rollback.target(state, service).map(Revision::getNumber);
+        Optional<Long> target = Rollback.manualTarget(state, service).map(Revision::getNumber);
         Map<Long, Long> running = state.tasksOfService(service.getId())
                 .stream()
                 .filter(task -> EffectiveTaskState.isRunning(state, task))

@@ -72,8 +72,10 @@ final class UpdatePlans {
             }
             case ROLLBACK -> {
                 DryRun<RollbackServiceResponse> dryRun = forecaster.dryRun(new RollbackService(request.getRollback()));
-                yield planControlAction(dryRun, dryRun.result().response().getId(),
-                        dryRun.result().response().getRevision());
+                RollbackServiceResponse response = dryRun.result().response();
+                yield planControlAction(dryRun, response.getId(), response.getRevision()).toBuilder()
+                        .setUndoesRollback(response.getUndoesRollback())
+                        .build();
             }
             case CHANGE_NOT_SET ->
                     throw new RejectedException(RejectedException.Kind.INVALID,

@@ -30,9 +30,13 @@ const rolloutPlan = (text, plan) => ({
   disabled: plan.effect === 'UNCHANGED',
 });
 
+/** @param {v1.PlanUpdateResponseJson} plan */
+const describeRollback = (plan) =>
+  `Rolls back to revision ${plan.revision}${plan.undoesRollback ? ', which undoes the previous rollback' : ''}.`;
+
 /**
  * @param {string} button @param {string} verb the `mure rollout` subcommand
- * @param {v1.ControlRolloutRequestJson} control @param {string} text
+ * @param {v1.ControlRolloutRequestJson} control @param {string} [text] by default, the target of a rollback
  * @returns {(action: Action) => ActionForm}
  */
 const rolloutControl =
@@ -41,12 +45,11 @@ const rolloutControl =
     title: `${button} ${name}`,
     button: () => button,
     command: () => ['rollout', verb, name],
-    plan: control.pause
-      ? staticPlan(text)
-      : async (_, signal) => ({
-          ...rolloutPlan(text, await call('PlanRollout', { control: { service, ...control } }, signal)),
-          disabled: false,
-        }),
+    async plan(_, signal) {
+      if (control.pause) return { content: html`<p>${text}</p>` };
+      const plan = await call('PlanRollout', { control: { service, ...control } }, signal);
+      return { ...rolloutPlan(text ?? describeRollback(plan), plan), disabled: false };
+    },
     run: (_, request) => call('ControlRollout', { request, service, ...control }),
   });
 
@@ -70,7 +73,7 @@ const rollBack = ({ target: service, targetName: name = '', revision: toRevision
   command: () => ['service', 'rollback', ...(toRevision ? ['--to', toRevision] : []), name],
   async plan(_, signal) {
     const plan = await call('PlanRollout', { rollback: { service, toRevision } }, signal);
-    return rolloutPlan(`Rolls back to ${toRevision ? `revision ${toRevision}` : 'the last stable revision'}.`, plan);
+    return rolloutPlan(describeRollback(plan), plan);
   },
   run: (_, request) => call('RollbackService', { request, service, toRevision }),
 });
@@ -189,7 +192,14 @@ const rollBackStack = ({ target: stack = '' }) => ({
   title: `Roll back ${stack}`,
   button: () => 'Roll back',
   command: () => ['stack', 'rollback', stack],
-  plan: staticPlan('Rolls back the last deployment, all services in parallel: changed services are rolled back, new ones are removed.'),
+  async plan(_, signal) {
+    const targets = (await call('ListStacks', { names: [stack] }, signal)).stacks?.[0]?.rollbackTargets ?? [];
+    return {
+      content: html`
+        <p>Rolls back the last deployment, all services in parallel.</p>
+        <ul>${targets.map((target) => html`<li>${target}</li>`)}</ul>`,
+    };
+  },
   run: (_, request) => call('RollBackStack', { request, stack }),
 });
 
@@ -209,7 +219,7 @@ export const ACTIONS = {
     label: 'Promote',
     create: rolloutControl('Promote', 'promote', { promote: {} }, 'The rollout continues to the end, through all stages.'),
   },
-  ABORT: { label: 'Roll back', create: rolloutControl('Roll back', 'abort', { abort: {} }, 'Rolls back to the last stable revision.') },
+  ABORT: { label: 'Roll back', create: rolloutControl('Roll back', 'abort', { abort: {} }) },
   STEP: { label: 'Step', create: step },
   ROLL_BACK: { label: 'Roll back', create: rollBack },
   UPDATE_IMAGE: { label: 'Update image', create: updateImage },

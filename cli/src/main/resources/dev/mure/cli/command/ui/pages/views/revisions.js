@@ -19,10 +19,11 @@ export function Revisions({ service, summary }) {
       <ol class="sheet revisions">
         ${data?.revisions?.map(({ revision = {}, current, rollbackTarget, runningTasks, changes }) => {
           const rollBack = () => openDialog({ kind: 'ROLL_BACK', target: service.id, targetName: summary.name, revision: revision.number });
+          const marks = [current && 'current', revision.stable && 'stable', revision.rejected && 'rejected'];
           return html`
             <li key=${revision.number}>
               <p>
-                <b>${revision.number}</b> <span class="muted">${joinNonEmpty([current && 'current', revision.stable && 'stable', rollbackTarget && 'rollback target'])}</span>
+                <b>${revision.number}</b> <span class="muted">${joinNonEmpty([...marks, rollbackTarget && 'rollback target'])}</span>
                 <small>${joinNonEmpty([runningTasks && pluralize(runningTasks, 'task'), formatAge(revision.meta?.createdAt, wallNow())], ' · ')}</small>
               </p>
               <div>

@@ -43,6 +43,9 @@ function subtitleOf({ summary, rollout }) {
 function ServiceActions({ snapshot: { summary, service } }) {
   const offered = summary.offered ?? [];
   const suggested = summary.explanation?.action;
+  /** A suggested rollback may name its revision. @param {v1.Action_KindJson} kind */
+  const actionOf = (kind) =>
+    suggested?.kind === kind && suggested.target === summary.id ? suggested : { kind, target: summary.id, targetName: summary.name };
   const kinds = [
     // To the user, both actions are "Roll back".
     ...offered.filter((kind) => kind !== 'ROLL_BACK' || !offered.includes('ABORT')),
@@ -53,7 +56,7 @@ function ServiceActions({ snapshot: { summary, service } }) {
   const primaryKind = suggested?.kind === 'ROLL_BACK' && offered.includes('ABORT') ? 'ABORT' : suggested?.kind;
   return html`
     ${suggested && suggested.target !== summary.id && html`<${ActionButton} action=${suggested} primary />`}
-    ${kinds.map((kind) => html`<${ActionButton} key=${kind} action=${{ kind, target: summary.id, targetName: summary.name }} primary=${kind === primaryKind} />`)}`;
+    ${kinds.map((kind) => html`<${ActionButton} key=${kind} action=${actionOf(kind)} primary=${kind === primaryKind} />`)}`;
 }
 
 /** @param {{snapshot: ServiceSnapshot}} props */

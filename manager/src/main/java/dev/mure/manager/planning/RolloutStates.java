@@ -68,7 +68,8 @@ public final class RolloutStates {
                 && isUnfinishedUpdate(rollout) && !rollout.getPolicy().getNoJudge();
     }
 
-    private static boolean isUnfinishedUpdate(RolloutOrBuilder rollout) {
+    /** True if the rollout is an update, not a rollback, and is in progress or paused. */
+    public static boolean isUnfinishedUpdate(RolloutOrBuilder rollout) {
         return switch (rollout.getState()) {
             case ROLLOUT_STATE_UPDATING, ROLLOUT_STATE_PAUSED -> true;
             default -> false;

@@ -61,7 +61,8 @@ final class RolloutInvariants {
         checkStateTransition(after, service, previous, rollout);
         boolean sameRollout = previous.getToRevision() == rollout.getToRevision()
                 && previous.getStartedClockMillis() == rollout.getStartedClockMillis();
-        if (sameRollout && previous.getProgressDeadlineClockMillis() != rollout.getProgressDeadlineClockMillis()) {
+        if (sameRollout && previous.getProgressDeadlineClockMillis() != rollout.getProgressDeadlineClockMillis()
+                && !returnsToItsShareStage(previous, rollout)) {
             checkDeadlineReset(after, previous, rollout);
         }
     }
@@ -214,7 +215,8 @@ final class RolloutInvariants {
                     monitored || (state == previous.getState() && rollout.getPauseCause() == previous.getPauseCause()))
                     .as("advances automatically from " + previous.getMessage() + " to " + rollout.getMessage())
                     .isTrue();
-            assertThat(RolloutStates.isInProgress(rollout) && !RolloutStates.isRollback(rollout))
+            assertThat(RolloutStates.isInProgress(rollout) && !RolloutStates.isRollback(rollout)
+                    && !returnsToItsShareStage(previous, rollout))
                     .as("advances automatically from " + previous.getMessage())
                     .isFalse();
         }
@@ -225,6 +227,13 @@ final class RolloutInvariants {
                     .hasValueSatisfying(revision -> assertThat(revision.hasStableAt()).isTrue());
             assertThat(RolloutStates.isRollback(previous)).as("rolls back during a rollback").isFalse();
         }
+    }
+
+    /** True if a rollout continues only to regain the tasks of the share stage at which it was paused. */
+    private static boolean returnsToItsShareStage(Rollout previous, Rollout rollout) {
+        return previous.getPauseCause() == PauseCause.PAUSE_CAUSE_CANARY
+                && !RolloutStates.remainingShares(previous).isEmpty()
+                && rollout.getPassedShares() == previous.getPassedShares() && !rollout.getPromoted();
     }
 
     private static boolean hasUsableNode(ClusterState state, Task task) {

@@ -115,6 +115,10 @@ final class SimulatedShares {
             if (!RolloutStates.remainingShares(rollout.get()).isEmpty()) {
                 checkOldTaskRetained(before, after, service);
             }
+            if (previous.filter(update -> update.getToRevision() == service.getRevision()
+                    && !RolloutStates.remainingShares(update).isEmpty()).isPresent()) {
+                checkScaleDown(before, after, service);
+            }
         }
     }
 
@@ -128,13 +132,19 @@ final class SimulatedShares {
         }
     }
 
-    /** The last old task may fail, be scaled away or have to leave its node, but the rollout never stops it. */
+    private static void checkScaleDown(ClusterState before, ClusterState after, Service service) {
+        List<Task> oldTasks = oldTasksThatServed(before, after, service);
+        boolean allRemoved = !oldTasks.isEmpty() && oldTasks.stream().allMatch(task -> TaskStates.isRunning(task)
+                && !EffectiveTaskState.isLost(after, task)
+                && task.getDesired().getState() == TaskState.TASK_STATE_REMOVE);
+        assertThat(allRemoved && service.getReplicated().getReplicas() > 0)
+                .as("a scale-down removes the last old task of %s during a share stage", service.getId()).isFalse();
+    }
+
+    /** The last old task may fail or have to leave its node, but the rollout never stops it. */
     private static void checkOldTaskRetained(ClusterState before, ClusterState after, Service service) {
         CurrentSpec current = new CurrentSpec(after, service);
-        List<Task> oldTasks = before.tasksOfService(service.getId()).stream()
-                .filter(task -> !current.isUpToDate(task) && isServing(before, task))
-                .flatMap(task -> after.task(task.getId()).stream())
-                .toList();
+        List<Task> oldTasks = oldTasksThatServed(before, after, service);
         boolean allReplaced = !oldTasks.isEmpty() && oldTasks.stream()
                 .allMatch(task -> TaskStates.isRunning(task) && !EffectiveTaskState.isLost(after, task)
                         && task.getDesired().getState() == TaskState.TASK_STATE_SHUTDOWN
@@ -149,5 +159,13 @@ final class SimulatedShares {
     /** If an update returns to the spec of a predecessor that still serves, the unfinished swap is cancelled. */
     private static boolean isPredecessorServing(ClusterState state, Task task) {
         return state.task(task.getPredecessorId()).filter(predecessor -> isServing(state, predecessor)).isPresent();
+    }
+
+    private static List<Task> oldTasksThatServed(ClusterState before, ClusterState after, Service service) {
+        CurrentSpec current = new CurrentSpec(after, service);
+        return before.tasksOfService(service.getId()).stream()
+                .filter(task -> !current.isUpToDate(task) && isServing(before, task))
+                .flatMap(task -> after.task(task.getId()).stream())
+                .toList();
     }
 }

@@ -40,7 +40,9 @@ final class PauseText {
             case PAUSE_CAUSE_REQUEST -> "paused by request: resume to continue";
             case PAUSE_CAUSE_CANARY -> describeShare(rollout)
                     .map(share -> share + ": resume to continue to the next stage, or promote to finish")
-                    .orElse("canary: the first slots are done: promote or resume to continue");
+                    .orElse(RolloutStates.remainingShares(rollout).isEmpty()
+                            ? "canary: the first slots are done: promote or resume to continue"
+                            : "stage: the service was scaled to 0: the stage continues once an old task runs again");
             case PAUSE_CAUSE_STAGE ->
                     "stage: " + healthySlots(rollout)
                             + " slots are done: resume to continue to the next stage, or promote to finish";

@@ -312,10 +312,13 @@ final class Remediation {
                     .map(target -> rollBack(state, stopped.service(), target, ", or update to a fixed image"))
                     .orElseGet(() -> new Advice("update to a fixed image", "mure service update --image IMAGE " + name)
                             .withAction(Action.Kind.UPDATE_IMAGE, stopped.service()));
-            case CANARY_WAITS ->
-                    new Advice("check the new tasks, then promote; 'mure rollout abort " + name
-                            + "' rolls back", "mure rollout promote " + name)
-                            .withAction(Action.Kind.PROMOTE, stopped.service());
+            case CANARY_WAITS -> stopped.service().hasReplicated()
+                    && stopped.service().getReplicated().getReplicas() == 0
+                            ? new Advice("scale the service up; 'mure rollout abort " + name + "' rolls back",
+                                    "mure service scale " + name + "=1")
+                            : new Advice("check the new tasks, then promote; 'mure rollout abort " + name
+                                    + "' rolls back", "mure rollout promote " + name)
+                                    .withAction(Action.Kind.PROMOTE, stopped.service());
             case ROLLED_BACK ->
                     new Advice("fix what failed, then update again", "mure service update --image IMAGE " + name)
                             .withAction(Action.Kind.UPDATE_IMAGE, stopped.service());

@@ -9,6 +9,7 @@ import dev.mure.manager.planning.Planner;
 import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.SlotId;
 import dev.mure.manager.planning.TimerKey;
+import dev.mure.manager.planning.rollout.StageScaling;
 import dev.mure.manager.planning.storage.RemovalFence;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
@@ -26,7 +27,7 @@ import java.util.stream.Collectors;
 /**
  * Maintains as many slots as the service has replicas. Scaling up fills the lowest free slot numbers with the current
  * revision; scaling down removes slots so that the rest stay spread across nodes. This planner only counts slots; the
- * rollout and restart planners decide which task runs in them.
+ * rollout and restart planners decide which task runs in them. {@link StageScaling} has the exceptions during an update.
  */
 final class ReplicatedPlanner implements Planner {
 
@@ -56,7 +57,7 @@ final class ReplicatedPlanner implements Planner {
         if (slots.size() < nextSize) {
             scaleUp(state, service, slots, nextSize, plan);
         } else if (slots.size() > nextSize) {
-            new ScaleDown(state).surplus(slots, nextSize).forEach(plan::remove);
+            new ScaleDown(state).surplus(service, slots, nextSize).forEach(plan::remove);
         }
         if (nextSize != replicas) {
             plan.continueNextRound(TimerKey.service(service.getId()));
@@ -67,9 +68,10 @@ final class ReplicatedPlanner implements Planner {
         Set<Integer> usedNumbers = slots.stream().map(Slot::number).collect(Collectors.toSet());
         int missing = replicas - slots.size();
         boolean fenced = new RemovalFence(state).mayBlock(service);
+        long revision = StageScaling.revisionOfNewSlots(state, service);
         for (int number = 1; missing > 0; number++) {
             if (!usedNumbers.contains(number)) {
-                plan.create(firstTask(state, service, new SlotId(service.getId(), number), fenced));
+                plan.create(firstTask(state, service, new SlotId(service.getId(), number), revision, fenced));
                 missing--;
             }
         }
@@ -79,15 +81,15 @@ final class ReplicatedPlanner implements Planner {
      * A reused slot number may still have a task that is stopping or was lost with its node. The new task is then held
      * back until that task has terminated.
      */
-    private Task firstTask(ClusterState state, Service service, SlotId id, boolean fenced) {
+    private Task firstTask(ClusterState state, Service service, SlotId id, long revision, boolean fenced) {
         Optional<Task> stopping = Slot.of(state, id)
                 .tasks()
                 .stream()
                 .filter(TaskStates::occupiesNode)
                 .reduce((older, newer) -> newer);
         return stopping.isPresent()
-                ? NewTask.heldBack(ids, id, service.getRevision(), stopping).build()
-                : NewTask.firstInSlot(ids, id, service, fenced).build();
+                ? NewTask.heldBack(ids, id, revision, stopping).build()
+                : NewTask.firstInSlot(ids, id, service, fenced).setRevision(revision).build();
     }
 
     /**
@@ -105,18 +107,22 @@ final class ReplicatedPlanner implements Planner {
         }
 
         /** Returns the slots to remove so that {@code keep} slots remain. */
-        List<Slot> surplus(List<Slot> slots, int keep) {
+        List<Slot> surplus(Service service, List<Slot> slots, int keep) {
             Map<String, Integer> replicasByNode = new HashMap<>();
             List<Ranked> ranked = new ArrayList<>();
             slots.stream()
                     .sorted(Comparator.comparing((Slot slot) -> !isRunning(slot)).thenComparingInt(Slot::number))
                     .forEach(slot -> ranked.add(new Ranked(slot, indexOnNode(slot, replicasByNode))));
-            return ranked.stream()
+            List<Slot> bySpread = ranked.stream()
                     .sorted(Comparator.comparingInt(Ranked::indexOnNode)
                             .thenComparing(entry -> !isRunning(entry.slot()))
                             .thenComparingInt(entry -> entry.slot().number()))
-                    .skip(keep)
                     .map(Ranked::slot)
+                    .toList();
+            Set<Integer> forStage = StageScaling.slotsToKeep(state, service, bySpread);
+            return bySpread.stream()
+                    .sorted(Comparator.comparing(slot -> !forStage.contains(slot.number())))
+                    .skip(keep)
                     .toList();
         }
 

@@ -185,8 +185,8 @@ public final class RolloutControl {
         RolloutDraft progress = new RolloutDraft(paused);
         Rollout resumed = resetFailures
                 ? RolloutStart.resumeAndReset(state, service, paused, nowMillis)
-                : RolloutStart.resume(paused, UpdatePolicy.of(service, paused.getPolicy(), transitions.size()),
-                        nowMillis);
+                : RolloutStart.resume(paused.toBuilder(),
+                        UpdatePolicy.of(service, paused.getPolicy(), transitions.size()), nowMillis).build();
         Rollout.Builder next = resumed.toBuilder();
         SlotStages.pass(next, progress.started());
         ShareStages.onResume(paused, next);

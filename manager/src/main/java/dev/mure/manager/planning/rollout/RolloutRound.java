@@ -55,7 +55,7 @@ final class RolloutRound {
         return new RolloutRound(state, service, rollout, slots, transitions, ids, nowMillis, plan).run();
     }
 
-    /** Any phase up to the stages may pause the rollout. */
+    /** Any phase up to the stages may pause the rollout, and scaling may let it continue. */
     private Rollout run() {
         trackSlots();
         Optional<Task> failedTask =
@@ -89,6 +89,12 @@ final class RolloutRound {
                 .collect(Collectors.toSet());
         progress.suspendDeadlines(updatable, nowMillis + policy.startDeadlineMillis() + policy.minHealthyMillis());
         adoptOverlappingSlots();
+        if (progress.nextStage(policy).isPresent()) {
+            // A scale-up before a stage adds slots that have to be updated.
+            int toUpdate = (int) transitions.stream()
+                    .filter(transition -> transition.isDirty() || progress.started(transition.number())).count();
+            progress.rollout().setSlotsTotal(Math.max(progress.rollout().getSlotsTotal(), toUpdate));
+        }
     }
 
     /**
@@ -154,6 +160,7 @@ final class RolloutRound {
 
     private void advanceStartedSlots(ShareStages shares) {
         shares.requeueLostSlots();
+        shares.followScaling();
         shares.enforceStartFirst();
         swaps.advance(transitions, shares);
         for (SlotTransition transition : SlotTransition.waitingForNode(state, service, slots)) {

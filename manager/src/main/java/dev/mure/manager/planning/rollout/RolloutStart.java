@@ -126,7 +126,7 @@ final class RolloutStart {
                 remaining++;
             }
         }
-        return resume(rollout, policy, nowMillis).toBuilder()
+        return resume(rollout.toBuilder(), policy, nowMillis)
                 .setStartedAt(StateTime.wallTime(state, nowMillis))
                 .setStartedClockMillis(nowMillis)
                 .clearFailure()
@@ -138,18 +138,16 @@ final class RolloutStart {
     }
 
     /** Resumes a paused rollout with all its recorded progress. */
-    static Rollout resume(Rollout rollout, UpdatePolicy policy, long nowMillis) {
-        boolean rollback = RolloutStates.isRollback(rollout);
-        return initialize(rollout.toBuilder(), policy, nowMillis)
-                .setStartedClockMillis(rollout.getStartedClockMillis())
+    static Rollout.Builder resume(Rollout.Builder rollout, UpdatePolicy policy, long nowMillis) {
+        boolean rollback = RolloutStates.isRollback(rollout.buildPartial());
+        return rollout.setProgressDeadlineClockMillis(policy.progressDeadline(nowMillis))
                 .setState(rollback
                         ? RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED
                         : RolloutState.ROLLOUT_STATE_UPDATING)
                 .setMessage(rollback ? "rollback in progress" : IN_PROGRESS_MESSAGE)
                 .clearCompletedAt()
                 .clearPauseCause()
-                .clearPausedAt()
-                .build();
+                .clearPausedAt();
     }
 
     private static SlotProgress carryOver(SlotTransition transition, UpdatePolicy policy, long nowMillis) {

@@ -98,12 +98,50 @@ final class ShareStages implements Stages {
         }
     }
 
+    /**
+     * Keeps the current stage across scaling. Without replicas the rollout pauses, because it would otherwise complete.
+     * A rollout that is paused at the stage continues once it has old tasks and too few new ones, and so reaches the
+     * same stage again.
+     */
+    void followScaling() {
+        Rollout.Builder rollout = progress.rollout();
+        if (!remain() || !service.hasReplicated()) {
+            return;
+        }
+        boolean pausedAtStage = rollout.getPauseCause() == PauseCause.PAUSE_CAUSE_CANARY;
+        if (service.getReplicated().getReplicas() > 0) {
+            if (pausedAtStage && mustReachStageAgain()) {
+                RolloutStart.resume(rollout, policy, nowMillis).clearShareSinceClockMillis();
+            }
+        } else if (progress.isAdvancing() || (pausedAtStage && rollout.getShareSinceClockMillis() > 0)) {
+            RolloutTransitions.pause(rollout.clearShareSinceClockMillis(), PauseCause.PAUSE_CAUSE_CANARY,
+                    "because the service was scaled to 0: scale it up to continue its stage, or promote or abort it",
+                    StateTime.wallTime(state, nowMillis));
+        }
+    }
+
+    private boolean mustReachStageAgain() {
+        boolean wasScaledToZero = progress.rollout().getShareSinceClockMillis() == 0;
+        if (transitions.stream().noneMatch(SlotTransition::isDirty)) {
+            return wasScaledToZero;
+        }
+        // An old task that is still starting would be replaced like a broken one.
+        boolean oldTaskRuns =
+                transitions.stream().anyMatch(transition -> transition.serving().stream().anyMatch(TaskStates::isRunning));
+        return oldTaskRuns && (wasScaledToZero || !hasStartedSlotsFor(currentShare()));
+    }
+
+    private int currentShare() {
+        return RolloutStates.remainingShares(progress.rollout()).getFirst();
+    }
+
     /** The current stage's share is in effect once its slots have settled, provided that an old task is left. */
     @Override
     public boolean updateReached() {
         Rollout.Builder rollout = progress.rollout();
-        List<Integer> shares = RolloutStates.remainingShares(rollout);
-        boolean reached = !shares.isEmpty() && hasUpdatedSlotsFor(shares.getFirst());
+        boolean reached = remain() && transitions.stream().anyMatch(SlotTransition::isDirty)
+                && transitions.stream().noneMatch(transition -> progress.isInProgress(transition.number()))
+                && hasStartedSlotsFor(currentShare());
         if (reached && rollout.getShareSinceClockMillis() == 0) {
             rollout.setShareSinceClockMillis(Math.max(1, nowMillis));
         } else if (!reached && rollout.getShareSinceClockMillis() > 0) {
@@ -115,12 +153,9 @@ final class ShareStages implements Stages {
         return reached;
     }
 
-    private boolean hasUpdatedSlotsFor(int percent) {
-        List<SlotTransition> dirty = transitions.stream().filter(SlotTransition::isDirty).toList();
-        return !dirty.isEmpty()
-                && transitions.stream().noneMatch(transition -> progress.isInProgress(transition.number()))
-                && (progress.started() >= Stage.ofShare(percent, policy.slots()).slots()
-                        || dirty.stream().allMatch(transition -> progress.started(transition.number())));
+    private boolean hasStartedSlotsFor(int percent) {
+        return progress.started() >= Stage.ofShare(percent, policy.slots()).slots() || transitions.stream()
+                .allMatch(transition -> !transition.isDirty() || progress.started(transition.number()));
     }
 
     /** Pauses if the policy has no wait, and otherwise passes the stage after the wait and the verdict. */
@@ -134,8 +169,7 @@ final class ShareStages implements Stages {
                 return OptionalLong.of(monitoredUntil);
             }
             RolloutTransitions.pause(rollout, PauseCause.PAUSE_CAUSE_CANARY,
-                    "at a share of " + RolloutStates.remainingShares(rollout).getFirst()
-                            + " % of the requests: promote, resume or abort it",
+                    "at a share of " + currentShare() + " % of the requests: promote, resume or abort it",
                     StateTime.wallTime(state, nowMillis));
             return OptionalLong.empty();
         }

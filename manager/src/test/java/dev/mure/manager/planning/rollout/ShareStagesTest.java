@@ -104,11 +104,51 @@ class ShareStagesTest {
         assertThat(web.update()).startsWith("paused: update paused after the requested steps");
     }
 
-    @Test
-    void theLastOldTaskIsRetainedAlthoughScalingAddedNewOnes() {
-        Scenario web = pausedAtFirstStage(2).scale(6).resume().settleFor(10_000);
+    @ParameterizedTest
+    @CsvSource({"2, 1, 1, 1", "2, 6, 5, 1", "2, 20, 18, 2", "1, 3, 2, 1", "20, 4, 3, 1", "20, 1, 1, 1"})
+    void scalingKeepsAnOldTaskAndTheShare(int from, int to, int oldTasks, int newTasks) {
+        String expected = oldTasks + " old, " + newTasks + " new with 10 %";
 
-        assertThat(status(web)).isEqualTo("1 old, 6 new with 50 %");
+        Scenario paused = pausedAtFirstStage(from).scale(to).settleFor(20_000);
+        Scenario waiting = updating(from, ShareStagesTest::waiting).settleFor(10_000).scale(to).settleFor(20_000);
+
+        assertThat(status(paused)).isEqualTo(expected);
+        assertThat(paused.update()).startsWith("paused: update paused at a share of 10 %");
+        assertThat(status(waiting)).isEqualTo(expected);
+        assertThat(status(paused.resume().settleFor(20_000).resume().settleFor(20_000)))
+                .isEqualTo("0 old, " + to + " new");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, 1, 1", "0, 3, 2", "60, 1, 1", "60, 3, 2"})
+    void theStageReturnsAfterAScaleToZero(int waitSeconds, int replicas, int oldTasks) {
+        Scenario web = updating(2, update -> update.setCanaryWait(Durations.fromSeconds(waitSeconds)))
+                .settleFor(10_000).scale(0).settleFor(3_600_000);
+        assertThat(web.update()).startsWith("paused: update paused because the service was scaled to 0");
+
+        web.scale(replicas).settleFor(20_000);
+
+        assertThat(status(web)).isEqualTo(oldTasks + " old, 1 new with 10 %");
+    }
+
+    @Test
+    void anUpdateWithoutReplicasCanBePromoted() {
+        Scenario web = pausedAtFirstStage(2).scale(0).settle();
+
+        web.control(RolloutControl.promote(web.state(), web.service(), web.now())).settleFor(10_000);
+
+        assertThat(web.update()).isEqualTo(COMPLETED);
+        assertThat(status(web.scale(2).settle())).isEqualTo("0 old, 2 new");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, 1, 0", "2, 1, 1", "6, 5, 1"})
+    void scalingDoesNotPromoteACanary(int replicas, int oldTasks, int newTasks) {
+        Scenario web = Scenario.nodes(3).create("v1", 3).domain().settleFor(5_000)
+                .updatePolicy(update -> update.setCanary(Share.newBuilder().setCount(1)))
+                .update("v2").settleFor(10_000);
+
+        assertThat(status(web.scale(replicas).settleFor(10_000))).isEqualTo(oldTasks + " old, " + newTasks + " new");
     }
 
     @Test

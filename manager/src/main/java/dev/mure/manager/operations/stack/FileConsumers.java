@@ -18,7 +18,7 @@ import java.util.List;
 /** Finds the services in the whole cluster that use a secret or config that a deployment has replaced. */
 final class FileConsumers {
 
-    private static final int CONTINUED_RUNS_LEVEL =
+    static final int CONTINUED_RUNS_LEVEL =
             NewFields.of(Revision.newBuilder().setContinuesRun(1).build()).level();
 
     private final ClusterState state;

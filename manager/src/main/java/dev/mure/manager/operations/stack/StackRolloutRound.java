@@ -53,6 +53,9 @@ record StackRolloutRound(TransactionBuilder transaction, IdSource ids, StackRoll
      * @param reason the message for the user
      */
     void startRollback(String reason) {
+        if (!StackStates.isRollback(rollout)) {
+            rollout.getStepsList().forEach(new ImageRollback(transaction)::restoreName);
+        }
         Set<String> withdrawn = new HashSet<>(rollout.getReplacedFileIdsList());
         withdrawn.addAll(new FileConsumers(transaction.state(), rollout.getReplacedFileIdsList()).currentIds());
         for (String id : rollout.getReplacedFileIdsList().reversed()) {
@@ -197,7 +200,22 @@ record StackRolloutRound(TransactionBuilder transaction, IdSource ids, StackRoll
         return rollout.getStepsList().stream().anyMatch(step -> step.getProgress() == Progress.FAILED);
     }
 
+    /** Runs last, when the rollback no longer waits for any job. */
+    private void restoreJobImages() {
+        for (StackStep.Builder step : rollout.getStepsBuilderList()) {
+            try {
+                new ImageRollback(transaction).restoreJob(step);
+            } catch (RejectedException rejection) {
+                fail(step,
+                        new StepStatus(StepStatus.Kind.FAILED, step.getServiceName() + ": " + rejection.getMessage()));
+            }
+        }
+    }
+
     private void finish() {
+        if (StackStates.isRollback(rollout)) {
+            restoreJobImages();
+        }
         rollout.setEndedClockMillis(transaction.nowMillis())
                 .setEndedAt(StateTime.wallTime(transaction.state(), transaction.nowMillis()));
         if (!StackStates.isRollback(rollout)) {

@@ -231,7 +231,7 @@ record StepApplier(TransactionBuilder transaction, IdSource ids) {
                 version.hasRegistryLogin() ? Optional.of(version.getRegistryLogin()) : Optional.empty());
     }
 
-    private static ResolvedImage image(ServiceVersion version) {
+    static ResolvedImage image(ServiceVersion version) {
         return new ResolvedImage(Optional.of(version.getImageDigest()).filter(digest -> !digest.isEmpty()), List.of(),
                 version.hasImageDetails() ? Optional.of(version.getImageDetails()) : Optional.empty());
     }

@@ -1,6 +1,7 @@
 package dev.mure.manager.planning.orchestrator;
 
 import dev.mure.manager.planning.Changes;
+import dev.mure.manager.planning.CurrentSpec;
 import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.Planner;
@@ -87,11 +88,18 @@ final class ReaperPlanner implements Planner {
         Optional<Task> last = slot.desiredTasks().isEmpty() ? slot.lastDesired() : Optional.empty();
         int surplus = retained.size() - limit;
         for (Task task : retained) {
-            if (surplus > 0 && isHistory(state, task) && !last.equals(Optional.of(task))) {
+            if (surplus > 0 && isHistory(state, task) && !last.equals(Optional.of(task))
+                    && !completesCurrentRun(state, task)) {
                 prune(state, task, plan);
                 surplus--;
             }
         }
+    }
+
+    /** A stack's rollback may return a job to an earlier run, which would be repeated without its completed task. */
+    private static boolean completesCurrentRun(ClusterState state, Task task) {
+        return EffectiveTaskState.hasSucceeded(state, task) && state.service(task.getServiceId())
+                .filter(job -> job.hasJob() && new CurrentSpec(state, job).isInCurrentRun(task)).isPresent();
     }
 
     private static boolean isHistory(ClusterState state, Task task) {

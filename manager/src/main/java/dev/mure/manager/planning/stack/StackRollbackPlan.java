@@ -62,10 +62,10 @@ public final class StackRollbackPlan {
         if (changedOnlyFiles(step)) {
             return "its previous secrets and configs";
         }
-        if (before.hasReplicatedJob() || before.hasGlobalJob()) {
-            return "not run again, and its work is not undone";
-        }
         String image = before.getTask().getContainer().getImage();
+        if ((before.hasReplicatedJob() || before.hasGlobalJob()) && !before.hasSchedule()) {
+            return step.getGoes() ? "stays removed" : image + " if its run completed; the job is not run again";
+        }
         return step.getGoes() || step.getBefore().getRevision() == 0
                 ? "restored with " + image
                 : "revision " + step.getBefore().getRevision() + " (" + image + ")";

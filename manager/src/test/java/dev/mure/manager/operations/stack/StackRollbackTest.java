@@ -164,7 +164,8 @@ class StackRollbackTest {
 
         assertThat(shop.advance(2).completeJob("migrate").runToEnd()).isEqualTo(ROLLOUT_STATE_ROLLBACK_COMPLETED);
         assertThat(shop.runningImages()).isEqualTo("migrate= web=web:1");
-        assertThat(effects(shop.service("web", "web:2", "migrate").deploy())).contains("shop_migrate UNCHANGED");
+        assertThat(effects(shop.service("migrate", "job:1", job()).service("web", "web:2", "migrate").deploy()))
+                .contains("shop_migrate UNCHANGED");
     }
 
     @Test

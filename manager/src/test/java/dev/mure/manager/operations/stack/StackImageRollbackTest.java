@@ -1,0 +1,119 @@
+package dev.mure.manager.operations.stack;
+
+import static dev.mure.manager.operations.stack.StackScenario.effects;
+import static dev.mure.manager.operations.stack.StackScenario.job;
+import static dev.mure.v1.RolloutState.ROLLOUT_STATE_COMPLETED;
+import static dev.mure.v1.RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mure.manager.planning.images.PushedImages;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.v1.DeployStackResponse;
+import dev.mure.v1.ImageContent;
+import dev.mure.v1.Mutation;
+import dev.mure.v1.ServiceSpec;
+import java.util.List;
+import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests that a stack's rollback restores the images of its jobs, and the names of pushed images. */
+class StackImageRollbackTest {
+
+    private static final String FIRST = "sha256:" + "1".repeat(64);
+    private static final String SECOND = "sha256:" + "2".repeat(64);
+    private static final String THIRD = "sha256:" + "3".repeat(64);
+
+    private final StackScenario shop = new StackScenario();
+
+    private void deployRelease(int release) throws RejectedException {
+        shop.service("migrate", "job:" + release, job()).service("web", "web:" + release, "migrate").deploy();
+        assertThat(shop.advance(2).completeJob("migrate").runToEnd()).isEqualTo(ROLLOUT_STATE_COMPLETED);
+    }
+
+    private void rollBack() throws RejectedException {
+        shop.rollBack();
+        assertThat(shop.runToEnd()).isEqualTo(ROLLOUT_STATE_ROLLBACK_COMPLETED);
+    }
+
+    private String imageOfJob() {
+        return shop.spec("migrate").getTask().getContainer().getImage();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {8, 10})
+    void aFinishedJobGetsItsImageBackWithoutRunning(int featureLevel) throws Exception {
+        shop.cluster.commit(Mutation.newBuilder().setRaiseFeatureLevel(featureLevel));
+        deployRelease(1);
+        deployRelease(2);
+        deployRelease(3);
+
+        rollBack();
+        assertThat(imageOfJob()).isEqualTo("job:2");
+        rollBack();
+        shop.cluster.updateCluster(cluster -> cluster.setTaskHistoryLimit(1));
+
+        assertThat(imageOfJob()).isEqualTo("job:1");
+        assertThat(shop.advance(5).runningImages()).isEqualTo("migrate= web=web:1");
+        DeployStackResponse reverted =
+                shop.service("migrate", "job:1", job()).service("web", "web:1", "migrate").deploy();
+        assertThat(effects(reverted)).containsExactly("shop_migrate UNCHANGED", "shop_web UNCHANGED");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {8, 10})
+    void deployingTheReleaseAgainRunsItsJobAgain(int featureLevel) throws Exception {
+        shop.cluster.commit(Mutation.newBuilder().setRaiseFeatureLevel(featureLevel));
+        deployRelease(1);
+        deployRelease(2);
+        rollBack();
+
+        assertThat(shop.deploy().getWarningsList()).noneMatch(warning -> warning.contains("by hand"));
+
+        assertThat(shop.advance(2).runningImages()).isEqualTo("migrate=job:2 web=web:1");
+    }
+
+    private UnaryOperator<ServiceSpec.Builder> push(String digest) {
+        shop.cluster.put(PushedImages.newVersion("app:1", ImageContent.newBuilder().setDigest(digest).build(),
+                List.of()));
+        return spec -> {
+            spec.getTaskBuilder().getContainerBuilder().setPushedImage(digest);
+            return spec;
+        };
+    }
+
+    private String meaningOfName() {
+        return PushedImages.digest(PushedImages.newest(shop.state(), "app:1").orElseThrow());
+    }
+
+    @Test
+    void aPushedNameMeansTheEarlierBuildAgain() throws Exception {
+        shop.service("web", "app:1", push(FIRST)).deploySuccessfully();
+        shop.service("web", "app:1", push(SECOND)).deploySuccessfully();
+
+        rollBack();
+
+        assertThat(meaningOfName()).isEqualTo(FIRST);
+    }
+
+    @Test
+    void aNameIsRestoredAlthoughItsServiceWasNotUpdatedYet() throws Exception {
+        shop.service("db", "db:1").service("web", "app:1", push(FIRST), "db").deploySuccessfully();
+        shop.service("db", "crash:2").service("web", "app:1", push(SECOND), "db").deploy();
+
+        assertThat(shop.runToEnd()).isEqualTo(ROLLOUT_STATE_ROLLBACK_COMPLETED);
+        assertThat(meaningOfName()).isEqualTo(FIRST);
+    }
+
+    @Test
+    void aNameThatWasPushedAgainKeepsItsMeaning() throws Exception {
+        shop.service("web", "app:1", push(FIRST)).deploySuccessfully();
+        shop.service("web", "app:1", push(SECOND)).deploySuccessfully();
+        var _ = push(THIRD);
+
+        rollBack();
+
+        assertThat(meaningOfName()).isEqualTo(THIRD);
+    }
+}

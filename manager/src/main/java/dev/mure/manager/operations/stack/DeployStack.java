@@ -4,6 +4,7 @@ import dev.mure.manager.operations.NextState;
 import dev.mure.manager.operations.RequestChecks;
 import dev.mure.manager.operations.service.ResolvedImage;
 import dev.mure.manager.planning.IdSource;
+import dev.mure.manager.planning.RolloutStates;
 import dev.mure.manager.planning.StateTime;
 import dev.mure.manager.planning.stack.ReadySteps;
 import dev.mure.manager.planning.stack.StackStates;
@@ -14,11 +15,15 @@ import dev.mure.manager.state.store.ClusterState;
 import dev.mure.spec.StackValidation;
 import dev.mure.v1.DeployStackRequest;
 import dev.mure.v1.DeployStackResponse;
+import dev.mure.v1.Mutation;
 import dev.mure.v1.NamedObject;
+import dev.mure.v1.Rollout;
 import dev.mure.v1.RolloutState;
 import dev.mure.v1.Stack;
 import dev.mure.v1.StackRollout;
+import dev.mure.v1.StackService;
 import dev.mure.v1.StackSpec;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -75,6 +80,8 @@ public final class DeployStack implements Decision<DeployStackResponse> {
                         StackStates.deployed(current),
                         unfinished));
 
+        acknowledgeRollbacks(transaction, spec);
+
         Stack.Builder next = Stack.newBuilder().setRollout(rollout);
         StackStates.lastCompleted(current).ifPresent(next::setPrevious);
         boolean hasChanges = replaces || rollout.getReplacedFileIdsCount() > 0
@@ -94,6 +101,19 @@ public final class DeployStack implements Decision<DeployStackResponse> {
                 .setRolloutIndex(hasChanges ? rollout.getIndex() : 0)
                 .setIndex(NextState.index(pending, transaction.mutations()))
                 .build());
+    }
+
+    /** A service whose files were reverted gets no new rollout, so its automatic rollback would be reported forever. */
+    private static void acknowledgeRollbacks(TransactionBuilder transaction, StackSpec spec) {
+        for (StackService defined : spec.getServicesList()) {
+            Optional<Rollout> rollback = transaction.state().serviceByName(defined.getSpec().getName())
+                    .flatMap(service -> transaction.state().rollout(service.getId()))
+                    .filter(rollout -> RolloutStates.isRollback(rollout) && rollout.hasFailure());
+            if (rollback.isPresent() && !rollback.get().getAcknowledged()) {
+                transaction.add(List.of(
+                        Mutation.newBuilder().setPutRollout(rollback.get().toBuilder().setAcknowledged(true)).build()));
+            }
+        }
     }
 
     public static void checkStructure(StackSpec spec) throws RejectedException {

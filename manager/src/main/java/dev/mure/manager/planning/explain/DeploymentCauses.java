@@ -1,7 +1,11 @@
 package dev.mure.manager.planning.explain;
 
+import dev.mure.docker.StackLabel;
 import dev.mure.manager.planning.explain.Remediation.Advice;
+import dev.mure.manager.planning.stack.StackStates;
+import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.NamedObject;
+import dev.mure.v1.Service;
 import dev.mure.v1.StackRollout;
 import dev.mure.v1.StackStep;
 import java.util.List;
@@ -52,11 +56,25 @@ final class DeploymentCauses {
     static Advice advice(Cause.Deployment deployment) {
         String stack = deployment.stack();
         return switch (deployment.problem()) {
-            case DEPLOYMENT_ROLLED_BACK -> new Advice("fix " + deployment.rollout().getFailedService()
-                    + ", then deploy again", "mure stack deploy -c FILE " + stack);
+            case DEPLOYMENT_ROLLED_BACK -> deployAgain(stack, deployment.rollout().getFailedService());
             case DEPLOYMENT_ROLLBACK_FAILED ->
                     new Advice("fix what blocks the rollback, then retry it", "mure stack rollback " + stack);
             default -> new Advice("wait; this shows the progress", "mure stack services " + stack);
         };
+    }
+
+    /** Recommends a new deployment for a service that failed in a deployment which was then rolled back. */
+    static Optional<Advice> adviceAfterRollback(ClusterState state, Service service) {
+        return StackLabel.stackOf(service.getLabelsList())
+                .flatMap(stack -> state.objectNamed(NamedObject.KindCase.STACK, stack))
+                .filter(stack -> StackStates.isRollback(stack.getStack().getRollout())
+                        && stack.getStack().getRollout().getStepsList().stream()
+                                .anyMatch(step -> step.getTouched() && !step.getFilesOnly()
+                                        && step.getServiceName().equals(service.getName())))
+                .map(stack -> deployAgain(stack.getName(), service.getName()));
+    }
+
+    private static Advice deployAgain(String stack, String failedService) {
+        return new Advice("fix " + failedService + ", then deploy again", "mure stack deploy -c FILE " + stack);
     }
 }

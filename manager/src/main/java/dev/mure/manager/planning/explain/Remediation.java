@@ -116,10 +116,12 @@ final class Remediation {
                     .flatMap(node -> NodeUnavailability.of(node).map(reason -> adviseOnNode(node, reason)))
                     .orElseGet(() -> new Advice("wait", ""));
             case Cause.RunBlocked(Task task) -> restartOrRemove(state.node(task.getNodeId()).orElseThrow());
-            case Cause.Failed(ProblemKind problem, Task task, int _, long _) -> failureAdvice.advise(problem, task);
-            case Cause.NotRestarted(Task task) -> new Advice("fix the cause, then restart it",
-                    "mure service update --force " + serviceName(task))
-                    .withAction(Action.Kind.RESTART, task.getServiceId(), serviceName(task));
+            case Cause.Failed(ProblemKind problem, Task task, int _, long _) ->
+                    adviseOnJobOfStack(task).orElseGet(() -> failureAdvice.advise(problem, task));
+            case Cause.NotRestarted(Task task) -> adviseOnJobOfStack(task)
+                    .orElseGet(() -> new Advice("fix the cause, then restart it",
+                            "mure service update --force " + serviceName(task))
+                            .withAction(Action.Kind.RESTART, task.getServiceId(), serviceName(task)));
             case Cause.SlowStart(Task task) ->
                     new Advice("wait; the agent's log on " + nodeName(state, task) + " shows its progress",
                             "journalctl -u mure-agent");
@@ -319,12 +321,18 @@ final class Remediation {
                             : new Advice("check the new tasks, then promote; 'mure rollout abort " + name
                                     + "' rolls back", "mure rollout promote " + name)
                                     .withAction(Action.Kind.PROMOTE, stopped.service());
-            case ROLLED_BACK ->
-                    new Advice("fix what failed, then update again", "mure service update --image IMAGE " + name)
-                            .withAction(Action.Kind.UPDATE_IMAGE, stopped.service());
+            case ROLLED_BACK -> DeploymentCauses.adviceAfterRollback(state, stopped.service()).orElseGet(
+                    () -> new Advice("fix what failed, then update again", "mure service update --image IMAGE " + name)
+                            .withAction(Action.Kind.UPDATE_IMAGE, stopped.service()));
             default -> new Advice("resume; 'mure rollout abort " + name + "' rolls back", "mure rollout resume " + name)
                     .withAction(Action.Kind.RESUME, stopped.service());
         };
+    }
+
+    /** A job that its stack's rollback left unfinished would otherwise be run against the previous release. */
+    private Optional<Advice> adviseOnJobOfStack(Task task) {
+        return state.service(task.getServiceId()).filter(service -> service.hasJob() && !service.hasScheduleStatus())
+                .flatMap(job -> DeploymentCauses.adviceAfterRollback(state, job));
     }
 
     /** Recommends a rollback. The command names the target if it would otherwise undo a manual rollback. */

@@ -88,7 +88,7 @@ final class ServiceCauses {
     private Optional<Cause> stoppedRollout(Service service, Rollout rollout) {
         boolean rolledBack = rollout.getState() == RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED
                 || rollout.getState() == RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED;
-        if (rolledBack && rollout.hasFailure()) {
+        if (rolledBack && rollout.hasFailure() && !rollout.getAcknowledged()) {
             return Optional.of(new Cause.RolloutStopped(ProblemKind.ROLLED_BACK, service, rollout));
         }
         return RolloutStates.isPaused(rollout)

@@ -17,8 +17,10 @@ import dev.mure.manager.planning.explain.ManagerObservations;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.v1.Explanation;
 import dev.mure.v1.ServiceSpec;
+import dev.mure.v1.UpdateConfig;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 
 /** Tests {@code mure explain STACK}. */
@@ -66,6 +68,31 @@ class StackExplanationTest {
             assertThat(explanation.getSummary()).startsWith("was rolled back: shop_web");
             assertThat(explanation.getStep()).isEqualTo("fix shop_web, then deploy again");
         });
+    }
+
+    @Test
+    void aRollbackRecommendsADeploymentAndIsExplainedUntilThen() throws Exception {
+        UnaryOperator<ServiceSpec.Builder> rollsBack =
+                spec -> spec.setUpdate(UpdateConfig.newBuilder().setFailureAction(UpdateConfig.FailureAction.ROLLBACK));
+        shop.service("web", "web:1", rollsBack).deploySuccessfully();
+        shop.service("web", "crash:2", rollsBack).deploy();
+        shop.runToEnd();
+        assertThat(explain("shop_web")).extracting(Explanation::getCause, Explanation::getCommand)
+                .containsExactly(tuple("rolled-back", "mure stack deploy -c FILE shop"));
+
+        shop.service("web", "web:1", rollsBack).deploySuccessfully();
+
+        assertThat(explain("shop")).isEmpty();
+    }
+
+    @Test
+    void aJobThatFailedItsDeploymentRecommendsAnotherOne() throws Exception {
+        shop.service("web", "web:1").deploySuccessfully();
+        shop.service("migrate", "crash:1", StackScenario.job()).deploy();
+        shop.runToEnd();
+
+        assertThat(explain("shop_migrate")).extracting(Explanation::getCommand)
+                .containsExactly("mure stack deploy -c FILE shop");
     }
 
     @Test

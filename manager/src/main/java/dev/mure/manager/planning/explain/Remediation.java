@@ -116,10 +116,12 @@ final class Remediation {
                     .flatMap(node -> NodeUnavailability.of(node).map(reason -> adviseOnNode(node, reason)))
                     .orElseGet(() -> new Advice("wait", ""));
             case Cause.RunBlocked(Task task) -> restartOrRemove(state.node(task.getNodeId()).orElseThrow());
-            case Cause.Failed(ProblemKind problem, Task task, int _, long _) -> failureAdvice.advise(problem, task);
-            case Cause.NotRestarted(Task task) -> new Advice("fix the cause, then restart it",
-                    "mure service update --force " + serviceName(task))
-                    .withAction(Action.Kind.RESTART, task.getServiceId(), serviceName(task));
+            case Cause.Failed(ProblemKind problem, Task task, int _, long _) ->
+                    adviseOnJobOfStack(task).orElseGet(() -> failureAdvice.advise(problem, task));
+            case Cause.NotRestarted(Task task) -> adviseOnJobOfStack(task)
+                    .orElseGet(() -> new Advice("fix the cause, then restart it",
+                            "mure service update --force " + serviceName(task))
+                            .withAction(Action.Kind.RESTART, task.getServiceId(), serviceName(task)));
             case Cause.SlowStart(Task task) ->
                     new Advice("wait; the agent's log on " + nodeName(state, task) + " shows its progress",
                             "journalctl -u mure-agent");
@@ -309,22 +311,37 @@ final class Remediation {
         String name = stopped.service().getName();
         return switch (stopped.problem()) {
             case UPDATE_FAILED, UPDATE_STUCK -> Rollback.target(state, stopped.service())
-                    .map(target -> new Advice(
-                            "roll back to revision " + target.getNumber() + ", or update to a fixed image",
-                            "mure service rollback " + name)
-                            .withAction(Action.Kind.ROLL_BACK, stopped.service()))
+                    .map(target -> rollBack(state, stopped.service(), target, ", or update to a fixed image"))
                     .orElseGet(() -> new Advice("update to a fixed image", "mure service update --image IMAGE " + name)
                             .withAction(Action.Kind.UPDATE_IMAGE, stopped.service()));
-            case CANARY_WAITS ->
-                    new Advice("check the new tasks, then promote; 'mure rollout abort " + name
-                            + "' rolls back", "mure rollout promote " + name)
-                            .withAction(Action.Kind.PROMOTE, stopped.service());
-            case ROLLED_BACK ->
-                    new Advice("fix what failed, then update again", "mure service update --image IMAGE " + name)
-                            .withAction(Action.Kind.UPDATE_IMAGE, stopped.service());
+            case CANARY_WAITS -> stopped.service().hasReplicated()
+                    && stopped.service().getReplicated().getReplicas() == 0
+                            ? new Advice("scale the service up; 'mure rollout abort " + name + "' rolls back",
+                                    "mure service scale " + name + "=1")
+                            : new Advice("check the new tasks, then promote; 'mure rollout abort " + name
+                                    + "' rolls back", "mure rollout promote " + name)
+                                    .withAction(Action.Kind.PROMOTE, stopped.service());
+            case ROLLED_BACK -> DeploymentCauses.adviceAfterRollback(state, stopped.service()).orElseGet(
+                    () -> new Advice("fix what failed, then update again", "mure service update --image IMAGE " + name)
+                            .withAction(Action.Kind.UPDATE_IMAGE, stopped.service()));
             default -> new Advice("resume; 'mure rollout abort " + name + "' rolls back", "mure rollout resume " + name)
                     .withAction(Action.Kind.RESUME, stopped.service());
         };
+    }
+
+    /** A job that its stack's rollback left unfinished would otherwise be run against the previous release. */
+    private Optional<Advice> adviseOnJobOfStack(Task task) {
+        return state.service(task.getServiceId()).filter(service -> service.hasJob() && !service.hasScheduleStatus())
+                .flatMap(job -> DeploymentCauses.adviceAfterRollback(state, job));
+    }
+
+    /** Recommends a rollback. The command names the target if it would otherwise undo a manual rollback. */
+    static Advice rollBack(ClusterState state, Service service, Revision target, String suffix) {
+        boolean isDefault = Rollback.undoTarget(state, service).isEmpty();
+        return new Advice("roll back to revision " + target.getNumber() + suffix,
+                "mure service rollback " + (isDefault ? "" : "--to " + target.getNumber() + ' ') + service.getName(),
+                Optional.of(Action.newBuilder().setKind(Action.Kind.ROLL_BACK).setTarget(service.getId())
+                        .setTargetName(service.getName()).setRevision(isDefault ? 0 : target.getNumber()).build()));
     }
 
     // ---- helpers

@@ -98,7 +98,7 @@ public final class RolloutControl {
                 && Verdicts.isFailing(rollout.getVerdict());
     }
 
-    /** Rolls back to the newest stable revision. */
+    /** Rolls back to the default target. */
     public static Outcome abort(ClusterState state, Service service, long nowMillis) {
         Optional<Rollout> existing = state.rollout(service.getId());
         if (existing.filter(RolloutStates::isRollback).isPresent()) {
@@ -185,13 +185,18 @@ public final class RolloutControl {
         RolloutDraft progress = new RolloutDraft(paused);
         Rollout resumed = resetFailures
                 ? RolloutStart.resumeAndReset(state, service, paused, nowMillis)
-                : RolloutStart.resume(paused, UpdatePolicy.of(service, paused.getPolicy(), transitions.size()),
-                        nowMillis);
+                : RolloutStart.resume(paused.toBuilder(),
+                        UpdatePolicy.of(service, paused.getPolicy(), transitions.size()), nowMillis).build();
         Rollout.Builder next = resumed.toBuilder();
-        Stages.pass(next, progress.started());
+        SlotStages.pass(next, progress.started());
         ShareStages.onResume(paused, next);
         List<Mutation> mutations = new ArrayList<>();
         mutations.add(Mutation.newBuilder().setPutRollout(adjust.apply(next)).build());
+        if (Verdicts.isFailing(paused.getVerdict()) && !RolloutStates.isRollback(paused)) {
+            // The verdict is overruled, or the revision is judged again.
+            state.currentRevision(service).ifPresent(revision -> mutations
+                    .addAll(RevisionMarks.toMutations(RevisionMarks.setRejected(state, revision, false))));
+        }
         if (resetFailures) {
             transitions.stream()
                     .filter(transition -> progress.started(transition.number()) && transition.waitsForRestart())

@@ -76,6 +76,8 @@ public final class RolloutPlanner implements Planner {
 
     private void plan(ClusterState state, Service service, long nowMillis, Plan.Builder plan) {
         Optional<Rollout> existing = state.rollout(service.getId());
+        // Before the rollout can be replaced, and its verdict or its rollback be forgotten.
+        existing.ifPresent(rollout -> RevisionMarks.impliedBy(state, service, rollout).forEach(plan::put));
         Optional<Service> rolledBack = Rollback.unfinished(service, existing);
         if (rolledBack.isPresent()) {
             plan.put(rolledBack.get());
@@ -89,9 +91,8 @@ public final class RolloutPlanner implements Planner {
         Optional<Rollout> current = currentRollout(state, service, transitions, existing, nowMillis);
         if (current.isPresent()) {
             Plan.Builder taskPlan = new Plan.Builder();
-            Rollout next =
-                    new RolloutRound(state, service, current.get().getPolicy(), slots, transitions, ids, nowMillis)
-                            .advance(current.get(), taskPlan);
+            Rollout next = RolloutRound.advance(state, service, current.get(), slots, transitions, ids, nowMillis,
+                    taskPlan);
             if (!existing.equals(Optional.of(next))) {
                 // Store the rollout first, so that no slot is modified before it is recorded as started, even if the
                 // plan is only partially applied.

@@ -5,7 +5,6 @@ import dev.mure.manager.planning.StateTime;
 import dev.mure.manager.planning.judging.Verdicts;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
-import dev.mure.v1.Revision;
 import dev.mure.v1.Rollout;
 import dev.mure.v1.RolloutState;
 import dev.mure.v1.Service;
@@ -73,7 +72,7 @@ final class RolloutStart {
                 || transitions.stream()
                         .flatMap(transition -> transition.successor().filter(TaskStates::isRunning).stream())
                         .flatMap(task -> state.revision(service.getId(), task.getRevision()).stream())
-                        .anyMatch(Revision::getStable);
+                        .anyMatch(revision -> revision.getStable() && !revision.getRejected());
     }
 
     /**
@@ -127,7 +126,7 @@ final class RolloutStart {
                 remaining++;
             }
         }
-        return resume(rollout, policy, nowMillis).toBuilder()
+        return resume(rollout.toBuilder(), policy, nowMillis)
                 .setStartedAt(StateTime.wallTime(state, nowMillis))
                 .setStartedClockMillis(nowMillis)
                 .clearFailure()
@@ -139,18 +138,16 @@ final class RolloutStart {
     }
 
     /** Resumes a paused rollout with all its recorded progress. */
-    static Rollout resume(Rollout rollout, UpdatePolicy policy, long nowMillis) {
-        boolean rollback = RolloutStates.isRollback(rollout);
-        return initialize(rollout.toBuilder(), policy, nowMillis)
-                .setStartedClockMillis(rollout.getStartedClockMillis())
+    static Rollout.Builder resume(Rollout.Builder rollout, UpdatePolicy policy, long nowMillis) {
+        boolean rollback = RolloutStates.isRollback(rollout.buildPartial());
+        return rollout.setProgressDeadlineClockMillis(policy.progressDeadline(nowMillis))
                 .setState(rollback
                         ? RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED
                         : RolloutState.ROLLOUT_STATE_UPDATING)
                 .setMessage(rollback ? "rollback in progress" : IN_PROGRESS_MESSAGE)
                 .clearCompletedAt()
                 .clearPauseCause()
-                .clearPausedAt()
-                .build();
+                .clearPausedAt();
     }
 
     private static SlotProgress carryOver(SlotTransition transition, UpdatePolicy policy, long nowMillis) {
@@ -160,8 +157,7 @@ final class RolloutStart {
                 .setStartedClockMillis(Math.max(1, nowMillis))
                 .setSettledClockMillis(settled ? Math.max(1, nowMillis) : 0)
                 .setGood(settled)
-                .setDeadlineClockMillis(nowMillis + transition.graceMillis() + policy.startDeadlineMillis()
-                        + policy.minHealthyMillis())
+                .setDeadlineClockMillis(policy.slotDeadline(transition, nowMillis))
                 .setOrder(transition.runsAlongside() ? UpdateConfig.Order.START_FIRST : UpdateConfig.Order.STOP_FIRST)
                 .setRetryClockMillis(!settled && transition.waitsForRestart() ? Math.max(1, nowMillis) : 0)
                 .build();

@@ -3,6 +3,7 @@ package dev.mure.agent.traffic.http;
 import dev.mure.agent.traffic.http.RequestRouter.Routing;
 import dev.mure.agent.traffic.ports.ConnectRetry;
 import dev.mure.agent.traffic.ports.LoadBalancer.Selection;
+import dev.mure.agent.traffic.tunnel.TaskRefusedException;
 import dev.mure.v1.Domain;
 import dev.mure.v1.RouteTarget;
 import io.netty.buffer.ByteBuf;
@@ -25,6 +26,7 @@ import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.LastHttpContent;
 import io.netty.util.ReferenceCountUtil;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -67,6 +69,8 @@ final class ProxyExchange {
     private Optional<Visitor> visitor = Optional.empty();
     private @Nullable Upstream upstream;
     private @Nullable RequestAttempt attempt;
+    /** Each counts one error, however many of its tasks refuse the request and however often. */
+    private Set<Long> refusingRevisions = Set.of();
     private int newConnections;
     private boolean taskKeepsAlive;
     private int status;
@@ -158,8 +162,17 @@ final class ProxyExchange {
                         ? proxy.loadBalancer.select(site.route().getServiceId(), site.domain().getTarget(), tried,
                                 revisions)
                         : new Selection.Unavailable(),
-                (target, port) -> pool.acquire(target, port, site.domain().getProtocol(), reuse),
+                (target, port) -> pool.acquire(target, port, site.domain().getProtocol(), reuse)
+                        .whenComplete((_, failure) -> countIfRefused(target, failure)),
                 this::onConnected);
+    }
+
+    private void countIfRefused(RouteTarget target, @Nullable Throwable failure) {
+        if (TaskRefusedException.isCauseOf(failure) && !refusingRevisions.contains(target.getRevision())) {
+            refusingRevisions = new HashSet<>(refusingRevisions);
+            refusingRevisions.add(target.getRevision());
+            proxy.counters.of(target).ifPresent(task -> task.revision().countRefusal(visitor));
+        }
     }
 
     private void onConnected(Optional<ConnectRetry.Connected<Upstream>> connected) {
@@ -170,14 +183,15 @@ final class ProxyExchange {
         } else if (connected.isEmpty()) {
             respond(LocalResponses.error(HttpResponseStatus.SERVICE_UNAVAILABLE));
         } else {
-            send(connected.get().connection(), connected.get().selection().target());
+            send(connected.get().connection(), connected.get().selection());
         }
     }
 
-    private void send(Upstream task, RouteTarget target) {
+    private void send(Upstream task, Selection.Target selection) {
         state = State.AWAITING_RESPONSE;
         upstream = task;
-        attempt = new RequestAttempt(proxy.counters.of(target), visitor);
+        attempt = new RequestAttempt(proxy.counters.of(selection.target()), visitor,
+                () -> proxy.pool(client.channel).isNodeReachable(selection.target(), selection.port()));
         newConnections += task.isReused() ? 0 : 1;
         task.attach(this);
         client.timer.restart(site().timeout());
@@ -346,8 +360,8 @@ final class ProxyExchange {
             if (!Objects.requireNonNull(upstream).isReused()) {
                 Objects.requireNonNull(attempt).countError();
             }
-            attempt = null;
             detachUpstream(Upstream::abort);
+            attempt = null;
             state = State.CONNECTING;
             client.timer.suspend();
             connect(UpstreamPool.Reuse.NONE);
@@ -365,7 +379,7 @@ final class ProxyExchange {
         boolean waitsForTask = state == State.AWAITING_RESPONSE
                 && (requestComplete || !Objects.requireNonNull(upstream).channel().isWritable());
         if (waitsForTask) {
-            Objects.requireNonNull(attempt).countError();
+            Objects.requireNonNull(attempt).countUnanswered();
         }
         fail(waitsForTask ? HttpResponseStatus.GATEWAY_TIMEOUT : HttpResponseStatus.REQUEST_TIMEOUT);
     }
@@ -396,6 +410,7 @@ final class ProxyExchange {
         Upstream task = upstream;
         upstream = null;
         if (task != null) {
+            Objects.requireNonNull(attempt).close();
             task.detach();
             disposal.accept(task);
         }
@@ -416,7 +431,7 @@ final class ProxyExchange {
     void close() {
         if (state != State.ENDED) {
             if (attempt != null && requestComplete) {
-                attempt.count();
+                attempt.countAbandoned();
             }
             detachUpstream(state == State.UPGRADED ? Upstream::finish : Upstream::abort);
             end();

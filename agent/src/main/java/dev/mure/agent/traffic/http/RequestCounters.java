@@ -24,7 +24,11 @@ final class RequestCounters {
      *
      * @param warmAtNanos the end of the task's first minute in this node's routes
      */
-    record TaskCounter(RevisionCounter revision, long warmAtNanos) {}
+    record TaskCounter(RevisionCounter revision, long warmAtNanos) {
+        boolean isWarm(long nowNanos) {
+            return nowNanos - warmAtNanos > 0;
+        }
+    }
 
     private record Key(String serviceId, long revision) {}
 
@@ -95,7 +99,7 @@ final class RequestCounters {
                 .filter(entry -> services.isEmpty() || services.contains(entry.getKey().serviceId))
                 .map(entry -> entry.getValue().snapshot().setServiceId(entry.getKey().serviceId)
                         .setRevision(entry.getKey().revision).build())
-                .filter(revision -> revision.getTotal().getRequests() > 0)
+                .filter(revision -> revision.getTotal().getRequests() > 0 || revision.getPending() > 0)
                 .toList()).build();
     }
 }

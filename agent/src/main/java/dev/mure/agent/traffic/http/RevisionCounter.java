@@ -13,6 +13,7 @@ import java.util.Optional;
 import java.util.SequencedMap;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
 
 /** Counts the requests that this node sends to one revision of a service. Thread-safe. */
@@ -55,6 +56,7 @@ final class RevisionCounter {
     private final Counts total = new Counts();
     private final Counts judged = new Counts();
     private final Deque<Slice> lastMinute = new ArrayDeque<>();
+    private final LongAdder pending = new LongAdder();
     /** In the order of access. */
     private final SequencedMap<Long, Set<Contribution>> visitors = new LinkedHashMap<>(16, 0.75f, true);
     private boolean tracksVisitors;
@@ -63,20 +65,38 @@ final class RevisionCounter {
         this.nanoTime = nanoTime;
     }
 
+    /** Changes the number of requests that are waiting for a response. */
+    void addPending(int change) {
+        pending.add(change);
+    }
+
     /**
      * Counts a request.
      *
      * @param warm false during the task's first minute, when its latency says little about the revision
      */
     synchronized void countRequest(Optional<Visitor> visitor, long latencyNanos, boolean warm) {
+        countUndecided(visitor, latencyNanos, warm);
+        judged.requests += counts(visitor, Contribution.REQUEST) ? 1 : 0;
+    }
+
+    /** Counts a request that ended neither as a success nor as an error. Only its latency is judged. */
+    synchronized void countUndecided(Optional<Visitor> visitor, long latencyNanos, boolean warm) {
         int bucket = LatencyBuckets.indexOf(latencyNanos);
         Counts recent = currentSlice();
         total.requests++;
         total.latencies[bucket]++;
         recent.requests++;
         recent.latencies[bucket]++;
-        judged.requests += counts(visitor, Contribution.REQUEST) ? 1 : 0;
         judged.latencies[bucket] += warm && counts(visitor, Contribution.LATENCY) ? 1 : 0;
+    }
+
+    /** Counts a request whose connection was refused: an error without a latency. */
+    synchronized void countRefusal(Optional<Visitor> visitor) {
+        total.requests++;
+        currentSlice().requests++;
+        judged.requests += counts(visitor, Contribution.REQUEST) ? 1 : 0;
+        countError(visitor);
     }
 
     /** Marks a request that was counted as failed. */
@@ -122,6 +142,6 @@ final class RevisionCounter {
         Counts recent = new Counts();
         lastMinute.forEach(slice -> recent.add(slice.counts));
         return RevisionRequests.newBuilder().setCounterId(id).setTotal(total.toProto())
-                .setLastMinute(recent.toProto()).setJudged(judged.toProto());
+                .setLastMinute(recent.toProto()).setJudged(judged.toProto()).setPending(Math.max(0, pending.sum()));
     }
 }

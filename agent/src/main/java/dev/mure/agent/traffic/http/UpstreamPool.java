@@ -50,6 +50,7 @@ final class UpstreamPool {
     /** The most recently used last. */
     private final Map<Key, Deque<Http1Upstream>> idle = new HashMap<>();
     private final Map<Key, CompletableFuture<Http2TaskConnection>> multiplexed = new HashMap<>();
+    private final Map<Key, CompletableFuture<Boolean>> probes = new HashMap<>();
 
     /**
      * @param isRouted tests whether a task still gets requests; only then are its connections retained
@@ -108,6 +109,14 @@ final class UpstreamPool {
                 onConnectionClosed();
             }
         });
+    }
+
+    /** Tests whether the task's node can be reached. Concurrent callers share one probe. */
+    CompletableFuture<Boolean> isNodeReachable(RouteTarget target, int port) {
+        Key key = new Key(target, port);
+        CompletableFuture<Boolean> probe = probes.computeIfAbsent(key, _ -> dialer.isNodeReachable(loop, target, port));
+        var _ = probe.thenRun(() -> probes.remove(key, probe));
+        return probe;
     }
 
     void onConnectionClosed() {

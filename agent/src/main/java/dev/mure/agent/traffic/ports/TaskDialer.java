@@ -6,6 +6,7 @@ import dev.mure.agent.traffic.datagrams.FlowEndpoint;
 import dev.mure.agent.traffic.tunnel.DatagramTunnelPool;
 import dev.mure.agent.traffic.tunnel.LocalTaskDialer;
 import dev.mure.agent.traffic.tunnel.MeshDialer;
+import dev.mure.agent.traffic.tunnel.TaskRefusedException;
 import dev.mure.agent.traffic.tunnel.TunnelConnection;
 import dev.mure.agent.traffic.tunnel.TunnelDialer;
 import dev.mure.v1.RouteTarget;
@@ -40,6 +41,20 @@ public final class TaskDialer implements TcpProxy.Dialer {
     /** Connects for HTTP requests. The channel may deliver a {@link TunnelNotice}. */
     public CompletableFuture<Channel> connectForRequests(EventLoop loop, RouteTarget target, int port) {
         return connect(loop, target, port, true);
+    }
+
+    /** Tests whether the task's node can be reached, by opening a connection to the task. The future never fails. */
+    public CompletableFuture<Boolean> isNodeReachable(EventLoop loop, RouteTarget target, int port) {
+        if (isLocal(target)) {
+            return CompletableFuture.completedFuture(true);
+        }
+        return connect(loop, target, port, false).handle((channel, failure) -> {
+            if (failure != null) {
+                return TaskRefusedException.isCauseOf(failure);
+            }
+            ProxyChannels.close(channel);
+            return true;
+        });
     }
 
     private CompletableFuture<Channel> connect(EventLoop loop, RouteTarget target, int port, boolean withNotices) {

@@ -19,6 +19,7 @@ import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoop;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import java.io.IOException;
+import java.net.ConnectException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.Map;
@@ -193,7 +194,10 @@ public final class LocalTaskDialer {
         Consumer<ChannelFuture> callback = connected -> {
             if (!connected.isSuccess()) {
                 addressCache.remove(endpoint); // The engine may have assigned a new address.
-                connection.completeExceptionally(connected.cause());
+                // Includes the connect timeout, which a task causes by not emptying its accept queue.
+                connection.completeExceptionally(connected.cause() instanceof ConnectException refused
+                        ? new TaskRefusedException(refused.getMessage())
+                        : connected.cause());
             } else if (!connection.complete(connected.channel())) {
                 ProxyChannels.close(connected.channel());
             }

@@ -95,7 +95,9 @@ public final class TunnelConnection extends ChannelInboundHandlerAdapter {
             pending.complete(null);
         } else {
             channel.pipeline().get(TunnelFrameDecoder.class).expectMessage();
-            pending.completeExceptionally(new IOException(response.getRefusal()));
+            pending.completeExceptionally(response.getRefusedByTask()
+                    ? new TaskRefusedException(response.getRefusal())
+                    : new IOException(response.getRefusal()));
             onIdle.accept(this);
         }
     }

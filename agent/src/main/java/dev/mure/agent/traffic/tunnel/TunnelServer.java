@@ -216,8 +216,8 @@ public final class TunnelServer {
         private void reject(ChannelHandlerContext context, Throwable cause) {
             log.debug("Refused: {}", cause.getMessage());
             context.pipeline().get(TunnelFrameDecoder.class).expectMessage();
-            var _ = context
-                    .writeAndFlush(PassageAnswer.newBuilder().setRefusal(String.valueOf(cause.getMessage())).build());
+            var _ = context.writeAndFlush(PassageAnswer.newBuilder().setRefusal(String.valueOf(cause.getMessage()))
+                    .setRefusedByTask(TaskRefusedException.isCauseOf(cause)).build());
             startIdleTimer(context);
         }
 

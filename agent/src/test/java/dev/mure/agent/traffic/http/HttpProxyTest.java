@@ -3,7 +3,9 @@ package dev.mure.agent.traffic.http;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.tuple;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
@@ -14,8 +16,10 @@ import dev.mure.agent.traffic.TestNodes;
 import dev.mure.agent.traffic.TestNodes.TestNode;
 import dev.mure.agent.traffic.TestServer;
 import dev.mure.agent.traffic.connections.FileDescriptorBudget;
+import dev.mure.lab.FreePorts;
 import dev.mure.v1.CountRequests;
 import dev.mure.v1.RequestCounts;
+import dev.mure.v1.RevisionRequests;
 import dev.mure.v1.RouteTarget;
 import java.io.EOFException;
 import java.io.IOException;
@@ -25,6 +29,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketException;
+import java.net.SocketTimeoutException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpClient.Version;
@@ -49,12 +54,14 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests requests to a domain over real sockets, with the task on another node. */
 @Timeout(180)
@@ -137,8 +144,31 @@ class HttpProxyTest {
         return client.send(request.build(), BodyHandlers.ofString());
     }
 
+    private static RouteTarget refusingTask(TestNode node, String id) {
+        return node.addTask(id, new InetSocketAddress(InetAddress.getLoopbackAddress(), FreePorts.next()));
+    }
+
+    private static RouteTarget ofRevision(long revision, RouteTarget task) {
+        return task.toBuilder().setRevision(revision).build();
+    }
+
+    private List<RevisionRequests> revisions() {
+        return local.proxy.countRequests(CountRequests.getDefaultInstance()).getRevisionsList();
+    }
+
     private RequestCounts counted() {
-        return local.proxy.countRequests(CountRequests.getDefaultInstance()).getRevisions(0).getTotal();
+        return revisions().getFirst().getTotal();
+    }
+
+    private void awaitPending() {
+        await().atMost(TestDomain.TIMEOUT).pollInterval(Duration.ofMillis(10))
+                .until(() -> revisions().stream().anyMatch(counts -> counts.getPending() == 1));
+    }
+
+    /** Returns the counts of the only revision, once none of its requests is pending. */
+    private RevisionRequests awaitSettled() {
+        await().atMost(TestDomain.TIMEOUT).until(() -> revisions().getFirst().getPending() == 0);
+        return revisions().getFirst();
     }
 
     @ParameterizedTest
@@ -293,9 +323,7 @@ class HttpProxyTest {
 
     @Test
     void anUnsentRequestTriesTheNextTaskOrWaitsForOne() throws Exception {
-        RouteTarget refusing =
-                remote.addTask("refuses",
-                        new InetSocketAddress(InetAddress.getLoopbackAddress(), remote.httpPorts.http()));
+        RouteTarget refusing = refusingTask(remote, "refuses");
         HttpClient client = client(Version.HTTP_1_1);
         shop.serve();
         assertThat(send(client, shop.request("/")).statusCode()).isEqualTo(503);
@@ -315,10 +343,73 @@ class HttpProxyTest {
         shop.serve(rawTask("a", socket -> socket.getInputStream().readAllBytes()));
 
         assertThat(send(client(Version.HTTP_2), shop.request("/")).statusCode()).isEqualTo(504);
-        assertThat(counted().getErrors()).isEqualTo(1);
+        assertThat(awaitSettled().getTotal().getErrors()).isEqualTo(1);
         assertThat(shop.exchange("POST / HTTP/1.1\r\nHost: localhost\r\nContent-Length: 9\r\n\r\nslow"))
                 .startsWith("HTTP/1.1 408");
-        assertThat(counted().getErrors()).isEqualTo(1);
+        assertThat(awaitSettled().getTotal().getErrors()).isEqualTo(1);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aRefusedConnectionIsAnErrorOfItsRevisionAlthoughARetrySavesTheRequest(boolean onOtherNode) throws Exception {
+        TestNode node = onOtherNode ? remote : local;
+        shop.route.getShareBuilder().setRevision(2).setFraction(1);
+        shop.serve(ofRevision(1, echoTask(remote, "old")), ofRevision(2, refusingTask(node, "new-1")),
+                ofRevision(2, refusingTask(node, "new-2")));
+        HttpClient client = client(Version.HTTP_2);
+
+        for (int i = 0; i < 3; i++) {
+            assertThat(send(client, shop.request("/")).body()).isEqualTo("old");
+        }
+
+        assertThat(revisions()).extracting(RevisionRequests::getRevision, counts -> counts.getJudged().getRequests(),
+                counts -> counts.getJudged().getErrors())
+                .containsExactlyInAnyOrder(tuple(1L, 3L, 0L), tuple(2L, 3L, 3L));
+    }
+
+    @Test
+    void aNodeThatCannotBeConnectedToBlamesNoRevision() throws Exception {
+        shop.route.getShareBuilder().setRevision(2).setFraction(1);
+        shop.serve(ofRevision(1, echoTask(local, "old")), ofRevision(2, echoTask(remote, "new")));
+        remote.proxy.stopAccepting(TestDomain.TIMEOUT);
+
+        assertThat(send(client(Version.HTTP_2), shop.request("/")).body()).isEqualTo("old");
+        assertThat(revisions()).extracting(RevisionRequests::getRevision).containsExactly(1L);
+    }
+
+    @Test
+    void anAbandonedRequestIsNoSuccessAndAnErrorOnlyAfterFiveSeconds() throws Exception {
+        shop.serve(rawTask("a", socket -> socket.getInputStream().readAllBytes()));
+
+        try (Socket impatient = shop.connect()) {
+            write(impatient, "GET / HTTP/1.1\r\nHost: localhost\r\n\r\n");
+            awaitPending();
+        }
+        assertThat(awaitSettled().getJudged()).isEqualTo(RequestCounts.getDefaultInstance());
+        assertThat(counted().getRequests()).isEqualTo(1);
+
+        abandonAfterFiveSeconds(() -> {});
+        assertThat(awaitSettled().getJudged()).extracting(RequestCounts::getRequests, RequestCounts::getErrors)
+                .containsExactly(1L, 1L);
+    }
+
+    @Test
+    void theSilenceOfAnUnreachableNodeBlamesNoRevision() throws Exception {
+        shop.serve(rawTask("a", socket -> socket.getInputStream().readAllBytes()));
+
+        abandonAfterFiveSeconds(() -> remote.proxy.stopAccepting(TestDomain.TIMEOUT));
+
+        assertThat(awaitSettled().getJudged()).isEqualTo(RequestCounts.getDefaultInstance());
+    }
+
+    private void abandonAfterFiveSeconds(ThrowingCallable onceSent) throws IOException {
+        try (Socket socket = shop.connect()) {
+            write(socket, "GET / HTTP/1.1\r\nHost: localhost\r\n\r\n");
+            awaitPending();
+            assertThatCode(onceSent).doesNotThrowAnyException();
+            socket.setSoTimeout(5_000);
+            assertThatThrownBy(socket.getInputStream()::read).isInstanceOf(SocketTimeoutException.class);
+        }
     }
 
     @Test

@@ -28,7 +28,10 @@ record FailureActions(ClusterState state, Service service, UpdatePolicy policy, 
                         : Optional.empty();
     }
 
-    /** Acts on a verdict against the new revision. Latency only pauses, because a slow node looks the same. */
+    /**
+     * Acts on a verdict against the new revision. Latency only pauses, because a slow node looks the same, and so does
+     * an inconclusive verdict.
+     */
     Optional<Rollout> onVerdict() {
         TrafficVerdict verdict = progress.rollout().getVerdict();
         if (!Verdicts.isFailing(verdict) || !RolloutStates.isJudged(service, progress.rollout())
@@ -37,7 +40,7 @@ record FailureActions(ClusterState state, Service service, UpdatePolicy policy, 
         }
         progress.rollout().setFailure(Verdicts.toFailure(verdict));
         String reason = "because " + verdict.getSummary();
-        return verdict.getOutcome() == TrafficVerdict.Outcome.SLOW
+        return verdict.getOutcome() == TrafficVerdict.Outcome.SLOW || verdict.getInconclusive()
                 ? pause(PauseCause.PAUSE_CAUSE_FAILURE, reason)
                 : rollBackOrPause(PauseCause.PAUSE_CAUSE_FAILURE, reason);
     }

@@ -65,9 +65,11 @@ class JudgedRolloutIT {
     private void assertOutageBlamesNobody() {
         TrafficVerdict verdict = CommandWaits.awaiting("the outage is judged")
                 .until(() -> rollout("outage").getVerdict(), latest -> latest.getNewErrors() > 0);
-        assertThat(verdict.getOutcome()).as(verdict.getSummary()).isEqualTo(TrafficVerdict.Outcome.PASSED);
+        assertThat(verdict.getOutcome()).as(verdict.getSummary()).isIn(TrafficVerdict.Outcome.NOT_JUDGED,
+                TrafficVerdict.Outcome.PASSED); // It passes if most requests were served before the outage.
         assertThat(cluster.cli().run("rollout", "status", "outage").succeeded())
-                .contains("share of requests 25% (current)", "Verdict:       passed: revision 2 got")
+                .contains("share of requests 25% (current)")
+                .containsPattern("Verdict: +(not judged: revision 2 failed|passed: revision 2 got)")
                 .containsPattern("REVISION +REQUESTS.*\n  1 +[1-9].*\n  2 +[1-9]");
         cluster.cli().run("rollout", "resume", "outage").succeeded();
         new ObservedService(cluster, "outage").awaitRollout(RolloutState.ROLLOUT_STATE_COMPLETED);

@@ -21,6 +21,8 @@ record CusumScore(double maxStep, double points, boolean rising, Tally requests,
     private static final double THRESHOLD = 6.9 - 1e-9;
     private static final double HARMFUL_RATIO = 6;
     private static final double HARMLESS_RATIO = 1.5;
+    /** If this many bad responses are expected, the chance of none is one in a thousand. */
+    private static final double EXPECTED_IN_A_BURST = 7;
 
     private static CusumScore zero(double maxStep) {
         return new CusumScore(maxStep, 0, false, Tally.ZERO, Tally.ZERO);
@@ -35,10 +37,17 @@ record CusumScore(double maxStep, double points, boolean rising, Tally requests,
         double logLikelihoodRatio = intervalBad.ofNew() * StrictMath.log(HARMFUL_RATIO / HARMLESS_RATIO)
                 - intervalBad.ofAll()
                         * StrictMath.log((1 + (HARMFUL_RATIO - 1) * share) / (1 + (HARMLESS_RATIO - 1) * share));
-        double next = points + Math.clamp(logLikelihoodRatio, -maxStep, maxStep);
+        // Otherwise a burst that is over would leave the score so high that a few stray errors make it conclusive.
+        double relief = endsBurst(intervalRequests, intervalBad) ? maxStep / 2 : 0;
+        double next = points + Math.clamp(logLikelihoodRatio - relief, -maxStep, maxStep);
         return next <= 0
                 ? zero(maxStep)
                 : new CusumScore(maxStep, next, next > points, requests.plus(intervalRequests), bad.plus(intervalBad));
+    }
+
+    private boolean endsBurst(Tally intervalRequests, Tally intervalBad) {
+        double expectedBad = (double) intervalRequests.ofNew() * bad.ofNew() / Math.max(1, requests.ofNew());
+        return rising && intervalBad.ofNew() == 0 && expectedBad >= EXPECTED_IN_A_BURST;
     }
 
     /** Returns the score after an interval in which the revisions could not be compared. */

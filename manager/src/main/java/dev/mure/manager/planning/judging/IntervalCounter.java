@@ -54,6 +54,18 @@ final class IntervalCounter {
         return measured ? Optional.of(new Interval(ofNew, ofOld)) : Optional.empty();
     }
 
+    /** Returns the requests that were waiting for a response at the last call of {@link #next}. */
+    Tally pending() {
+        Tally pending = Tally.ZERO;
+        for (List<RevisionRequests> counters : previous.values()) {
+            for (RevisionRequests counter : counters) {
+                long ofNew = counter.getRevision() == newRevision ? counter.getPending() : 0;
+                pending = pending.plus(new Tally(ofNew, counter.getPending()));
+            }
+        }
+        return pending;
+    }
+
     /** A counter that the node did not have before has started at 0 during the interval. */
     private static RequestCounts increase(List<RevisionRequests> before, RevisionRequests counter) {
         return before.stream()

@@ -14,12 +14,12 @@ import java.util.OptionalDouble;
  * @param baseline the responses of the old revisions, whose latencies define "slow"
  */
 record RevisionComparison(int intervals, Tally requests, Tally errors, RequestCounts baseline, CusumScore errorScore,
-        CusumScore latencyScore) {
+        CusumScore latencyScore, LoneFailures loneFailures) {
 
     static final RevisionComparison EMPTY = new RevisionComparison(0, Tally.ZERO, Tally.ZERO,
-            RequestCounts.getDefaultInstance(), CusumScore.FOR_ERRORS, CusumScore.FOR_LATENCY);
+            RequestCounts.getDefaultInstance(), CusumScore.FOR_ERRORS, CusumScore.FOR_LATENCY, LoneFailures.NONE);
 
-    /** With fewer requests to the new revision, a low score means little. */
+    /** With fewer successful responses of the new revision, a low score means little. */
     static final int MIN_REQUESTS = 100;
 
     /** A response is slow from 1.5 times the old revisions' 90th percentile, which is two buckets up. */
@@ -36,13 +36,14 @@ record RevisionComparison(int intervals, Tally requests, Tally errors, RequestCo
         Tally served = Tally.of(ofNew.getRequests(), ofOld.getRequests());
         if (routingShare.isEmpty() && !served.includesBothRevisions()) {
             return new RevisionComparison(intervals, requests, errors, baseline, errorScore.unchanged(),
-                    latencyScore.unchanged());
+                    latencyScore.unchanged(), loneFailures);
         }
         Tally failed = Tally.of(ofNew.getErrors(), ofOld.getErrors());
         RequestCounts nextBaseline = RequestArithmetic.sum(baseline, ofOld);
         return new RevisionComparison(intervals + 1, requests.plus(served), errors.plus(failed), nextBaseline,
                 errorScore.after(share(served, routingShare), served, failed),
-                scoreLatency(ofNew.getLatenciesList(), ofOld.getLatenciesList(), nextBaseline, routingShare));
+                scoreLatency(ofNew.getLatenciesList(), ofOld.getLatenciesList(), nextBaseline, routingShare),
+                loneFailures.after(served, failed));
     }
 
     private CusumScore scoreLatency(List<Long> ofNew, List<Long> ofOld, RequestCounts reference,
@@ -84,6 +85,11 @@ record RevisionComparison(int intervals, Tally requests, Tally errors, RequestCo
     /** True if the last interval added evidence against the new revision, so that it is too early to pass it. */
     boolean isWorsening() {
         return errorScore.rising() || latencyScore.rising();
+    }
+
+    /** Returns the number of the new revision's successful responses. */
+    long successes() {
+        return Math.max(0, requests.ofNew() - errors.ofNew());
     }
 
     boolean hasEnoughRequests() {

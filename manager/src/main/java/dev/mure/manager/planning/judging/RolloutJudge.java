@@ -9,6 +9,7 @@ import dev.mure.v1.RequestsCounted;
 import dev.mure.v1.Rollout;
 import dev.mure.v1.Route;
 import dev.mure.v1.TrafficVerdict;
+import dev.mure.v1.UpdateConfig.FailureAction;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -88,7 +89,7 @@ public final class RolloutJudge {
             Trial trial = trials.containsKey(key) ? trials.get(key) : new Trial(rollout);
             continued.put(key, trial);
             trial.score(rollout, routingShare(state, rollout), responses)
-                    .flatMap(comparison -> dueVerdict(rollout, comparison, nowMillis))
+                    .flatMap(comparison -> dueVerdict(rollout, comparison, trial.counter.pending(), nowMillis))
                     .ifPresent(verdict -> rulings.add(new Ruling(rollout, verdict)));
         }
         trials = continued;
@@ -101,19 +102,48 @@ public final class RolloutJudge {
                 .findAny();
     }
 
-    private static Optional<TrafficVerdict> dueVerdict(Rollout rollout, RevisionComparison comparison, long nowMillis) {
-        TrafficVerdict recorded = rollout.getVerdict();
-        if (Verdicts.isFailing(recorded) && Verdicts.coversCurrentStage(rollout)) {
+    private static Optional<TrafficVerdict> dueVerdict(Rollout rollout, RevisionComparison comparison, Tally pending,
+            long nowMillis) {
+        if (Verdicts.isFailing(rollout.getVerdict()) && Verdicts.coversCurrentStage(rollout)) {
             return Optional.empty();
         }
         Optional<TrafficVerdict> failing = Verdicts.failing(rollout, comparison);
-        if (failing.isPresent() || comparison.isWorsening()) {
+        if (failing.isPresent()) {
             return failing;
         }
-        boolean due = (Verdicts.currentStage(rollout) > 0 && RolloutStates.hasCanaryWait(rollout))
-                ? isStageOver(rollout, nowMillis)
-                : isInterimVerdictDue(rollout, comparison);
-        return due ? Optional.of(Verdicts.passing(rollout, comparison)) : Optional.empty();
+        if (Verdicts.currentStage(rollout) > 0 && RolloutStates.hasCanaryWait(rollout)) {
+            return isStageOver(rollout, nowMillis)
+                    ? finalVerdict(rollout, comparison, pending, nowMillis)
+                    : Optional.empty();
+        }
+        return !comparison.isWorsening() && isInterimVerdictDue(rollout, comparison)
+                ? Optional.of(Verdicts.passing(rollout, comparison))
+                : Optional.empty();
+    }
+
+    /** Returns the verdict on a stage whose wait is over; empty if the stage is extended. */
+    private static Optional<TrafficVerdict> finalVerdict(Rollout rollout, RevisionComparison comparison, Tally pending,
+            long nowMillis) {
+        if (MajorityRule.confirms(comparison)) {
+            return Optional.of(Verdicts.failedMost(rollout, comparison));
+        }
+        // With the action `continue`, no verdict would stop the rollout, so none is worth waiting for.
+        boolean stopsOnFailure = rollout.getPolicy().getFailureAction() != FailureAction.CONTINUE;
+        if (stopsOnFailure && MajorityRule.needsMoreRequests(comparison, pending)) {
+            if (nowMillis < extensionDeadlineMillis(rollout)) {
+                return Optional.empty();
+            }
+            if (MajorityRule.suspects(comparison)) {
+                return Optional.of(Verdicts.inconclusive(rollout, comparison));
+            }
+        }
+        return comparison.isWorsening() ? Optional.empty() : Optional.of(Verdicts.passing(rollout, comparison));
+    }
+
+    /** Returns the progress deadline, against which the stage's wait does not count. */
+    private static long extensionDeadlineMillis(Rollout rollout) {
+        return rollout.getProgressDeadlineClockMillis() + rollout.getCanaryUntilClockMillis()
+                - rollout.getShareSinceClockMillis();
     }
 
     private static boolean isStageOver(Rollout rollout, long nowMillis) {

@@ -14,6 +14,10 @@ record Tally(long ofNew, long ofAll) {
         return new Tally(ofNew, ofNew + ofOld);
     }
 
+    long ofOld() {
+        return ofAll - ofNew;
+    }
+
     Tally plus(Tally other) {
         return new Tally(ofNew + other.ofNew, ofAll + other.ofAll);
     }

@@ -78,16 +78,42 @@ public final class Verdicts {
                 : Optional.empty();
     }
 
-    /** Returns the verdict for a comparison that has found nothing wrong. */
+    /** Returns the verdict against a new revision that the {@link MajorityRule} confirms. */
+    static TrafficVerdict failedMost(Rollout rollout, RevisionComparison comparison) {
+        return byErrors(rollout, Outcome.ERRORS, comparison.requests(), comparison.errors()).toBuilder()
+                .setSummary(describeErrors(rollout, comparison))
+                .build();
+    }
+
+    /** Returns the verdict on a new revision that the {@link MajorityRule} still only suspects at the deadline. */
+    static TrafficVerdict inconclusive(Rollout rollout, RevisionComparison comparison) {
+        return failedMost(rollout, comparison).toBuilder()
+                .setInconclusive(true)
+                .setSummary(describeErrors(rollout, comparison) + ", which was not conclusive by the progress deadline")
+                .build();
+    }
+
+    /** Returns the verdict for a comparison that does not blame the new revision. Only successes let it pass. */
     static TrafficVerdict passing(Rollout rollout, RevisionComparison comparison) {
         TrafficVerdict passed = byErrors(rollout, Outcome.PASSED, comparison.requests(), comparison.errors());
-        return comparison.hasEnoughRequests()
-                ? passed
-                : passed.toBuilder()
-                        .setOutcome(Outcome.NOT_JUDGED)
-                        .setSummary("too few requests to judge: revision " + rollout.getToRevision() + " got "
-                                + passed.getNewRequests() + " of the " + RevisionComparison.MIN_REQUESTS + " needed")
-                        .build();
+        long errors = comparison.errors().ofNew();
+        if (comparison.successes() >= Math.max(errors, RevisionComparison.MIN_REQUESTS)) {
+            return passed;
+        }
+        String summary = errors > 0
+                ? "not judged: " + describeErrors(rollout, comparison)
+                : "too few requests to judge: revision " + rollout.getToRevision() + " got " + passed.getNewRequests()
+                        + " of the " + RevisionComparison.MIN_REQUESTS + " needed";
+        return passed.toBuilder().setOutcome(Outcome.NOT_JUDGED).setSummary(summary).build();
+    }
+
+    private static String describeErrors(Rollout rollout, RevisionComparison comparison) {
+        Tally errors = comparison.errors();
+        long ofNew = Math.max(errors.ofNew(), comparison.requests().ofNew());
+        long ofOld = Math.max(errors.ofOld(), comparison.requests().ofOld());
+        return "revision " + rollout.getToRevision() + " failed " + errors.ofNew() + " of " + ofNew
+                + (ofNew == 1 ? " request" : " requests") + ", against " + errors.ofOld() + " of " + ofOld
+                + " on the old tasks";
     }
 
     private static TrafficVerdict byErrors(Rollout rollout, Outcome outcome, Tally requests, Tally errors) {

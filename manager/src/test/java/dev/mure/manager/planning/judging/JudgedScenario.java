@@ -21,6 +21,7 @@ final class JudgedScenario {
     private final Map<Long, RequestCounts> totals = new TreeMap<>();
     private final Map<Long, Double> errorRates = new TreeMap<>();
     private final Map<Long, Long> latencyMillis = new TreeMap<>();
+    private final Map<Long, Long> pending = new TreeMap<>();
     private RolloutJudge judge = new RolloutJudge();
     private int requestsPerInterval = 1_000;
     private boolean responding = true;
@@ -36,6 +37,12 @@ final class JudgedScenario {
 
     JudgedScenario latency(long revision, long millis) {
         latencyMillis.put(revision, millis);
+        return this;
+    }
+
+    /** Sets the number of requests that wait for a response of the revision. */
+    JudgedScenario pending(long revision, long requests) {
+        pending.put(revision, requests);
         return this;
     }
 
@@ -63,7 +70,8 @@ final class JudgedScenario {
             web.settle().advance(5_000).settle();
             RequestsCounted.Builder response = RequestsCounted.newBuilder();
             totals.forEach((revision, counts) -> response.addRevisions(
-                    RevisionRequests.newBuilder().setServiceId("web").setRevision(revision).setJudged(counts)));
+                    RevisionRequests.newBuilder().setServiceId("web").setRevision(revision).setJudged(counts)
+                            .setPending(pending.getOrDefault(revision, 0L))));
             for (RolloutJudge.Ruling ruling : judge.observe(web.state(),
                     responding ? Map.of("n1", response.build()) : Map.of(), web.now())) {
                 ruling.mutations(web.state()).stream().map(Mutation::toBuilder).forEach(web::commit);

@@ -75,7 +75,10 @@ class RolloutJudgeTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', value = {
         "1000|0|PASSED|revision 2 got 10 % of the requests and gave no errors",
-        "1000|1|PASSED|revision 2 got 10 % of the requests and gave 500 of 5000 errors",
+        "1000|0.2|PASSED|revision 2 got 10 % of the requests and gave 100 of 1000 errors",
+        "1000|1|NOT_JUDGED|not judged: revision 2 failed 500 of 500 requests, against 4500 of 4500 on the old tasks",
+        "200|0.1|NOT_JUDGED|not judged: revision 2 failed 10 of 100 requests, against 90 of 900 on the old tasks",
+        "0|0|NOT_JUDGED|too few requests to judge: revision 2 got 0 of the 100 needed",
         "10|0|NOT_JUDGED|too few requests to judge: revision 2 got 5 of the 100 needed"})
     void aStagePassesWithoutEvidenceAgainstTheNewRevision(int requests, double errorRate, Outcome outcome,
             String summary) {
@@ -86,6 +89,70 @@ class RolloutJudgeTest {
         assertThat(web.update()).isEqualTo(COMPLETED);
         assertThat(web.rollout().getVerdict().getOutcome()).isEqualTo(outcome);
         assertThat(web.rollout().getVerdict().getSummary()).isEqualTo(summary);
+    }
+
+    /** Starts an update with one stage of 50 %, in which each revision gets one request per interval. */
+    private void updateWithLittleTraffic(int waitSeconds, FailureAction action) {
+        update(2, policy -> policy.addShares(Share.newBuilder().setPercent(50))
+                .setCanaryWait(Durations.fromSeconds(waitSeconds)).setFailureAction(action));
+        traffic.requestsPerInterval(2);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"60, 55, 11", "15, 25, 5"})
+    void aStageThatFailsMostOfFewRequestsLastsUntilThatIsBeyondChance(int wait, int undecidedSeconds, int requests) {
+        updateWithLittleTraffic(wait, FailureAction.ROLLBACK);
+
+        assertThat(traffic.errorRate(2, 1).run(undecidedSeconds).rollout().hasVerdict()).isFalse();
+        assertThat(traffic.run(20).update()).isEqualTo("rollback_completed: rollback completed");
+        assertThat(web.rollout().getVerdict().getSummary()).isEqualTo(
+                "revision 2 failed %d of %d requests, against 0 of %d on the old tasks", requests, requests, requests);
+    }
+
+    @Test
+    void anExtendedStageEndsOnceMostRequestsHaveSucceeded() {
+        updateWithLittleTraffic(10, FailureAction.ROLLBACK);
+        traffic.errorRate(2, 1).run(15);
+
+        assertThat(traffic.errorRate(2, 0).run(5).rollout().hasVerdict()).isFalse();
+        assertThat(traffic.run(20).update()).isEqualTo(COMPLETED);
+        assertThat(web.rollout().getVerdict().getSummary())
+                .isEqualTo("not judged: revision 2 failed 2 of 4 requests, against 0 of 4 on the old tasks");
+    }
+
+    @Test
+    void aStageThatStaysInconclusivePausesAtTheProgressDeadline() {
+        updateWithLittleTraffic(900, FailureAction.ROLLBACK);
+        traffic.errorRate(2, 1).run(15);
+
+        // The wait, the drain period and the default deadline.
+        assertThat(traffic.requestsPerInterval(0).run(900 + 30 + 600 - 20).update()).isEqualTo(UPDATING);
+        assertThat(traffic.run(10).update()).isEqualTo("paused: update paused because revision 2 failed 2 of 2"
+                + " requests, against 0 of 2 on the old tasks, which was not conclusive by the progress deadline");
+        assertThat(web.countRunning("v1")).isEqualTo(1);
+
+        web.advance(1).resume();
+        assertThat(traffic.run(930).update()).as("a resume starts over").isEqualTo(COMPLETED);
+    }
+
+    @Test
+    void theActionContinueExtendsNoStage() {
+        updateWithLittleTraffic(20, FailureAction.CONTINUE);
+        traffic.errorRate(2, 1).run(15);
+
+        assertThat(traffic.requestsPerInterval(0).run(20).update()).isEqualTo(COMPLETED);
+        assertThat(web.rollout().getVerdict().getSummary()).startsWith("not judged: revision 2 failed 2 of 2");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"3, 0, false", "3, 3, true", "0, 3, true"})
+    void aStageWaitsForRequestsThatOnlyTheNewRevisionHasNotAnswered(int ofNew, int ofOld, boolean completes) {
+        updateWithLittleTraffic(10, FailureAction.ROLLBACK);
+
+        traffic.requestsPerInterval(0).pending(2, ofNew).pending(1, ofOld).run(60);
+
+        assertThat(web.update()).isEqualTo(completes ? COMPLETED : UPDATING);
+        assertThat(traffic.run(600).update()).as("they alone blame nobody").isEqualTo(COMPLETED);
     }
 
     @Test

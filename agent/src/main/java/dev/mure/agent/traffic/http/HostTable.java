@@ -22,7 +22,7 @@ import java.util.stream.Collectors;
 
 /** An immutable snapshot of all domains, by host name. */
 final class HostTable {
-    static final HostTable EMPTY = new HostTable(Map.of(), Set.of());
+    static final HostTable EMPTY = new HostTable(Map.of(), Set.of(), Set.of());
 
     /**
      * Everything that is served under one name.
@@ -61,10 +61,12 @@ final class HostTable {
 
     private final Map<String, VirtualHost> hosts;
     private final Set<String> taskIds;
+    private final Set<String> blockingTaskIds;
 
-    private HostTable(Map<String, VirtualHost> hosts, Set<String> taskIds) {
+    private HostTable(Map<String, VirtualHost> hosts, Set<String> taskIds, Set<String> blockingTaskIds) {
         this.hosts = hosts;
         this.taskIds = taskIds;
+        this.blockingTaskIds = blockingTaskIds;
     }
 
     static HostTable of(RouteTable routes) {
@@ -72,6 +74,7 @@ final class HostTable {
                 .map(Route::getHost).collect(Collectors.toMap(HostRoute::getName, host -> host));
         Map<String, List<Site>> sites = new HashMap<>();
         Set<String> taskIds = new HashSet<>();
+        Set<String> blockingTaskIds = new HashSet<>();
         for (Route route : routes.services().values()) {
             for (Domain domain : route.getDomainsList()) {
                 HostRoute host = hostRoutes.getOrDefault(domain.getName(), HostRoute.getDefaultInstance());
@@ -79,6 +82,7 @@ final class HostTable {
             }
             if (route.getDomainsCount() > 0) {
                 route.getTargetsList().forEach(target -> taskIds.add(target.getTaskId()));
+                blockingTaskIds.addAll(route.getBlockingTaskIdsList());
             }
         }
         Map<List<String>, List<IpSubnetFilterRule>> parsedRanges = new HashMap<>();
@@ -89,7 +93,7 @@ final class HostTable {
             hosts.put(name, new VirtualHost(host, ofName,
                     parsedRanges.computeIfAbsent(host.getTrustedProxiesList(), HostTable::parseRanges)));
         });
-        return new HostTable(hosts, taskIds);
+        return new HostTable(hosts, taskIds, blockingTaskIds);
     }
 
     /** The managers have validated the ranges. */
@@ -117,5 +121,10 @@ final class HostTable {
     /** True if new requests may be routed to the task. */
     boolean hasTarget(String taskId) {
         return taskIds.contains(taskId);
+    }
+
+    /** Returns the tasks that must stop before their service can serve again. */
+    Set<String> blockingTaskIds() {
+        return blockingTaskIds;
     }
 }

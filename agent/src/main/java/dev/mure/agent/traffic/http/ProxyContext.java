@@ -20,6 +20,7 @@ final class ProxyContext {
     final ServerContexts tls = new ServerContexts();
     final BasicAuthenticator authenticator = new BasicAuthenticator();
     private final Map<EventExecutor, UpstreamPool> pools = new HashMap<>();
+    private final Map<EventExecutor, OpenStreams> streams = new HashMap<>();
     private volatile HostTable hosts = HostTable.EMPTY;
     private volatile boolean draining;
 
@@ -31,6 +32,7 @@ final class ProxyContext {
         for (EventExecutor loop : loops) {
             pools.put(loop, new UpstreamPool((EventLoop) loop, dialer, budget,
                     target -> !draining && hosts.hasTarget(target.getTaskId())));
+            streams.put(loop, new OpenStreams((EventLoop) loop, () -> hosts.blockingTaskIds()));
         }
     }
 
@@ -47,11 +49,18 @@ final class ProxyContext {
         return Objects.requireNonNull(pools.get(client.eventLoop()));
     }
 
+    OpenStreams streams(Channel client) {
+        return Objects.requireNonNull(streams.get(client.eventLoop()));
+    }
+
     void applyRoutes(RouteTable routes) {
         counters.applyRoutes(routes);
         hosts = HostTable.of(routes);
         tls.retain(hosts);
         prunePools();
+        if (!hosts.blockingTaskIds().isEmpty()) {
+            streams.forEach((loop, open) -> loop.execute(open::closeBlocking));
+        }
     }
 
     void startDraining() {

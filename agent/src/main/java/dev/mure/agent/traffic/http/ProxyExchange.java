@@ -65,9 +65,12 @@ final class ProxyExchange {
     private boolean connecting;
     private boolean requestComplete;
     private boolean webSocket;
+    /** True while registered with {@link OpenStreams}. */
+    private boolean stream;
     private Routing.@Nullable Forward route;
     private Optional<Visitor> visitor = Optional.empty();
     private @Nullable Upstream upstream;
+    private String taskId = "";
     private @Nullable RequestAttempt attempt;
     /** Each counts one error, however many of its tasks refuse the request and however often. */
     private Set<Long> refusingRevisions = Set.of();
@@ -190,6 +193,7 @@ final class ProxyExchange {
     private void send(Upstream task, Selection.Target selection) {
         state = State.AWAITING_RESPONSE;
         upstream = task;
+        taskId = selection.target().getTaskId();
         attempt = new RequestAttempt(proxy.counters.of(selection.target()), visitor,
                 () -> proxy.pool(client.channel).isNodeReachable(selection.target(), selection.port()));
         newConnections += task.isReused() ? 0 : 1;
@@ -307,6 +311,10 @@ final class ProxyExchange {
         state = next;
         status = head.status().code();
         client.timer.suspend();
+        if (next == State.UPGRADED || ProxyHeaders.isEventStream(head.headers())) {
+            stream = true;
+            proxy.streams(client.channel).add(taskId, this);
+        }
         visitor.ifPresent(known -> known.addCookie(head.headers(), Objects.requireNonNull(route).secure()));
         if (head.status().codeClass() == HttpStatusClass.SERVER_ERROR || ProxyHeaders.hasGrpcError(head.headers())) {
             Objects.requireNonNull(attempt).countError();
@@ -358,7 +366,7 @@ final class ProxyExchange {
         } else if (state == State.AWAITING_RESPONSE && isRetryable() && newConnections < MAX_NEW_CONNECTIONS) {
             // A server may close an idle connection at any time, so only the failure of a new one is its fault.
             if (!Objects.requireNonNull(upstream).isReused()) {
-                Objects.requireNonNull(attempt).countError();
+                countBrokenConnection();
             }
             detachUpstream(Upstream::abort);
             attempt = null;
@@ -371,8 +379,25 @@ final class ProxyExchange {
     }
 
     private void onBrokenResponse() {
-        Objects.requireNonNull(attempt).countError();
+        countBrokenConnection();
         fail(HttpResponseStatus.BAD_GATEWAY);
+    }
+
+    /** A task that has left the routes is being stopped, which is not its revision's fault. */
+    private void countBrokenConnection() {
+        if (proxy.hosts().hasTarget(taskId)) {
+            Objects.requireNonNull(attempt).countError();
+        }
+    }
+
+    /** Ends a WebSocket or an event stream normally, so that its client reconnects. */
+    void closeStream() {
+        if (stream) {
+            Object last = state == State.UPGRADED ? Unpooled.EMPTY_BUFFER : LastHttpContent.EMPTY_LAST_CONTENT;
+            detachUpstream(Upstream::reset);
+            end();
+            client.onResponseEnd(client.channel.writeAndFlush(last));
+        }
     }
 
     void onTimeout() {
@@ -418,6 +443,10 @@ final class ProxyExchange {
 
     private void end() {
         state = State.ENDED;
+        if (stream) {
+            stream = false;
+            proxy.streams(client.channel).remove(taskId, this);
+        }
         body.discard();
         if (route != null && site().domain().getAccessLog()) {
             // Without the query, which may hold tokens.

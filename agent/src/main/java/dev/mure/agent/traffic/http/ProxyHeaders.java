@@ -41,6 +41,13 @@ final class ProxyHeaders {
                 && headers.containsValue(HttpHeaderNames.CONNECTION, HttpHeaderValues.UPGRADE, true);
     }
 
+    /** True for server-sent events without a declared end. */
+    static boolean isEventStream(HttpHeaders headers) {
+        String type = headers.get(HttpHeaderNames.CONTENT_TYPE);
+        return type != null && HttpHeaderValues.TEXT_EVENT_STREAM.regionMatches(true, 0, type, 0,
+                HttpHeaderValues.TEXT_EVENT_STREAM.length()) && !headers.contains(HttpHeaderNames.CONTENT_LENGTH);
+    }
+
     static boolean hasGrpcError(HttpHeaders headers) {
         String status = headers.get(GRPC_STATUS);
         return status != null && GRPC_ERRORS.contains(status);

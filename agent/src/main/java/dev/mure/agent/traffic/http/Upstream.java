@@ -1,5 +1,6 @@
 package dev.mure.agent.traffic.http;
 
+import dev.mure.agent.traffic.connections.ProxyChannels;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -33,6 +34,12 @@ abstract class Upstream extends ChannelInboundHandlerAdapter {
 
     /** Exchanges raw bytes from now on, after a WebSocket handshake. */
     abstract void switchToRawBytes();
+
+    /** Aborts with a reset, which frees the task's socket even if the task never reads from it. */
+    final void reset() {
+        ProxyChannels.reset(channel());
+        abort();
+    }
 
     final void attach(ProxyExchange next) {
         exchange = next;

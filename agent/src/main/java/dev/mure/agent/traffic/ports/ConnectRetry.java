@@ -30,6 +30,8 @@ public final class ConnectRetry<T> {
 
     /** Long enough for a task to replace another one; most clients wait longer. */
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
+    /** Covers the drain of a service's last task, its stop grace period, and the start of its successor. */
+    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(30);
     private static final Duration MIN_RETRY_DELAY = Duration.ofMillis(50);
     private static final Duration MAX_RETRY_DELAY = Duration.ofMillis(500);
 
@@ -48,7 +50,7 @@ public final class ConnectRetry<T> {
     private final Function<Set<String>, Selection> selector;
     private final Connector<T> connector;
     private final Consumer<Optional<Connected<T>>> onResult;
-    private final Deadline deadline = Deadline.after(TIMEOUT);
+    private final Deadline deadline;
     private final Set<String> tried = new HashSet<>();
     private Duration retryDelay = MIN_RETRY_DELAY;
 
@@ -61,6 +63,7 @@ public final class ConnectRetry<T> {
         this.selector = selector;
         this.connector = connector;
         this.onResult = onResult;
+        deadline = Deadline.after(port.servesDomains() ? REQUEST_TIMEOUT : TIMEOUT);
     }
 
     /** Starts connecting. The future fails if no task accepts. */

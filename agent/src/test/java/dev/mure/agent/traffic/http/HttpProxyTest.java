@@ -50,6 +50,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -57,6 +58,7 @@ import java.util.stream.Stream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -444,6 +446,98 @@ class HttpProxyTest {
 
             assertThat(new String(socket.getInputStream().readAllBytes(), UTF_8)).isEqualTo("first ping");
         }
+    }
+
+    /** A task that begins a response, and records how its connection ends. */
+    private RouteTarget streamingTask(String head, CompletableFuture<String> end) throws IOException {
+        return rawTask("a", socket -> {
+            write(socket, head);
+            try {
+                socket.getInputStream().readAllBytes();
+                end.complete("closed");
+            } catch (SocketException e) {
+                end.complete("reset");
+            }
+        });
+    }
+
+    private void blockSuccessor(String taskId) {
+        shop.route.addBlockingTaskIds(taskId).setTasksExpected(true);
+        shop.serve();
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void endsTheEventStreamsOfATaskThatBlocksItsSuccessor(Version version) throws Exception {
+        CompletableFuture<String> taskSide = new CompletableFuture<>();
+        shop.serve(streamingTask("HTTP/1.1 200 OK\r\nContent-Type: text/event-stream; charset=utf-8\r\n"
+                + "Transfer-Encoding: chunked\r\n\r\n8\r\ndata: 1\n\r\n", taskSide));
+        HttpClient client = client(version);
+        InputStream events = client.send(shop.request("/").build(), BodyHandlers.ofInputStream()).body();
+        assertThat(new String(events.readNBytes(8), UTF_8)).isEqualTo("data: 1\n");
+
+        blockSuccessor("a");
+
+        assertThat(events.read()).isEqualTo(-1);
+        assertThat(taskSide.get()).isEqualTo("reset");
+        var reconnected = client.sendAsync(shop.request("/").build(), BodyHandlers.ofString());
+        shop.serve(echoTask(remote, "b"));
+        assertThat(reconnected.get().body()).isEqualTo("b");
+        assertThat(counted().getErrors()).isZero();
+    }
+
+    @Test
+    void closesAWebSocketThatOpensAfterItsTaskBeganToBlock() throws Exception {
+        CountDownLatch blocking = new CountDownLatch(1);
+        shop.serve(rawTask("a", socket -> {
+            blocking.await();
+            write(socket, "HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n\r\n");
+            socket.getInputStream().readAllBytes();
+        }));
+
+        try (Socket socket = shop.connect()) {
+            write(socket, "GET / HTTP/1.1\r\nHost: localhost\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n\r\n");
+            awaitPending();
+            blockSuccessor("a");
+            blocking.countDown();
+
+            assertThat(readHead(socket)).startsWith("HTTP/1.1 101");
+            assertThat(socket.getInputStream().read()).isEqualTo(-1);
+        }
+    }
+
+    @Test
+    void aBlockingTaskKeepsItsOtherRequestsAndIsNotBlamedForItsStop() throws Exception {
+        CountDownLatch blocking = new CountDownLatch(1);
+        CountDownLatch stopped = new CountDownLatch(1);
+        shop.serve(rawTask("a", socket -> {
+            write(socket, "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n1\r\na\r\n");
+            blocking.await();
+            write(socket, "1\r\nb\r\n");
+            stopped.await();
+        }));
+        InputStream download =
+                client(Version.HTTP_2).send(shop.request("/").build(), BodyHandlers.ofInputStream()).body();
+
+        blockSuccessor("a");
+        blocking.countDown();
+
+        assertThat(new String(download.readNBytes(2), UTF_8)).isEqualTo("ab");
+        stopped.countDown();
+        assertThatThrownBy(download::read).isInstanceOf(IOException.class);
+        assertThat(counted().getErrors()).isZero();
+    }
+
+    @Test
+    @Tag("long-1")
+    void aRequestWaitsLongerForATaskThanAConnectionToAPublishedPort() throws Exception {
+        blockSuccessor("a");
+
+        var waiting = client(Version.HTTP_2).sendAsync(shop.request("/").build(), BodyHandlers.ofString());
+
+        assertThatThrownBy(() -> waiting.get(12, TimeUnit.SECONDS)).isInstanceOf(TimeoutException.class);
+        shop.serve(echoTask(remote, "b"));
+        assertThat(waiting.get().body()).isEqualTo("b");
     }
 
     @Test

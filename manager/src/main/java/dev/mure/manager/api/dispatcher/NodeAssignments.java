@@ -3,6 +3,7 @@ package dev.mure.manager.api.dispatcher;
 import dev.mure.manager.planning.AgentCompatibility;
 import dev.mure.manager.planning.ServiceLogins;
 import dev.mure.manager.planning.storage.VolumeDeletions;
+import dev.mure.manager.planning.traffic.BlockingStops;
 import dev.mure.manager.planning.traffic.CompatiblePorts;
 import dev.mure.manager.planning.traffic.HeldStops;
 import dev.mure.manager.state.limits.MessageChunks;
@@ -195,6 +196,9 @@ final class NodeAssignments {
         state.revision(task.getServiceId(), task.getRevision())
                 .ifPresent(revision -> assignment.setSpec(ExpandedSpec.of(state, task))
                         .setImageDigest(revision.getImageDigest()));
+        if (BlockingStops.isBlocking(state, task)) {
+            assignment.setDrainPeriod(BlockingStops.DRAIN_PERIOD);
+        }
         if (ExpandedSpec.hasTemplateFiles(assignment.getSpec().getContainer())) {
             state.service(task.getServiceId()).map(Service::getLabelsList).ifPresent(assignment::addAllServiceLabels);
             assignment.setNodeHostname(ExpandedSpec.nodeHostname(state, task));

@@ -65,6 +65,7 @@ public final class ServiceRoutes {
         }
         state.rollout(service.getId()).flatMap(rollout -> RequestShares.of(rollout, route.getTargetsList()))
                 .ifPresent(route::setShare);
+        route.addAllBlockingTaskIds(BlockingStops.taskIds(state, service));
         // A task that is pinned to its node gets no replacement.
         return route.setTasksExpected((service.hasGlobal() || service.getReplicated().getReplicas() != 0)
                 && (route.getAwayCount() == 0 || hasLiveTasks)).build();

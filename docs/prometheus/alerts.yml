@@ -101,6 +101,15 @@ groups:
           summary: "A rollout of {{ $labels.cluster }} is paused and needs an operator"
           description: "'mure rollout ls' shows which."
 
+      - alert: MureDomainFailing
+        expr: max by (cluster, service) (mure_service_domain_failing and on (cluster, instance) mure_ready == 1) > 0
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: "Many requests to the domains of service {{ $labels.service }} fail"
+          description: "'mure explain {{ $labels.service }}' shows the revision, and what to do."
+
       - alert: MureDomainProblem
         expr: max by (cluster, domain) (mure_domain_problem{problem!="expiring"} and on (cluster, instance) mure_ready == 1) > 0
         for: 30m

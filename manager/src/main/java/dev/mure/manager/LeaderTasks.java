@@ -12,6 +12,7 @@ import dev.mure.manager.planning.orchestrator.Planners;
 import dev.mure.manager.replication.encryption.DataKeys;
 import dev.mure.manager.replication.leader.BatchLog;
 import dev.mure.manager.replication.leader.DataKeyConfirmation;
+import dev.mure.manager.replication.leader.DomainMonitor;
 import dev.mure.manager.replication.leader.LeaderLoop;
 import dev.mure.manager.replication.leader.LeaderTask;
 import dev.mure.manager.replication.leader.LostManagerDetector;
@@ -52,6 +53,8 @@ final class LeaderTasks implements LeadershipListener {
     private static final Duration CERTIFICATE_INTERVAL = Duration.ofMillis(200);
     /** The limits of the judging rule assume this interval. */
     private static final Duration JUDGING_INTERVAL = Duration.ofSeconds(5);
+    /** Every node is queried, for as long as the cluster has a domain. */
+    private static final Duration DOMAIN_MONITOR_INTERVAL = Duration.ofSeconds(15);
     /** A manager that has been unresponsive for this long is not serving its agents either. */
     private static final Duration UNRESPONSIVE_AFTER = Duration.ofSeconds(2);
 
@@ -113,6 +116,8 @@ final class LeaderTasks implements LeadershipListener {
                         CERTIFICATE_INTERVAL, member.feed()::awaitNewerThan),
                 new VerdictRecorder(term.number(), leadership, member.feed()::current, member.feed()::now, requests,
                         JUDGING_INTERVAL, member.feed()::awaitNewerThan),
+                new DomainMonitor(term.number(), leadership, member.feed()::current, requests, DOMAIN_MONITOR_INTERVAL,
+                        member.feed()::awaitNewerThan),
                 new StackController(term.number(), leadership, member.feed()::current, member.feed()::now, ids,
                         STACK_RECONCILE_INTERVAL, member.feed()::awaitNewerThan));
         tasks.forEach(LeaderTask::start);

@@ -118,6 +118,12 @@ class MetricsTest {
     }
 
     @Test
+    void exportsWhetherDomainsAreFailingOnlyForServicesThatHaveThem() throws IOException {
+        assertThat(value("mure_service_domain_failing{service=\"web\"}")).isZero();
+        assertThat(scrape()).doesNotContain("mure_service_domain_failing{service=\"migrate\"}");
+    }
+
+    @Test
     void exportsTheNextDueTimeAndTheLastResultOfScheduledJobs() throws IOException {
         assertThat(Instant.ofEpochSecond((long) value("mure_job_next_run_timestamp_seconds{service=\"report\"}")))
                 .asString().endsWith("-02-29T03:17:00Z");

@@ -3,6 +3,7 @@ package dev.mure.manager.api.metrics;
 import dev.mure.manager.operations.service.ServiceViews;
 import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.Slot;
+import dev.mure.manager.planning.judging.FailingRevisions;
 import dev.mure.manager.planning.schedule.ScheduledRuns;
 import dev.mure.manager.replication.raft.RaftMember;
 import dev.mure.manager.replication.raft.disk.DiskUsage;
@@ -55,6 +56,8 @@ public final class StateMetrics {
                 callback -> collectDesiredTasks(state.get(), callback));
         metrics.gauges("mure_service_running_tasks", "Running tasks of a service.", "service",
                 callback -> collectPerService(state.get(), ServiceViews::runningTasks, callback));
+        metrics.gauges("mure_service_domain_failing", "1 while many requests to a service's domains fail, else 0.",
+                "service", callback -> collectFailingDomains(state.get(), callback));
         metrics.gauges("mure_job_last_run_failed", "1 if the last finished run of a scheduled job failed, else 0.",
                 "service", callback -> collectLastResults(state.get(), callback));
         metrics.gauges("mure_job_next_run_timestamp_seconds", "When a scheduled job is due next, Unix time.",
@@ -115,6 +118,14 @@ public final class StateMetrics {
         ServiceViews views = new ServiceViews(state);
         state.services().stream().filter(service -> !service.hasJob() && !service.getRemoved())
                 .forEach(service -> callback.call(count.applyAsInt(views, service), service.getName()));
+    }
+
+    private static void collectFailingDomains(ClusterState state, GaugeWithCallback.Callback callback) {
+        for (Service service : state.services()) {
+            if (FailingRevisions.servesRequests(service)) {
+                callback.call(FailingRevisions.of(state, service).isEmpty() ? 0 : 1, service.getName());
+            }
+        }
     }
 
     private static void collectLastResults(ClusterState state, GaugeWithCallback.Callback callback) {

@@ -225,6 +225,14 @@ sealed interface Cause {
         }
     }
 
+    /** A revision fails many of the requests to its service's domains. */
+    record FailingDomain(Service service, Revision revision) implements Cause {
+        @Override
+        public ProblemKind problem() {
+            return ProblemKind.DOMAIN_FAILING;
+        }
+    }
+
     /** A global service has no eligible node. */
     record NoEligibleNodes(ProblemKind problem, Service service, String reason) implements Cause {}
 

@@ -174,6 +174,8 @@ public final class Explanations {
                 .filter(finding -> serviceCause.filter(cause -> alreadyExplains(cause, finding.cause())).isEmpty())));
         findings.addAll(closedPorts(service));
         findings.addAll(domainProblems(service));
+        FailingDomains.of(state, service).ifPresent(
+                cause -> findings.add(new Finding(Subject.SERVICE, service.getId(), service.getName(), cause)));
         if (findings.isEmpty()) {
             nodeCauses.avoidedBy(service).forEach(avoided -> findings.add(nodeFinding(avoided.node(), avoided)));
         }

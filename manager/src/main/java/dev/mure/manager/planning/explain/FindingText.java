@@ -85,6 +85,7 @@ final class FindingText {
     private String summary(Cause cause) {
         return switch (cause) {
             case Cause.Leaderless(ProblemKind _, String description) -> description;
+            case Cause.FailingDomain failing -> FailingDomains.summary(failing);
             case Cause.RootNotValid(String validity) -> "its root certificate is valid only from " + validity
                     + ": a clock was wrong when it was created";
             case Cause.UnreachableManager(Node _, var since) ->
@@ -147,6 +148,7 @@ final class FindingText {
 
     private List<String> details(Cause cause) {
         return switch (cause) {
+            case Cause.FailingDomain _ -> List.of();
             case Cause.Leaderless _,Cause.UnreachableManager _,Cause.ConflictingRoute _,Cause.NoEligibleNodes _,Cause.DataUnavailable _,Cause.NodeDown _,Cause.SlowStart _ ->
                     List.of();
             case Cause.DataInUse(Task _, var blocker) -> List.of(describeRemaining(blocker.task()));

@@ -112,6 +112,7 @@ final class Remediation {
                             "mure volume release " + bindingVolume(task))
                             .withAction(Action.Kind.RELEASE_VOLUME, bindingVolume(task), bindingVolume(task)));
             case Cause.DataInUse _ -> AWAIT_REMOVAL;
+            case Cause.FailingDomain failing -> FailingDomains.advice(state, failing);
             case Cause.NodeDown(Task task) -> state.node(task.getNodeId())
                     .flatMap(node -> NodeUnavailability.of(node).map(reason -> adviseOnNode(node, reason)))
                     .orElseGet(() -> new Advice("wait", ""));

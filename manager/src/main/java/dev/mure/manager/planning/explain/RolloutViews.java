@@ -105,6 +105,8 @@ public final class RolloutViews {
             Stream.of(canary(rollout).or(() -> nextSlotBlocker(service, rollout, slots)), monitoring(rollout, slots),
                     progressDeadline(rollout)).flatMap(Optional::stream).map(WaitEntry::new).forEach(entries::add);
         }
+        FailingDomains.hotfixHint(state, service)
+                .ifPresent(hint -> entries.add(new WaitEntry(new WaitCondition(Gate.CANARY, hint))));
         return entries;
     }
 

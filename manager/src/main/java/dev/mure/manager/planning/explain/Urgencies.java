@@ -32,7 +32,7 @@ final class Urgencies {
             case Cause.ImageUnreachable image ->
                     image.affectsOnlyRollback() ? Urgency.URGENCY_NOTE : Urgency.URGENCY_BROKEN;
             case Cause.Uncertified domain -> DomainCauses.urgency(domain);
-            case Cause.ClosedDomainPort _ -> Urgency.URGENCY_BROKEN;
+            case Cause.ClosedDomainPort _,Cause.FailingDomain _ -> Urgency.URGENCY_BROKEN;
             case Cause.RemovalPending _,Cause.DomainsUnsupported _ -> Urgency.URGENCY_WAITS;
             case Cause.AvoidedNode _,Cause.SlowStart _,Cause.DataInUse _ -> Urgency.URGENCY_NOTE;
             case Cause.Leaderless _,Cause.RootNotValid _,Cause.UnreachableManager _,Cause.ConflictingRoute _ ->

@@ -36,6 +36,7 @@ record EventDeriver(ClusterState before, ClusterState after, String author) {
     private static final String CREATE = "create";
     private static final String UPDATE = "update";
     private static final String REMOVE = "remove";
+    private static final String DOMAIN_FAILING = "domain-failing";
 
     /**
      * Returns the events.
@@ -49,6 +50,7 @@ record EventDeriver(ClusterState before, ClusterState after, String author) {
         delta.nodes().forEach(id -> ofNode(id).ifPresent(events::add));
         delta.services().forEach(id -> ofService(id).ifPresent(events::add));
         delta.services().forEach(id -> after.service(id).ifPresent(service -> events.addAll(ofFailedRuns(service))));
+        delta.services().forEach(id -> after.service(id).ifPresent(service -> events.addAll(ofRequests(service))));
         return events;
     }
 
@@ -93,6 +95,26 @@ record EventDeriver(ClusterState before, ClusterState after, String author) {
                 attributes.put("run.result", "failed");
                 attributes.put("run.error", run.getError());
                 events.add(event("service", UPDATE, job.getId(), attributes));
+            }
+        }
+        return events;
+    }
+
+    /** Returns an event for each revision that has begun or ceased to fail the requests to the service's domains. */
+    private List<Event> ofRequests(Service service) {
+        List<Event> events = new ArrayList<>();
+        for (Revision revision : after.revisionsOf(service.getId())) {
+            boolean failed =
+                    before.revision(service.getId(), revision.getNumber()).filter(Revision::hasFailing).isPresent();
+            if (failed != revision.hasFailing() && !service.getRemoved()) {
+                Map<String, String> attributes = nameAttributes(service.getName());
+                attributes.put("revision", Long.toString(revision.getNumber()));
+                attributes.put("problem.old", failed ? DOMAIN_FAILING : "none");
+                attributes.put("problem.new", failed ? "none" : DOMAIN_FAILING);
+                if (revision.hasFailing()) {
+                    attributes.put("problem.message", revision.getFailing().getSummary());
+                }
+                events.add(event("service", UPDATE, service.getId(), attributes));
             }
         }
         return events;

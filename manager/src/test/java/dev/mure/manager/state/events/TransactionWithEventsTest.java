@@ -104,6 +104,19 @@ class TransactionWithEventsTest {
     }
 
     @Test
+    void reportsARevisionThatBeginsOrCeasesToFailRequests() {
+        events(revision(1, "web:1"), service(2, 1, false));
+        Mutation.Builder failing = revision(1, "web:1").toBuilder();
+        failing.getPutRevisionBuilder().getFailingBuilder().setSummary("revision 1 failed");
+
+        assertThat(events(failing.build())).containsExactly("service update s1 (name=web,"
+                + " problem.message=revision 1 failed, problem.new=domain-failing, problem.old=none, revision=1)");
+        assertThat(events(failing.build())).isEmpty();
+        assertThat(events(revision(1, "web:1"))).containsExactly(
+                "service update s1 (name=web, problem.new=none, problem.old=domain-failing, revision=1)");
+    }
+
+    @Test
     void derivesRolloutEvents() {
         events(revision(1, "web:1"), service(2, 1, false));
         assertThat(events(rollout(RolloutState.ROLLOUT_STATE_UPDATING, "update in progress", "")))

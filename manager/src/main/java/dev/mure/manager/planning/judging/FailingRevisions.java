@@ -1,0 +1,108 @@
+package dev.mure.manager.planning.judging;
+
+import dev.mure.manager.planning.EffectiveTaskState;
+import dev.mure.manager.planning.StateTime;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.FailingRequests;
+import dev.mure.v1.Mutation;
+import dev.mure.v1.RequestCounts;
+import dev.mure.v1.RequestsCounted;
+import dev.mure.v1.Revision;
+import dev.mure.v1.RevisionRequests;
+import dev.mure.v1.Service;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Marks the revisions that fail the requests to their service's domains, by the nodes' counts of the last minute. A
+ * mark only informs operators. It stays until requests succeed, because a site that nobody visits is not fixed.
+ */
+public final class FailingRevisions {
+
+    /** A fifth, so that one broken task among a few is reported. */
+    private static final double FAILING_RATIO = 0.2;
+    private static final int MIN_ERRORS = 5;
+    /** Fewer errors suffice if they are most of the requests. */
+    private static final int MIN_ERRORS_IF_MOST = 3;
+    /** Lower than the ratio that sets a mark, so that the mark does not flap. */
+    private static final double RECOVERED_RATIO = 0.1;
+
+    private record Key(String serviceId, long revision) {}
+
+    private FailingRevisions() {}
+
+    /** True if the service's tasks get requests, rather than only its domains' redirects. */
+    public static boolean servesRequests(Service service) {
+        return !service.getRemoved()
+                && service.getEndpoint().getDomainsList().stream().anyMatch(domain -> domain.getRedirect().isEmpty());
+    }
+
+    /** Returns the service's marked revisions that are in use, oldest first. */
+    public static List<Revision> of(ClusterState state, Service service) {
+        return servesRequests(service)
+                ? state.revisionsOf(service.getId()).stream()
+                        .filter(revision -> revision.hasFailing() && isInUse(state, service, revision))
+                        .toList()
+                : List.of();
+    }
+
+    /** The current revision is in use between the restarts of its tasks too. */
+    private static boolean isInUse(ClusterState state, Service service, Revision revision) {
+        boolean current = revision.getNumber() == service.getRevision();
+        return servesRequests(service) && state.tasksOfService(service.getId()).stream()
+                .anyMatch(task -> task.getRevision() == revision.getNumber()
+                        && (current
+                                ? EffectiveTaskState.holdsSlot(state, task)
+                                : EffectiveTaskState.mayBeRunning(state, task)));
+    }
+
+    /** Returns the mutations that set and clear marks. */
+    public static List<Mutation> update(ClusterState state, Collection<RequestsCounted> responses, long nowMillis) {
+        Map<Key, RequestCounts> lastMinute = new HashMap<>();
+        for (RequestsCounted response : responses) {
+            for (RevisionRequests counts : response.getRevisionsList()) {
+                lastMinute.merge(new Key(counts.getServiceId(), counts.getRevision()), counts.getLastMinute(),
+                        RequestArithmetic::sum);
+            }
+        }
+        List<Mutation> mutations = new ArrayList<>();
+        for (Service service : state.services()) {
+            for (Revision revision : state.revisionsOf(service.getId())) {
+                RequestCounts counts = lastMinute.getOrDefault(new Key(service.getId(), revision.getNumber()),
+                        RequestCounts.getDefaultInstance());
+                if (!revision.hasFailing() && isFailing(counts) && isInUse(state, service, revision)) {
+                    mutations.add(put(revision.toBuilder().setFailing(FailingRequests.newBuilder()
+                            .setSince(StateTime.wallTime(state, nowMillis))
+                            .setSummary(describe(revision, counts)))));
+                } else if (revision.hasFailing() && (hasRecovered(counts) || !isInUse(state, service, revision))) {
+                    mutations.add(put(revision.toBuilder().clearFailing()));
+                }
+            }
+        }
+        return mutations;
+    }
+
+    private static boolean isFailing(RequestCounts counts) {
+        long errors = counts.getErrors();
+        return (errors >= MIN_ERRORS && errors >= FAILING_RATIO * counts.getRequests())
+                || (errors >= MIN_ERRORS_IF_MOST && 2 * errors > counts.getRequests());
+    }
+
+    /** False without requests. */
+    private static boolean hasRecovered(RequestCounts counts) {
+        return counts.getErrors() < RECOVERED_RATIO * counts.getRequests();
+    }
+
+    /** A response that is truncated late is an error in another minute than its request. */
+    private static String describe(Revision revision, RequestCounts counts) {
+        return "revision " + revision.getNumber() + " failed " + counts.getErrors() + " of "
+                + Math.max(counts.getErrors(), counts.getRequests()) + " requests in a minute";
+    }
+
+    private static Mutation put(Revision.Builder revision) {
+        return Mutation.newBuilder().setPutRevision(revision).build();
+    }
+}

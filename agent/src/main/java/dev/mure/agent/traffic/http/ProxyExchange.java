@@ -3,6 +3,7 @@ package dev.mure.agent.traffic.http;
 import dev.mure.agent.traffic.http.RequestRouter.Routing;
 import dev.mure.agent.traffic.ports.ConnectRetry;
 import dev.mure.agent.traffic.ports.LoadBalancer.Selection;
+import dev.mure.agent.traffic.tunnel.TaskRefusedException;
 import dev.mure.v1.Domain;
 import dev.mure.v1.RouteTarget;
 import io.netty.buffer.ByteBuf;
@@ -25,6 +26,7 @@ import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.LastHttpContent;
 import io.netty.util.ReferenceCountUtil;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -63,10 +65,15 @@ final class ProxyExchange {
     private boolean connecting;
     private boolean requestComplete;
     private boolean webSocket;
+    /** True while registered with {@link OpenStreams}. */
+    private boolean stream;
     private Routing.@Nullable Forward route;
     private Optional<Visitor> visitor = Optional.empty();
     private @Nullable Upstream upstream;
+    private String taskId = "";
     private @Nullable RequestAttempt attempt;
+    /** Each counts one error, however many of its tasks refuse the request and however often. */
+    private Set<Long> refusingRevisions = Set.of();
     private int newConnections;
     private boolean taskKeepsAlive;
     private int status;
@@ -158,8 +165,17 @@ final class ProxyExchange {
                         ? proxy.loadBalancer.select(site.route().getServiceId(), site.domain().getTarget(), tried,
                                 revisions)
                         : new Selection.Unavailable(),
-                (target, port) -> pool.acquire(target, port, site.domain().getProtocol(), reuse),
+                (target, port) -> pool.acquire(target, port, site.domain().getProtocol(), reuse)
+                        .whenComplete((_, failure) -> countIfRefused(target, failure)),
                 this::onConnected);
+    }
+
+    private void countIfRefused(RouteTarget target, @Nullable Throwable failure) {
+        if (TaskRefusedException.isCauseOf(failure) && !refusingRevisions.contains(target.getRevision())) {
+            refusingRevisions = new HashSet<>(refusingRevisions);
+            refusingRevisions.add(target.getRevision());
+            proxy.counters.of(target).ifPresent(task -> task.revision().countRefusal(visitor));
+        }
     }
 
     private void onConnected(Optional<ConnectRetry.Connected<Upstream>> connected) {
@@ -170,14 +186,16 @@ final class ProxyExchange {
         } else if (connected.isEmpty()) {
             respond(LocalResponses.error(HttpResponseStatus.SERVICE_UNAVAILABLE));
         } else {
-            send(connected.get().connection(), connected.get().selection().target());
+            send(connected.get().connection(), connected.get().selection());
         }
     }
 
-    private void send(Upstream task, RouteTarget target) {
+    private void send(Upstream task, Selection.Target selection) {
         state = State.AWAITING_RESPONSE;
         upstream = task;
-        attempt = new RequestAttempt(proxy.counters.of(target), visitor);
+        taskId = selection.target().getTaskId();
+        attempt = new RequestAttempt(proxy.counters.of(selection.target()), visitor,
+                () -> proxy.pool(client.channel).isNodeReachable(selection.target(), selection.port()));
         newConnections += task.isReused() ? 0 : 1;
         task.attach(this);
         client.timer.restart(site().timeout());
@@ -293,6 +311,10 @@ final class ProxyExchange {
         state = next;
         status = head.status().code();
         client.timer.suspend();
+        if (next == State.UPGRADED || ProxyHeaders.isEventStream(head.headers())) {
+            stream = true;
+            proxy.streams(client.channel).add(taskId, this);
+        }
         visitor.ifPresent(known -> known.addCookie(head.headers(), Objects.requireNonNull(route).secure()));
         if (head.status().codeClass() == HttpStatusClass.SERVER_ERROR || ProxyHeaders.hasGrpcError(head.headers())) {
             Objects.requireNonNull(attempt).countError();
@@ -344,10 +366,10 @@ final class ProxyExchange {
         } else if (state == State.AWAITING_RESPONSE && isRetryable() && newConnections < MAX_NEW_CONNECTIONS) {
             // A server may close an idle connection at any time, so only the failure of a new one is its fault.
             if (!Objects.requireNonNull(upstream).isReused()) {
-                Objects.requireNonNull(attempt).countError();
+                countBrokenConnection();
             }
-            attempt = null;
             detachUpstream(Upstream::abort);
+            attempt = null;
             state = State.CONNECTING;
             client.timer.suspend();
             connect(UpstreamPool.Reuse.NONE);
@@ -357,15 +379,32 @@ final class ProxyExchange {
     }
 
     private void onBrokenResponse() {
-        Objects.requireNonNull(attempt).countError();
+        countBrokenConnection();
         fail(HttpResponseStatus.BAD_GATEWAY);
+    }
+
+    /** A task that has left the routes is being stopped, which is not its revision's fault. */
+    private void countBrokenConnection() {
+        if (proxy.hosts().hasTarget(taskId)) {
+            Objects.requireNonNull(attempt).countError();
+        }
+    }
+
+    /** Ends a WebSocket or an event stream normally, so that its client reconnects. */
+    void closeStream() {
+        if (stream) {
+            Object last = state == State.UPGRADED ? Unpooled.EMPTY_BUFFER : LastHttpContent.EMPTY_LAST_CONTENT;
+            detachUpstream(Upstream::reset);
+            end();
+            client.onResponseEnd(client.channel.writeAndFlush(last));
+        }
     }
 
     void onTimeout() {
         boolean waitsForTask = state == State.AWAITING_RESPONSE
                 && (requestComplete || !Objects.requireNonNull(upstream).channel().isWritable());
         if (waitsForTask) {
-            Objects.requireNonNull(attempt).countError();
+            Objects.requireNonNull(attempt).countUnanswered();
         }
         fail(waitsForTask ? HttpResponseStatus.GATEWAY_TIMEOUT : HttpResponseStatus.REQUEST_TIMEOUT);
     }
@@ -396,6 +435,7 @@ final class ProxyExchange {
         Upstream task = upstream;
         upstream = null;
         if (task != null) {
+            Objects.requireNonNull(attempt).close();
             task.detach();
             disposal.accept(task);
         }
@@ -403,6 +443,10 @@ final class ProxyExchange {
 
     private void end() {
         state = State.ENDED;
+        if (stream) {
+            stream = false;
+            proxy.streams(client.channel).remove(taskId, this);
+        }
         body.discard();
         if (route != null && site().domain().getAccessLog()) {
             // Without the query, which may hold tokens.
@@ -416,7 +460,7 @@ final class ProxyExchange {
     void close() {
         if (state != State.ENDED) {
             if (attempt != null && requestComplete) {
-                attempt.count();
+                attempt.countAbandoned();
             }
             detachUpstream(state == State.UPGRADED ? Upstream::finish : Upstream::abort);
             end();

@@ -1,6 +1,7 @@
 package dev.mure.agent.network;
 
 import dev.mure.agent.routes.RouteTable;
+import dev.mure.agent.routes.TargetPortLookup;
 import dev.mure.node.AddressRange;
 import dev.mure.v1.IngressPort;
 import dev.mure.v1.MeshNode;
@@ -204,16 +205,19 @@ record PortFirewall(SortedMap<Port, List<String>> open, SortedMap<Port, Forward>
             String nodeId,
             boolean mesh, PortLocator locator) throws InterruptedException {
         List<InetAddress> localAddresses = new ArrayList<>();
-        for (RouteTarget task : tasks) {
-            if (task.getNodeId().equals(nodeId)) {
-                locator.taskAddress(task.getTaskId(), port).map(InetSocketAddress::getAddress)
-                        .ifPresent(localAddresses::add);
+        List<RouteTarget> localTasks = tasks.stream().filter(task -> task.getNodeId().equals(nodeId)).toList();
+        // A rule has one port, so during an update that changes the target it covers the tasks of one revision.
+        int targetPort = localTasks.isEmpty() ? port.getTargetPort() : TargetPortLookup.of(localTasks.getFirst(), port);
+        for (RouteTarget task : localTasks) {
+            if (TargetPortLookup.of(task, port) == targetPort) {
+                locator.taskAddress(task.getTaskId(), port.toBuilder().setTargetPort(targetPort).build())
+                        .map(InetSocketAddress::getAddress).ifPresent(localAddresses::add);
             }
         }
         // Packets to a loopback address cannot be forwarded.
         localAddresses.removeIf(InetAddress::isLoopbackAddress);
         if (!addresses(localAddresses).isEmpty()) {
-            return Optional.of(new Forward(addresses(localAddresses), port.getTargetPort(), keepsClientAddress(port)));
+            return Optional.of(new Forward(addresses(localAddresses), targetPort, keepsClientAddress(port)));
         }
         List<String> nodeAddresses =
                 mesh && !port.getClientAddressKept() ? meshAddressesOf(routes, tasks, nodeId) : List.of();

@@ -155,8 +155,7 @@ final class ProxyExchange {
         connecting = true;
         ConnectRetry.start(client.channel.eventLoop(), client.connection.port, proxy.loadBalancer,
                 tried -> state == State.CONNECTING
-                        ? proxy.loadBalancer.select(site.route().getServiceId(), site.domain().getTarget(), tried,
-                                revisions)
+                        ? proxy.loadBalancer.select(site.domain(), tried, revisions)
                         : new Selection.Unavailable(),
                 (target, port) -> pool.acquire(target, port, site.domain().getProtocol(), reuse),
                 this::onConnected);

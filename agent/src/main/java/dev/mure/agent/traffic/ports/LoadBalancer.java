@@ -1,9 +1,8 @@
 package dev.mure.agent.traffic.ports;
 
 import dev.mure.agent.traffic.ports.PortTable.Destination;
-import dev.mure.v1.IngressPort;
+import dev.mure.v1.Domain;
 import dev.mure.v1.PortConfig;
-import dev.mure.v1.Route;
 import dev.mure.v1.RouteTarget;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -116,13 +115,11 @@ public final class LoadBalancer {
      * @param tried the ids of the tasks that have not accepted it
      * @param preferred tests for the tasks that get the request if any of them can
      */
-    public Selection select(String serviceId, int targetPort, Set<String> tried,
-            Optional<Predicate<RouteTarget>> preferred) {
-        IngressPort port = IngressPort.newBuilder().setTargetPort(targetPort).build();
+    public Selection select(Domain domain, Set<String> tried, Optional<Predicate<RouteTarget>> preferred) {
         lock.lock();
         try {
-            Route route = table.routes().services().get(serviceId);
-            return route == null ? new Selection.Unavailable() : select(new Destination(route, port), tried, preferred);
+            Optional<Destination> destination = table.destinationOf(domain);
+            return destination.isEmpty() ? new Selection.Unavailable() : select(destination.get(), tried, preferred);
         } finally {
             lock.unlock();
         }
@@ -151,7 +148,7 @@ public final class LoadBalancer {
             return isTaskExpected(destination) ? new Selection.Wait() : new Selection.Unavailable();
         }
         inFlight.merge(new TaskKey(serviceId, target.get().getTaskId()), 1, Integer::sum);
-        return new Selection.Target(serviceId, target.get(), destination.port().getTargetPort());
+        return new Selection.Target(serviceId, target.get(), destination.targetPortOf(target.get()));
     }
 
     /** Returns true if an earlier selection is still valid under the current routes. */
@@ -159,9 +156,9 @@ public final class LoadBalancer {
         Destination destination = table.ports().get(port);
         return destination != null
                 && destination.route().getServiceId().equals(selection.serviceId)
-                && destination.port().getTargetPort() == selection.port
                 && destination.route().getTargetsList().stream()
                         .anyMatch(target -> target.getTaskId().equals(selection.target.getTaskId())
+                                && destination.targetPortOf(target) == selection.port
                                 && isReachable(target, destination));
     }
 

@@ -1,6 +1,7 @@
 package dev.mure.agent.traffic.tunnel;
 
 import dev.mure.agent.routes.RouteTable;
+import dev.mure.agent.routes.TargetPortLookup;
 import dev.mure.agent.traffic.connections.HalfCloseHandler;
 import dev.mure.agent.traffic.connections.ProxyChannels;
 import dev.mure.agent.traffic.connections.SourcePorts;
@@ -99,7 +100,8 @@ public final class MeshDialer {
         return table.services().values().stream()
                 .filter(route -> tasks(route).anyMatch(task -> task.getTaskId().equals(target.getTaskId())))
                 .flatMap(route -> route.getPortsList().stream())
-                .filter(ingress -> ingress.getTargetPort() == port && ingress.getProtocol() != Protocol.UDP
+                .filter(ingress -> TargetPortLookup.of(target, ingress) == port
+                        && ingress.getProtocol() != Protocol.UDP
                         && ingress.getOnlyAt().isEmpty() && !ingress.getClientAddressKept())
                 .map(IngressPort::getPublishedPort)
                 .findFirst();

@@ -4,13 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.agent.routes.RouteTable;
 import dev.mure.agent.traffic.ports.LoadBalancer.Selection;
+import dev.mure.v1.Domain;
 import dev.mure.v1.IngressPort;
 import dev.mure.v1.Mesh;
 import dev.mure.v1.PortConfig;
 import dev.mure.v1.Route;
 import dev.mure.v1.RouteTarget;
+import dev.mure.v1.TargetPort;
 import java.util.Arrays;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
@@ -112,6 +115,37 @@ class LoadBalancerTest {
         assertThat(balancer.select(PORT, Set.of())).isEqualTo(new Selection.Unavailable());
         assertThat(applyRoutes("a")).isDone();
         assertThat(balancer.select(PORT, Set.of("a"))).isEqualTo(new Selection.Wait());
+    }
+
+    @Test
+    void anOldTaskKeepsItsTargetPort() {
+        Domain domain = Domain.newBuilder().setName("a.test").setPath("/api").setTarget(90).build();
+        assertThat(balancer.applyRoutes(table(Route.newBuilder().addDomains(domain).addTargets(target("new"))
+                .addTargets(target("old")
+                        .addTargetPorts(TargetPort.newBuilder().setPublishedPort(8080).setUdp(true).setTarget(1))
+                        .addTargetPorts(TargetPort.newBuilder().setPublishedPort(8080).setTarget(2))
+                        .addTargetPorts(TargetPort.newBuilder().setDomain("a.test").setTarget(3))
+                        .addTargetPorts(TargetPort.newBuilder().setDomain("a.test/api").setTarget(4)))))).isDone();
+
+        assertThat(selectTask("new").port()).isEqualTo(80);
+        assertThat(selectTask("old").port()).isEqualTo(2);
+        assertThat(balancer.isStillValid(PORT, selectTask("old"))).isTrue();
+        assertThat(((Selection.Target) balancer.select(domain, Set.of("old"), Optional.empty())).port()).isEqualTo(90);
+        assertThat(((Selection.Target) balancer.select(domain, Set.of("new"), Optional.empty())).port()).isEqualTo(4);
+    }
+
+    @Test
+    void aWaitingRequestFollowsItsDomainUnlessItWasPreparedForOtherSettings() {
+        Domain routed = Domain.newBuilder().setName("a.test").setTarget(80).build();
+        Domain moved = routed.toBuilder().setTarget(90).build();
+
+        assertThat(balancer.applyRoutes(table(Route.newBuilder().addDomains(moved).addTargets(target("a"))))).isDone();
+        assertThat(((Selection.Target) balancer.select(routed, Set.of(), Optional.empty())).port()).isEqualTo(90);
+
+        assertThat(balancer.applyRoutes(table(
+                Route.newBuilder().addDomains(moved.toBuilder().setBasicAuth("users")).addTargets(target("a")))))
+                .isDone();
+        assertThat(balancer.select(routed, Set.of(), Optional.empty())).isEqualTo(new Selection.Unavailable());
     }
 
     private Selection.Target selectTask(String taskId) {

@@ -5,8 +5,8 @@ import dev.mure.manager.planning.ServiceLogins;
 import dev.mure.manager.planning.storage.VolumeDeletions;
 import dev.mure.manager.planning.traffic.CompatiblePorts;
 import dev.mure.manager.planning.traffic.HeldStops;
+import dev.mure.manager.planning.traffic.TaskTargets;
 import dev.mure.manager.state.limits.MessageChunks;
-import dev.mure.manager.state.spec.DomainPorts;
 import dev.mure.manager.state.spec.ExpandedSpec;
 import dev.mure.manager.state.spec.TaskName;
 import dev.mure.manager.state.store.ClusterState;
@@ -191,7 +191,7 @@ final class NodeAssignments {
         }
         NodeDescription agent = state.node(task.getNodeId()).map(Node::getDescription)
                 .orElseGet(NodeDescription::getDefaultInstance);
-        state.service(task.getServiceId()).ifPresent(service -> addService(assignment, service, agent));
+        state.service(task.getServiceId()).ifPresent(service -> addService(assignment, state, service, task, agent));
         state.revision(task.getServiceId(), task.getRevision())
                 .ifPresent(revision -> assignment.setSpec(ExpandedSpec.of(state, task))
                         .setImageDigest(revision.getImageDigest()));
@@ -207,10 +207,11 @@ final class NodeAssignments {
         return assignment.build();
     }
 
-    private static void addService(Assignment.Builder assignment, Service service, NodeDescription agent) {
+    private static void addService(Assignment.Builder assignment, ClusterState state, Service service, Task task,
+            NodeDescription agent) {
         EndpointSpec endpoint = service.getEndpoint();
         assignment.setServiceName(service.getName())
-                .addAllEndpointPorts(CompatiblePorts.of(agent, DomainPorts.withTargets(endpoint)));
+                .addAllEndpointPorts(CompatiblePorts.of(agent, new TaskTargets(state, service).reachablePorts(task)));
         if (DrainPeriod.millis(endpoint) > 0) {
             assignment.setDrainPeriod(DrainPeriod.of(endpoint));
         }

@@ -7,6 +7,7 @@ import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.spec.ExpandedSpec;
+import dev.mure.manager.state.spec.TargetPorts;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.spec.SpecDefaults;
 import dev.mure.spec.SpecValidation;
@@ -66,6 +67,7 @@ public record CreateService(String id, ServiceSpec spec, RequestLogin login, Res
                 .setNumber(1)
                 .setTask(full.getTask())
                 .setImageDigest(image.digest().orElse(""))
+                .addAllTargetPorts(TargetPorts.of(full.getEndpoint()).entries())
                 .setHostnameIsNodeName(ExpandedSpec.hostnameIsNodeName(Optional.empty(), full.getTask()))
                 .build();
         List<Mutation> mutations = new ArrayList<>(login.storeMutations(id));

@@ -1,5 +1,6 @@
 package dev.mure.manager.operations.service;
 
+import dev.mure.manager.state.spec.TargetPorts;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.spec.SpecDefaults;
 import dev.mure.spec.SpecDifference;
@@ -53,8 +54,11 @@ public final class UpdateDifferences {
                 .toList();
     }
 
+    /** Returns the parts of the spec that a rollback to the revision restores. */
     private static ServiceSpec specWithNames(ClusterState state, Revision revision) {
-        return PinnedNetworks.withNames(state, ServiceSpec.newBuilder().setTask(revision.getTask()).build());
+        Service service = state.service(revision.getServiceId()).orElseGet(Service::getDefaultInstance);
+        return PinnedNetworks.withNames(state, ServiceSpec.newBuilder().setTask(revision.getTask())
+                .setEndpoint(TargetPorts.of(revision).applyTo(service.getEndpoint())).build());
     }
 
     private static Stream<Difference> specDifferences(ClusterState state, Service service, ServiceSpec requested) {
@@ -63,9 +67,13 @@ public final class UpdateDifferences {
                 PinnedNetworks.withNames(state, SpecDefaults.complete(requested, before))).stream();
     }
 
-    /** Returns the new revisions whose tag now resolves to another image, a change that no spec shows. */
+    /**
+     * Returns the new revisions whose tag now resolves to another image, a change that no spec shows. A revision with
+     * metadata is a stored one that the update only edits.
+     */
     private static Stream<Revision> withMovedTag(List<Mutation> mutations) {
-        return mutations.stream().map(Mutation::getPutRevision).filter(Revision::getTagMoved);
+        return mutations.stream().map(Mutation::getPutRevision)
+                .filter(revision -> !revision.hasMeta() && revision.getTagMoved());
     }
 
     private static String currentDigest(ClusterState state, Service service) {

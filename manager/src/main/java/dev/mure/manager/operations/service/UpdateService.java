@@ -15,6 +15,7 @@ import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.spec.DomainPorts;
 import dev.mure.manager.state.spec.ExpandedSpec;
+import dev.mure.manager.state.spec.TargetPorts;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.node.registry.ImageName;
@@ -152,12 +153,17 @@ public record UpdateService(UpdateServiceRequest request, ResolvedImage image,
                 .setNumber(number)
                 .setTask(after.getTask())
                 .setImageDigest(digest)
+                .addAllTargetPorts(TargetPorts.of(after.getEndpoint()).entries())
                 .setContinuesRun(continuesRun)
                 .setTagMoved(CurrentSpec.hasTagMoved(pending.revisionsOf(service.getId()), after.getTask(), digest))
                 .setHostnameIsNodeName(
                         ExpandedSpec.hostnameIsNodeName(pending.currentRevision(service), after.getTask()))
                 .build();
         List<Mutation> mutations = new ArrayList<>(TaskPolicies.applyToRevisions(pending, service, after.getTask()));
+        if (TaskStates.hasIngress(service.getEndpoint())) {
+            // The outgoing revision has no record if an older release created it.
+            mutations.addAll(TargetRecords.refresh(NextState.of(pending, mutations, nowMillis), service));
+        }
         mutations.add(Mutation.newBuilder().setPutRevision(
                 image.withDetails(revision, pending.currentRevision(service), request.getImageChoice())).build());
         mutations.add(putService(pending, service, after, sent, number, continuesRun == 0, nowMillis));
@@ -180,6 +186,10 @@ public record UpdateService(UpdateServiceRequest request, ResolvedImage image,
                     .ifPresent(revision -> mutations.add(Mutation.newBuilder().setPutRevision(revision).build()));
             mutations.add(putService(pending, service, after, sent, service.getRevision(), false, nowMillis));
             updateRolloutPolicy(pending, service, before, after).ifPresent(mutations::add);
+        }
+        if (!after.getEndpoint().equals(before.getEndpoint())) {
+            ClusterState next = NextState.of(pending, mutations, nowMillis);
+            mutations.addAll(TargetRecords.refresh(next, next.service(service.getId()).orElseThrow()));
         }
         int specMutationCount = mutations.size();
         boolean resumes =

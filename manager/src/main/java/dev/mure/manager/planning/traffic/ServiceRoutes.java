@@ -44,6 +44,7 @@ public final class ServiceRoutes {
                 .addAllPorts(ImportPhases.isHeld(service) ? List.of() : service.getEndpoint().getPortsList())
                 .addAllDomains(service.getEndpoint().getDomainsList())
                 .addAllNetworks(networks);
+        TaskTargets targets = new TaskTargets(state, service);
         boolean hasLiveTasks = false;
         for (Task task : state.tasksOfService(service.getId())) {
             Optional<Node> node = state.node(task.getNodeId());
@@ -54,13 +55,13 @@ public final class ServiceRoutes {
             if (TaskStates.isProxying(node.get())) {
                 hasLiveTasks |= TaskStates.isDesired(task) && !TaskStates.isTerminal(task);
                 if (isServing) {
-                    route.addTargets(target(service, task, node.get()));
+                    route.addTargets(target(service, task, node.get(), targets));
                 } else if (isStarting(task)) {
                     route.addStarting(RouteTarget.newBuilder().setTaskId(task.getId()).setSlot(task.getSlot())
                             .addAllAddresses(task.getAddressesList()));
                 }
             } else if (isServing && node.get().getState() == NodeState.NODE_STATE_DOWN) {
-                route.addAway(target(service, task, node.get()).clearTrafficAddress());
+                route.addAway(target(service, task, node.get(), targets).clearTrafficAddress());
             }
         }
         state.rollout(service.getId()).flatMap(rollout -> RequestShares.of(rollout, route.getTargetsList()))
@@ -79,13 +80,14 @@ public final class ServiceRoutes {
                 && TaskStates.isBefore(task.getStatus().getState(), TaskState.TASK_STATE_RUNNING);
     }
 
-    private static RouteTarget.Builder target(Service service, Task task, Node node) {
+    private static RouteTarget.Builder target(Service service, Task task, Node node, TaskTargets targets) {
         return RouteTarget.newBuilder()
                 .setTaskId(task.getId())
                 .setSlot(task.getSlot())
                 .addAllAddresses(task.getAddressesList())
                 .setNodeId(node.getId())
                 .setRevision(service.getEndpoint().getDomainsCount() > 0 ? task.getRevision() : 0)
+                .addAllTargetPorts(targets.differing(task))
                 .setTrafficAddress(node.getDescription().getTrafficAddress())
                 .setDatagrams(supportsDatagrams(node, service));
     }

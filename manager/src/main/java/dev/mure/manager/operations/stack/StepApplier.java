@@ -13,6 +13,7 @@ import dev.mure.manager.planning.ServiceLogins;
 import dev.mure.manager.planning.stack.JobRuns;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.spec.TargetPorts;
 import dev.mure.v1.CreateServiceResponse;
 import dev.mure.v1.Revision;
 import dev.mure.v1.RollbackServiceRequest;
@@ -162,8 +163,9 @@ record StepApplier(TransactionBuilder transaction, IdSource ids) {
                         .filter(retained -> TaskPolicies.equalIgnoringPolicies(retained.getTask(), task)).isEmpty()) {
             return false;
         }
-        ServiceSpec otherSettings =
-                before.getSpec().toBuilder().setTask(TaskPolicies.withPolicies(spec(service).getTask(), task)).build();
+        // The current tasks keep their target ports until they are replaced.
+        ServiceSpec otherSettings = TargetPorts.of(service.getEndpoint()).applyTo(
+                before.getSpec().toBuilder().setTask(TaskPolicies.withPolicies(spec(service).getTask(), task)).build());
         TransactionBuilder attempt = transaction.branch();
         try {
             attempt.add(
@@ -172,6 +174,13 @@ record StepApplier(TransactionBuilder transaction, IdSource ids) {
                     .setService(service.getId())
                     .setToRevision(before.getRevision())
                     .build()));
+            Service rolledBack = attempt.state().service(service.getId()).orElseThrow();
+            // The revision may have no record of its targets, and a label may have been spelled differently.
+            if (!rolledBack.getEndpoint().equals(before.getSpec().getEndpoint())
+                    || !rolledBack.getLabelsList().equals(before.getSpec().getLabelsList())) {
+                attempt.add(new UpdateService(request(rolledBack, before.getSpec()).setKeepPaused(true).build(),
+                        ResolvedImage.NONE));
+            }
         } catch (RejectedException rejection) {
             return false;
         }

@@ -4,6 +4,7 @@ import dev.mure.manager.planning.CurrentSpec;
 import dev.mure.manager.state.spec.DomainPorts;
 import dev.mure.manager.state.spec.FileReference;
 import dev.mure.manager.state.spec.HostAccessPolicy;
+import dev.mure.manager.state.spec.TargetPorts;
 import dev.mure.manager.state.spec.TaskNetworks;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Mutation;
@@ -58,7 +59,8 @@ public final class Rollback {
      */
     public static List<Mutation> to(ClusterState state, Service service, Revision target, String message,
             long nowMillis) {
-        Service rolledBack = service.toBuilder().setRevision(target.getNumber()).build();
+        Service rolledBack =
+                TargetPorts.of(target).applyTo(service.toBuilder().setRevision(target.getNumber()).build());
         Rollout rollout =
                 RolloutStart.forRollback(state, service, rolledBack, state.rollout(service.getId()), message,
                         nowMillis);
@@ -71,10 +73,12 @@ public final class Rollback {
      * Returns the service with the target revision of a rollback that was only partially applied; empty if there is no
      * such rollback.
      */
-    static Optional<Service> unfinished(Service service, Optional<Rollout> rollout) {
+    static Optional<Service> unfinished(ClusterState state, Service service, Optional<Rollout> rollout) {
         return rollout.filter(existing -> existing.getState() == RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED)
                 .filter(existing -> existing.getFromRevision() == service.getRevision()
                         && existing.getToRevision() != service.getRevision())
-                .map(existing -> service.toBuilder().setRevision(existing.getToRevision()).build());
+                .map(existing -> service.toBuilder().setRevision(existing.getToRevision()).build())
+                .map(rolledBack -> state.currentRevision(rolledBack)
+                        .map(target -> TargetPorts.of(target).applyTo(rolledBack)).orElse(rolledBack));
     }
 }

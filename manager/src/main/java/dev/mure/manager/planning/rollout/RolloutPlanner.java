@@ -76,7 +76,7 @@ public final class RolloutPlanner implements Planner {
 
     private void plan(ClusterState state, Service service, long nowMillis, Plan.Builder plan) {
         Optional<Rollout> existing = state.rollout(service.getId());
-        Optional<Service> rolledBack = Rollback.unfinished(service, existing);
+        Optional<Service> rolledBack = Rollback.unfinished(state, service, existing);
         if (rolledBack.isPresent()) {
             plan.put(rolledBack.get());
             return;

@@ -11,6 +11,7 @@ import dev.mure.agent.runtime.NetworkAccess;
 import dev.mure.agent.runtime.NodeScope;
 import dev.mure.agent.runtime.images.PushedImageProvider;
 import dev.mure.agent.task.TaskAction.Action;
+import dev.mure.agent.task.probe.PortProber;
 import dev.mure.agent.task.probe.TaskProber;
 import dev.mure.v1.Assignment;
 import dev.mure.v1.ContainerStatus;
@@ -46,6 +47,7 @@ final class TaskController {
     private final SupervisionSettings settings;
     private final TaskStatusReporter reporter;
     private final TaskProber prober;
+    private final PortProber portProber;
     private final Predicate<String> mayStartAfter;
     private final Thread supervisor;
     private final Semaphore events = new Semaphore(0);
@@ -62,6 +64,7 @@ final class TaskController {
     private boolean neverRan;
     private Optional<TaskFailure> permanentFailure = Optional.empty();
     private Optional<ContainerWatcher> watcher = Optional.empty();
+    private PortProber.Result ports = PortProber.Result.NONE;
     private Action currentAction = Action.WAIT;
     /** The reason why the last request to the image's registry failed; empty if it succeeded. */
     private String registryError = "";
@@ -98,6 +101,7 @@ final class TaskController {
         this.mayStartAfter = mayStartAfter;
         reporter = new TaskStatusReporter(taskId, runtime, statuses, hasSuccessor, settings.outputTimeout());
         prober = new TaskProber(scope, runtime, settings.maxRetryDelay(), events::release);
+        portProber = new PortProber(runtime, events::release);
         this.container = container;
         existing = found;
         present = !(container instanceof ContainerState.Absent);
@@ -209,6 +213,7 @@ final class TaskController {
         try {
             closed = true;
             prober.stop();
+            portProber.stop();
             watcher.ifPresent(ContainerWatcher::close);
         } finally {
             lock.unlock();
@@ -267,11 +272,19 @@ final class TaskController {
             }
             watchIfRunning();
             probeWhileRunning();
+            PortProber.Result previousPorts = ports;
+            if (container instanceof ContainerState.Running) {
+                ports = portProber.result();
+            }
             TaskAction step = TaskStateMachine.next(snapshot());
-            step.report().ifPresent(report -> {
-                observed = report.state();
-                reporter.report(report, container, existing, hasVolume());
-            });
+            Optional<TaskAction.Report> report = step.report();
+            if (report.isEmpty() && !ports.equals(previousPorts)) {
+                report = TaskStateMachine.portsChanged(snapshot(), ports.closed());
+            }
+            if (report.isPresent()) {
+                observed = report.get().state();
+                reporter.report(report.get(), container, existing, ports, hasVolume());
+            }
             terminated = TaskStateOrder.isTerminal(observed) && !mayBeRunning(container);
             present = !(container instanceof ContainerState.Absent);
             done = deleted && !present;
@@ -297,10 +310,15 @@ final class TaskController {
                 mayStartAfter.test(predecessor), permanentFailure);
     }
 
+    /** A task is starting until its awaited ports accept connections, whatever its health check allows. */
     private ContainerHealth health() {
-        return assignment.getSpec().getContainer().getHealth().hasProbe()
+        ContainerHealth checked = assignment.getSpec().getContainer().getHealth().hasProbe()
                 ? prober.health()
                 : existing.map(ExistingContainer::health).orElseGet(ContainerHealth.None::new);
+        return checked instanceof ContainerHealth.Unhealthy
+                || ports.open().containsAll(assignment.getAwaitedPortsList())
+                        ? checked
+                        : new ContainerHealth.Starting();
     }
 
     private static boolean mayBeRunning(ContainerState container) {
@@ -342,7 +360,7 @@ final class TaskController {
             if (changed && observed == TaskState.TASK_STATE_PREPARING) {
                 reporter.report(
                         new TaskAction.Report(observed, step, reason, FailureKind.FAILURE_KIND_NONE, !reason.isEmpty()),
-                        container, existing, hasVolume());
+                        container, existing, ports, hasVolume());
             }
         } finally {
             lock.unlock();
@@ -519,8 +537,10 @@ final class TaskController {
         if (container instanceof ContainerState.Running && existing.isPresent()) {
             prober.start(existing.get().container(), assignment.getSpec().getContainer().getHealth(),
                     observed == TaskState.TASK_STATE_RUNNING);
+            portProber.watch(existing.get().container(), assignment.getDomainPortsList(), assignment.getContainer());
         } else if (!mayBeRunning(container)) {
             prober.stop();
+            portProber.stop();
         }
     }
 

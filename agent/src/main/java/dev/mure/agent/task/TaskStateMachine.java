@@ -6,6 +6,8 @@ import dev.mure.agent.task.TaskAction.Action;
 import dev.mure.agent.task.TaskAction.Report;
 import dev.mure.v1.FailureKind;
 import dev.mure.v1.TaskState;
+import java.util.List;
+import java.util.Optional;
 
 /**
  * Decides the next step for a task. Pure and level-triggered: the same snapshot always yields the same step, regardless
@@ -25,6 +27,21 @@ final class TaskStateMachine {
             return TaskAction.of(Action.WAIT);
         }
         return TaskStateOrder.requiresStop(snapshot.desired()) ? towardsStopped(snapshot) : towardsRunning(snapshot);
+    }
+
+    /**
+     * Returns the status that tells the managers what the probes of a task's ports have found; empty if the task is
+     * not meant to serve.
+     */
+    static Optional<Report> portsChanged(TaskSnapshot snapshot, List<Integer> closedPorts) {
+        if (TaskStateOrder.requiresStop(snapshot.desired()) || snapshot.isTerminal()) {
+            return Optional.empty();
+        }
+        if (snapshot.observed() == TaskState.TASK_STATE_RUNNING) {
+            return Optional.of(Report.progress(TaskState.TASK_STATE_RUNNING, "started"));
+        }
+        return Optional.of(Report.progress(snapshot.observed(),
+                closedPorts.isEmpty() ? "starting" : "nothing listens on port " + closedPorts.getFirst()));
     }
 
     /** Returns true if the desired state makes the action in progress obsolete, so that it should be aborted. */

@@ -8,6 +8,7 @@ import dev.mure.agent.runtime.ExistingContainer;
 import dev.mure.agent.runtime.OutputSanitizer;
 import dev.mure.agent.runtime.TimedCall;
 import dev.mure.agent.task.TaskAction.Report;
+import dev.mure.agent.task.probe.PortProber;
 import dev.mure.node.Architecture;
 import dev.mure.node.Platform;
 import dev.mure.v1.ContainerStatus;
@@ -59,14 +60,15 @@ final class TaskStatusReporter {
      * Reports the task's current status. The failure of a container that ran is deferred until
      * {@link #flushPendingFailure}.
      */
-    void report(Report report, ContainerState state, Optional<ExistingContainer> container, boolean hasVolume) {
+    void report(Report report, ContainerState state, Optional<ExistingContainer> container, PortProber.Result ports,
+            boolean hasVolume) {
         TaskStatus.Builder status = TaskStatus.newBuilder()
                 .setState(report.state())
                 .setMessage(report.message())
                 .setError(truncate(report.error()))
                 .setFailure(report.failure())
                 .setRegistryTrouble(report.registryUnavailable());
-        container.ifPresent(existing -> status.setContainer(describe(existing, state)));
+        container.ifPresent(existing -> status.setContainer(describe(existing, state, ports)));
         TaskStatus current = status.build();
         lastStatus = Optional.of(current);
         if (report.state() == TaskState.TASK_STATE_FAILED && hasRun(state) && container.isPresent()) {
@@ -123,12 +125,13 @@ final class TaskStatusReporter {
         return container instanceof ContainerState.Exited || container instanceof ContainerState.Lost;
     }
 
-    private static ContainerStatus describe(ExistingContainer existing, ContainerState state) {
+    private static ContainerStatus describe(ExistingContainer existing, ContainerState state, PortProber.Result ports) {
         ContainerStatus.Builder status = ContainerStatus.newBuilder().setId(existing.container().id());
         existing.imageDigest().ifPresent(status::setImageDigest);
         status.addAllImageVolumes(existing.imageVolumes());
         switch (state) {
-            case ContainerState.Running(long pid) -> status.setStarted(true).setPid(pid).addAllPorts(existing.ports());
+            case ContainerState.Running(long pid) -> status.setStarted(true).setPid(pid).addAllPorts(existing.ports())
+                    .addAllOpenPorts(ports.open()).addAllClosedPorts(ports.closed());
             case ContainerState.Exited(int code, _) -> status.setStarted(true).setExitCode(code);
             case ContainerState.Lost _ -> status.setStarted(true);
             case ContainerState.Unknown _,ContainerState.Absent _,ContainerState.Created _ -> {

@@ -125,7 +125,8 @@ class LoadBalancerTest {
                         .addTargetPorts(TargetPort.newBuilder().setPublishedPort(8080).setUdp(true).setTarget(1))
                         .addTargetPorts(TargetPort.newBuilder().setPublishedPort(8080).setTarget(2))
                         .addTargetPorts(TargetPort.newBuilder().setDomain("a.test").setTarget(3))
-                        .addTargetPorts(TargetPort.newBuilder().setDomain("a.test/api").setTarget(4)))))).isDone();
+                        .addTargetPorts(TargetPort.newBuilder().setDomain("a.test/api").setTarget(4))))))
+                .isDone();
 
         assertThat(selectTask("new").port()).isEqualTo(80);
         assertThat(selectTask("old").port()).isEqualTo(2);

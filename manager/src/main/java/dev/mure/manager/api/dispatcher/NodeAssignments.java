@@ -4,6 +4,7 @@ import dev.mure.manager.planning.AgentCompatibility;
 import dev.mure.manager.planning.ServiceLogins;
 import dev.mure.manager.planning.storage.VolumeDeletions;
 import dev.mure.manager.planning.traffic.CompatiblePorts;
+import dev.mure.manager.planning.traffic.DomainReadiness;
 import dev.mure.manager.planning.traffic.HeldStops;
 import dev.mure.manager.planning.traffic.TaskTargets;
 import dev.mure.manager.state.limits.MessageChunks;
@@ -212,6 +213,10 @@ final class NodeAssignments {
         EndpointSpec endpoint = service.getEndpoint();
         assignment.setServiceName(service.getName())
                 .addAllEndpointPorts(CompatiblePorts.of(agent, new TaskTargets(state, service).reachablePorts(task)));
+        if (endpoint.getDomainsCount() > 0) {
+            DomainReadiness readiness = new DomainReadiness(state, service);
+            assignment.addAllDomainPorts(readiness.probedPorts(task)).addAllAwaitedPorts(readiness.awaitedPorts(task));
+        }
         if (DrainPeriod.millis(endpoint) > 0) {
             assignment.setDrainPeriod(DrainPeriod.of(endpoint));
         }

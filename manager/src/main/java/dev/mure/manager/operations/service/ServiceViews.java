@@ -5,6 +5,7 @@ import dev.mure.manager.planning.CurrentSpec;
 import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.explain.ClosedPorts;
+import dev.mure.manager.planning.explain.RefusedDomains;
 import dev.mure.manager.planning.explain.RolloutViews;
 import dev.mure.manager.planning.explain.SlotName;
 import dev.mure.manager.planning.explain.TaskCells;
@@ -30,6 +31,8 @@ import dev.mure.v1.TaskSpec;
 import dev.mure.v1.TaskView;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Builds the API views of services and tasks by joining the objects of one state. */
 public final class ServiceViews {
@@ -62,7 +65,7 @@ public final class ServiceViews {
                 .setRunningTasks(running)
                 .setTrouble(running < desired
                         ? firstProblem(service)
-                        : desired == 0 ? problems.noNodesReason(service) : ClosedPorts.describe(state, service))
+                        : desired == 0 ? problems.noNodesReason(service) : trafficProblems(service))
                 .setRollbackTarget(Rollback.target(state, service).map(Revision::getNumber).orElse(0L));
         if (service.hasJob()) {
             int completed = completedSlots(service);
@@ -134,6 +137,11 @@ public final class ServiceViews {
             }
         }
         return "";
+    }
+
+    private String trafficProblems(Service service) {
+        return Stream.of(ClosedPorts.describe(state, service), RefusedDomains.describe(state, service))
+                .filter(problem -> !problem.isEmpty()).collect(Collectors.joining("; "));
     }
 
     private static String lastFailure(Service job) {

@@ -15,7 +15,6 @@ import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.spec.DomainPorts;
 import dev.mure.manager.state.spec.ExpandedSpec;
-import dev.mure.manager.state.spec.TargetPorts;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.node.registry.ImageName;
@@ -148,12 +147,13 @@ public record UpdateService(UpdateServiceRequest request, ResolvedImage image,
                 .mapToLong(Revision::getNumber)
                 .reduce(service.getRevision(), Math::max);
         SentFields sent = sentFields(pending, service, after, digest);
+        TargetRecords targets = new TargetRecords(pending, service);
         Revision revision = sent.storeIn(Revision.newBuilder())
                 .setServiceId(service.getId())
                 .setNumber(number)
                 .setTask(after.getTask())
                 .setImageDigest(digest)
-                .addAllTargetPorts(TargetPorts.of(after.getEndpoint()).entries())
+                .addAllTargetPorts(targets.of(after.getEndpoint()))
                 .setContinuesRun(continuesRun)
                 .setTagMoved(CurrentSpec.hasTagMoved(pending.revisionsOf(service.getId()), after.getTask(), digest))
                 .setHostnameIsNodeName(
@@ -161,8 +161,8 @@ public record UpdateService(UpdateServiceRequest request, ResolvedImage image,
                 .build();
         List<Mutation> mutations = new ArrayList<>(TaskPolicies.applyToRevisions(pending, service, after.getTask()));
         if (TaskStates.hasIngress(service.getEndpoint())) {
-            // The outgoing revision has no record if an older release created it.
-            mutations.addAll(TargetRecords.refresh(NextState.of(pending, mutations, nowMillis), service));
+            // The record of the outgoing revision lacks what it has served since, or is missing after an upgrade.
+            mutations.addAll(targets.refresh(NextState.of(pending, mutations, nowMillis), service));
         }
         mutations.add(Mutation.newBuilder().setPutRevision(
                 image.withDetails(revision, pending.currentRevision(service), request.getImageChoice())).build());
@@ -189,7 +189,8 @@ public record UpdateService(UpdateServiceRequest request, ResolvedImage image,
         }
         if (!after.getEndpoint().equals(before.getEndpoint())) {
             ClusterState next = NextState.of(pending, mutations, nowMillis);
-            mutations.addAll(TargetRecords.refresh(next, next.service(service.getId()).orElseThrow()));
+            mutations.addAll(
+                    new TargetRecords(pending, service).refresh(next, next.service(service.getId()).orElseThrow()));
         }
         int specMutationCount = mutations.size();
         boolean resumes =

@@ -3,6 +3,7 @@ package dev.mure.manager.planning.explain;
 import dev.mure.manager.planning.NodeUnavailability;
 import dev.mure.manager.planning.scheduler.RejectedNode;
 import dev.mure.manager.planning.storage.RemovalFence;
+import dev.mure.v1.Domain;
 import dev.mure.v1.DomainView;
 import dev.mure.v1.MachineRange;
 import dev.mure.v1.Node;
@@ -103,6 +104,18 @@ sealed interface Cause {
         @Override
         public ProblemKind problem() {
             return ProblemKind.NODE_AVOIDED;
+        }
+    }
+
+    /**
+     * A task does not accept connections for a domain.
+     *
+     * @param domain has the task's own target
+     */
+    record NotListening(Service service, Task task, Domain domain) implements Cause {
+        @Override
+        public ProblemKind problem() {
+            return ProblemKind.NOT_LISTENING;
         }
     }
 

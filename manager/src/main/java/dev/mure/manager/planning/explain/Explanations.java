@@ -238,6 +238,7 @@ public final class Explanations {
             case Cause.DataUnavailable unavailable -> unavailable.task().getStatus().getError();
             case Cause.Failed failed -> failed.task().getStatus().getError();
             case Cause.NotRestarted notRestarted -> notRestarted.task().getStatus().getError();
+            case Cause.NotListening refused -> RefusedDomains.summary(refused);
             default -> "";
         };
     }

@@ -127,6 +127,7 @@ final class FindingText {
             case Cause.ImageUnreachable image -> ImageCauses.summary(image);
             case Cause.Uncertified domain -> DomainCauses.summary(domain);
             case Cause.DomainsUnsupported unsupported -> DomainCauses.summary(unsupported);
+            case Cause.NotListening refused -> RefusedDomains.summary(refused);
             case Cause.ClosedDomainPort(var port) -> port.describe();
             case Cause.ClosedPort(var _, var port) -> port.describe();
             case Cause.NoEligibleNodes(ProblemKind _, var _, String reason) -> "no task: " + reason;
@@ -179,7 +180,7 @@ final class FindingText {
             case Cause.Deployment deployment -> DeploymentCauses.details(deployment);
             case Cause.ImageUnreachable image -> ImageCauses.details(image);
             case Cause.Uncertified domain -> DomainCauses.details(domain);
-            case Cause.ClosedDomainPort _,Cause.DomainsUnsupported _ -> List.of();
+            case Cause.ClosedDomainPort _,Cause.DomainsUnsupported _,Cause.NotListening _ -> List.of();
             case Cause.RemovalPending(var _, var tasks) -> tasks.stream().map(this::describeRemaining).toList();
         };
     }

@@ -127,6 +127,7 @@ final class Remediation {
             case Cause.Deployment deployment -> DeploymentCauses.advice(deployment);
             case Cause.ImageUnreachable image -> ImageCauses.advice(image);
             case Cause.Uncertified domain -> DomainCauses.advice(domain);
+            case Cause.NotListening refused -> RefusedDomains.advice(refused);
             case Cause.ClosedDomainPort closed -> DomainCauses.advice(closed);
             case Cause.DomainsUnsupported unsupported -> DomainCauses.advice(unsupported);
             case Cause.ClosedPort(Service service, ClosedPorts.PortProblem closed) ->

@@ -54,6 +54,7 @@ final class RootCauses {
                     Optional.of(firstFailure(failed.task(), failed.consecutiveRestarts()).getStatus().getAt());
             case Cause.NotRestarted(Task task) -> Optional.of(task.getStatus().getAt());
             case Cause.SlowStart(Task task) -> Optional.of(task.getStatus().getAt());
+            case Cause.NotListening(var _, Task task, var _) -> Optional.of(task.getStatus().getAt());
             case Cause.RolloutStopped(var _, var _, Rollout rollout) -> RolloutStates.pausedAt(rollout)
                     .or(() -> Optional.of(rollout).filter(Rollout::hasCompletedAt).map(Rollout::getCompletedAt));
             case Cause.Deployment(var _, var _, var rollout) ->

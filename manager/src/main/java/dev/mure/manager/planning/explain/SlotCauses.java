@@ -102,7 +102,8 @@ final class SlotCauses {
         }
         Optional<Task> predecessor = failedPredecessor(state, task);
         if (TaskStates.isRunning(task)) {
-            return predecessor.filter(_ -> mayBeCrashLooping(task, nowMillis)).map(failed -> failure(failed, task));
+            return predecessor.filter(_ -> mayBeCrashLooping(task, nowMillis)).map(failed -> failure(failed, task))
+                    .or(() -> RefusedDomains.of(state, task));
         }
         if (predecessor.isPresent()) {
             return predecessor.map(failed -> failure(failed, task));
@@ -113,7 +114,9 @@ final class SlotCauses {
         if (task.hasRestart() && state.task(task.getPredecessorId()).isEmpty()) {
             return Optional.of(failure(task, task));
         }
-        return isSlow(task) ? Optional.of(new Cause.SlowStart(task)) : Optional.empty();
+        return isSlow(task)
+                ? Optional.of(RefusedDomains.of(state, task).map(Cause.class::cast).orElse(new Cause.SlowStart(task)))
+                : Optional.empty();
     }
 
     /** True if a running task may be just another iteration of a crash loop. */

@@ -142,10 +142,14 @@ public final class TaskProblem {
     }
 
     /**
-     * Explains why a running task receives no traffic. This happens if the task was placed on an older agent before its
+     * Explains why a running task receives no traffic: it does not listen, or it was placed on an older agent before its
      * service published the ports.
      */
     private String noTrafficReason(Task task) {
+        Optional<Cause.NotListening> refused = RefusedDomains.of(state, task);
+        if (refused.isPresent() && TaskStates.isRunning(task)) {
+            return RefusedDomains.summary(refused.get());
+        }
         List<IngressPort> ports = state.service(task.getServiceId())
                 .map(service -> service.getEndpoint().getPortsList())
                 .orElse(List.of());

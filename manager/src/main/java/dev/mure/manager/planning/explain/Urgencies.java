@@ -4,6 +4,7 @@ import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.RolloutStates;
 import dev.mure.manager.planning.Slot;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Urgency;
 
 /** Rates how urgently a problem needs an operator's attention. */
@@ -32,6 +33,9 @@ final class Urgencies {
             case Cause.ImageUnreachable image ->
                     image.affectsOnlyRollback() ? Urgency.URGENCY_NOTE : Urgency.URGENCY_BROKEN;
             case Cause.Uncertified domain -> DomainCauses.urgency(domain);
+            // A task that is still starting gets no requests, and its rollout has a deadline.
+            case Cause.NotListening(var _, var task, var _) ->
+                    TaskStates.isRunning(task) ? Urgency.URGENCY_BROKEN : Urgency.URGENCY_NOTE;
             case Cause.ClosedDomainPort _ -> Urgency.URGENCY_BROKEN;
             case Cause.RemovalPending _,Cause.DomainsUnsupported _ -> Urgency.URGENCY_WAITS;
             case Cause.AvoidedNode _,Cause.SlowStart _,Cause.DataInUse _ -> Urgency.URGENCY_NOTE;

@@ -13,6 +13,7 @@ import dev.mure.v1.RolloutWait.Gate;
 import dev.mure.v1.SlotProgress;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
+import java.util.List;
 import java.util.Optional;
 
 /** Describes the condition that a slot waits for in a rollout. */
@@ -70,6 +71,11 @@ final class WaitText {
                                     () -> new WaitCondition(Gate.START, "is prepared" + onNode + ", about to start")));
         }
         if (!TaskStates.isRunning(task)) {
+            List<Integer> closedPorts = task.getStatus().getContainer().getClosedPortsList();
+            if (!closedPorts.isEmpty() && !taskProblems.hasHealthCheck(task)) {
+                return new WaitCondition(Gate.START,
+                        "is starting" + onNode + ", and does not listen on port " + closedPorts.getFirst() + " yet");
+            }
             return taskProblems.hasHealthCheck(task)
                     ? new WaitCondition(Gate.HEALTH_CHECK, "waits for its health check" + onNode)
                     : new WaitCondition(Gate.START, "is starting" + onNode);

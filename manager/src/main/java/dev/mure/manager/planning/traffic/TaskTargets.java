@@ -37,12 +37,13 @@ public final class TaskTargets {
             return List.of();
         }
         List<TargetPort> differing = differingByRevision.computeIfAbsent(task.getRevision(),
-                _ -> recorded(task).differingFrom(TargetPorts.of(service.getEndpoint())));
+                _ -> recorded(task).differingFrom(TargetPorts.of(service.getEndpoint())).stream()
+                        .map(entry -> entry.toBuilder().clearServed().build()).toList());
         return differing.isEmpty() || current.isUpToDate(task) ? List.of() : differing;
     }
 
     /** Returns the service's endpoint with the task's targets. */
-    public EndpointSpec endpointOf(Task task) {
+    EndpointSpec endpointOf(Task task) {
         return differing(task).isEmpty() ? service.getEndpoint() : recorded(task).applyTo(service.getEndpoint());
     }
 

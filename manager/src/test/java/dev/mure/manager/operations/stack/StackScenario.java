@@ -27,6 +27,7 @@ import dev.mure.v1.IngressPort;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.NamedObject.KindCase;
+import dev.mure.v1.ObserveTask;
 import dev.mure.v1.ReplicatedJobMode;
 import dev.mure.v1.ReplicatedMode;
 import dev.mure.v1.RolloutState;
@@ -36,7 +37,9 @@ import dev.mure.v1.StackFile;
 import dev.mure.v1.StackService;
 import dev.mure.v1.StackSpec;
 import dev.mure.v1.StackView;
+import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
+import dev.mure.v1.TaskStatus;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -189,6 +192,22 @@ final class StackScenario {
     StackScenario completeJob(String job) {
         state().tasksOfService(storedService(job).getId()).stream().filter(TaskStates::isRunning).toList()
                 .forEach(task -> cluster.observe(task, TaskState.TASK_STATE_COMPLETE));
+        return this;
+    }
+
+    /** Has the service's tasks that were started report what the probes of their ports have found. */
+    StackScenario reportPorts(String service, List<Integer> open, List<Integer> closed) {
+        for (Task task : state().tasksOfService(storedService(service).getId())) {
+            if (TaskStates.isLive(task)
+                    && !TaskStates.isBefore(task.getStatus().getState(), TaskState.TASK_STATE_STARTING)) {
+                TaskStatus.Builder status = task.getStatus().toBuilder();
+                status.getContainerBuilder().clearOpenPorts().addAllOpenPorts(open)
+                        .clearClosedPorts().addAllClosedPorts(closed);
+                cluster.commit(Mutation.newBuilder().setObserveTask(ObserveTask.newBuilder().setTaskId(task.getId())
+                        .setNodeId(task.getNodeId()).setStatus(status)
+                        .setSessionId(state().node(task.getNodeId()).orElseThrow().getSession().getId())));
+            }
+        }
         return this;
     }
 

@@ -1,0 +1,96 @@
+package dev.mure.manager.planning.traffic;
+
+import dev.mure.manager.planning.RolloutStates;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.TaskStates;
+import dev.mure.spec.domain.DomainText;
+import dev.mure.v1.Domain;
+import dev.mure.v1.Revision;
+import dev.mure.v1.Service;
+import dev.mure.v1.TargetPort;
+import dev.mure.v1.Task;
+import dev.mure.v1.TaskState;
+import java.util.List;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+
+/** Determines whether a service's tasks accept connections for its domains, and whether they have to. */
+public final class DomainReadiness {
+
+    /** The feature level from which agents probe the targets of domains. */
+    private static final int LEVEL = 13;
+
+    private final ClusterState state;
+    private final Service service;
+    private final TaskTargets targets;
+
+    public DomainReadiness(ClusterState state, Service service) {
+        this.state = state;
+        this.service = service;
+        this.targets = new TaskTargets(state, service);
+    }
+
+    /** Returns the ports that the task's agent probes, sorted. */
+    public List<Integer> probedPorts(Task task) {
+        return ports(domains(task));
+    }
+
+    /**
+     * Returns the ports that must accept a connection before the task counts as running, sorted. Only rollouts wait, and
+     * only for domains that the service has served, so that a domain that never worked blocks no update.
+     */
+    public List<Integer> awaitedPorts(Task task) {
+        if (service.getEndpoint().getDomainsCount() == 0
+                || !TaskStates.isBefore(task.getStatus().getState(), TaskState.TASK_STATE_RUNNING)
+                || state.rollout(service.getId())
+                        .filter(rollout -> RolloutStates.isInProgress(rollout) || RolloutStates.isPaused(rollout))
+                        .isEmpty()) {
+            return List.of();
+        }
+        SortedSet<String> served = recordedAsServed(task.getRevision());
+        return ports(domains(task).filter(domain -> served.contains(DomainText.address(domain))));
+    }
+
+    /** Returns the name and path of each domain that a running task serves, or that the service served earlier. */
+    public SortedSet<String> servedDomains() {
+        SortedSet<String> served = recordedAsServed(service.getRevision());
+        for (Task task : state.tasksOfService(service.getId())) {
+            domains(task).filter(domain -> accepts(task, domain.getTarget())).map(DomainText::address)
+                    .forEach(served::add);
+        }
+        return served;
+    }
+
+    /** True if the task runs and has accepted a connection at the port, or its agent is too old to tell. */
+    boolean accepts(Task task, int port) {
+        return TaskStates.isRunning(task) && (task.getStatus().getContainer().getOpenPortsList().contains(port)
+                || state.node(task.getNodeId()).filter(node -> node.getDescription().getFeatureLevel() < LEVEL)
+                        .isPresent());
+    }
+
+    /** Returns the domains, with the task's targets, on whose port the task's agent finds nothing listening. */
+    public List<Domain> refusedDomains(Task task) {
+        List<Integer> closed = task.getStatus().getContainer().getClosedPortsList();
+        return closed.isEmpty() || !TaskStates.isLive(task)
+                ? List.of()
+                : domains(task).filter(domain -> closed.contains(domain.getTarget())).toList();
+    }
+
+    private SortedSet<String> recordedAsServed(long revision) {
+        SortedSet<String> served = new TreeSet<>();
+        state.revision(service.getId(), revision).map(Revision::getTargetPortsList).orElse(List.of()).stream()
+                .filter(TargetPort::getServed).map(TargetPort::getDomain).forEach(served::add);
+        return served;
+    }
+
+    private Stream<Domain> domains(Task task) {
+        return service.getEndpoint().getDomainsCount() == 0
+                ? Stream.empty()
+                : targets.endpointOf(task).getDomainsList().stream().filter(domain -> domain.getRedirect().isEmpty());
+    }
+
+    private static List<Integer> ports(Stream<Domain> domains) {
+        return domains.map(Domain::getTarget).distinct().sorted().toList();
+    }
+}

@@ -147,17 +147,23 @@ public record UpdateService(UpdateServiceRequest request, ResolvedImage image,
                 .mapToLong(Revision::getNumber)
                 .reduce(service.getRevision(), Math::max);
         SentFields sent = sentFields(pending, service, after, digest);
+        TargetRecords targets = new TargetRecords(pending, service);
         Revision revision = sent.storeIn(Revision.newBuilder())
                 .setServiceId(service.getId())
                 .setNumber(number)
                 .setTask(after.getTask())
                 .setImageDigest(digest)
+                .addAllTargetPorts(targets.of(after.getEndpoint()))
                 .setContinuesRun(continuesRun)
                 .setTagMoved(CurrentSpec.hasTagMoved(pending.revisionsOf(service.getId()), after.getTask(), digest))
                 .setHostnameIsNodeName(
                         ExpandedSpec.hostnameIsNodeName(pending.currentRevision(service), after.getTask()))
                 .build();
         List<Mutation> mutations = new ArrayList<>(TaskPolicies.applyToRevisions(pending, service, after.getTask()));
+        if (TaskStates.hasIngress(service.getEndpoint())) {
+            // The record of the outgoing revision lacks what it has served since, or is missing after an upgrade.
+            mutations.addAll(targets.refresh(NextState.of(pending, mutations, nowMillis), service));
+        }
         mutations.add(Mutation.newBuilder().setPutRevision(
                 image.withDetails(revision, pending.currentRevision(service), request.getImageChoice())).build());
         mutations.add(putService(pending, service, after, sent, number, continuesRun == 0, nowMillis));
@@ -180,6 +186,11 @@ public record UpdateService(UpdateServiceRequest request, ResolvedImage image,
                     .ifPresent(revision -> mutations.add(Mutation.newBuilder().setPutRevision(revision).build()));
             mutations.add(putService(pending, service, after, sent, service.getRevision(), false, nowMillis));
             updateRolloutPolicy(pending, service, before, after).ifPresent(mutations::add);
+        }
+        if (!after.getEndpoint().equals(before.getEndpoint())) {
+            ClusterState next = NextState.of(pending, mutations, nowMillis);
+            mutations.addAll(
+                    new TargetRecords(pending, service).refresh(next, next.service(service.getId()).orElseThrow()));
         }
         int specMutationCount = mutations.size();
         boolean resumes =

@@ -36,7 +36,7 @@ public final class RevisionMarks {
             return Verdicts.isFailing(rollout.getVerdict()) ? setRejected(state, target.get(), true) : List.of();
         }
         if (service.getRevision() != rollout.getToRevision()
-                && Rollback.unfinished(service, Optional.of(rollout)).isEmpty()) {
+                && Rollback.unfinished(state, service, Optional.of(rollout)).isEmpty()) {
             // An update has superseded the rollback, and may deploy the rejected release again.
             return List.of();
         }

@@ -4,6 +4,7 @@ import dev.mure.manager.planning.CurrentSpec;
 import dev.mure.manager.state.spec.DomainPorts;
 import dev.mure.manager.state.spec.FileReference;
 import dev.mure.manager.state.spec.HostAccessPolicy;
+import dev.mure.manager.state.spec.TargetPorts;
 import dev.mure.manager.state.spec.TaskNetworks;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Mutation;
@@ -102,8 +103,15 @@ public final class Rollback {
     }
 
     private static Rollout start(ClusterState state, Service service, Revision target, String message, long nowMillis) {
-        Service rolledBack = service.toBuilder().setRevision(target.getNumber()).build();
-        return RolloutStart.forRollback(state, service, rolledBack, state.rollout(service.getId()), message, nowMillis);
+        return RolloutStart.forRollback(state, service, restored(state, service, target.getNumber()),
+                state.rollout(service.getId()), message, nowMillis);
+    }
+
+    /** Returns the service with a revision as its current one, and with that revision's target ports. */
+    private static Service restored(ClusterState state, Service service, long revision) {
+        Service rolledBack = service.toBuilder().setRevision(revision).build();
+        return state.currentRevision(rolledBack).map(target -> TargetPorts.of(target).applyTo(rolledBack))
+                .orElse(rolledBack);
     }
 
     /**
@@ -115,7 +123,7 @@ public final class Rollback {
         mutations.add(Mutation.newBuilder().setPutRollout(rollout).build());
         mutations.addAll(RevisionMarks.toMutations(RevisionMarks.impliedBy(state, service, rollout)));
         mutations.add(
-                Mutation.newBuilder().setPutService(service.toBuilder().setRevision(rollout.getToRevision())).build());
+                Mutation.newBuilder().setPutService(restored(state, service, rollout.getToRevision())).build());
         return mutations;
     }
 
@@ -123,10 +131,10 @@ public final class Rollback {
      * Returns the service with the target revision of a rollback that was only partially applied; empty if there is no
      * such rollback.
      */
-    static Optional<Service> unfinished(Service service, Optional<Rollout> rollout) {
+    static Optional<Service> unfinished(ClusterState state, Service service, Optional<Rollout> rollout) {
         return rollout.filter(existing -> existing.getState() == RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED)
                 .filter(existing -> existing.getFromRevision() == service.getRevision()
                         && existing.getToRevision() != service.getRevision())
-                .map(existing -> service.toBuilder().setRevision(existing.getToRevision()).build());
+                .map(existing -> restored(state, service, existing.getToRevision()));
     }
 }

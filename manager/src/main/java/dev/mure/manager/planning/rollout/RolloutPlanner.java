@@ -78,7 +78,7 @@ public final class RolloutPlanner implements Planner {
         Optional<Rollout> existing = state.rollout(service.getId());
         // Before the rollout can be replaced, and its verdict or its rollback be forgotten.
         existing.ifPresent(rollout -> RevisionMarks.impliedBy(state, service, rollout).forEach(plan::put));
-        Optional<Service> rolledBack = Rollback.unfinished(service, existing);
+        Optional<Service> rolledBack = Rollback.unfinished(state, service, existing);
         if (rolledBack.isPresent()) {
             plan.put(rolledBack.get());
             return;

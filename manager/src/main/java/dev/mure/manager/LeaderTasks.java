@@ -52,8 +52,8 @@ final class LeaderTasks implements LeadershipListener {
     private static final Duration STOP_RELEASE_INTERVAL = Duration.ofMillis(50);
     private static final Duration STACK_RECONCILE_INTERVAL = Duration.ofMillis(100);
     private static final Duration CERTIFICATE_INTERVAL = Duration.ofMillis(200);
-    /** The limits of the judging rule assume this interval. */
-    private static final Duration JUDGING_INTERVAL = Duration.ofSeconds(5);
+    /** Short, because an update needs a sample just before it completes. Most polls query no node. */
+    private static final Duration JUDGING_INTERVAL = Duration.ofMillis(200);
     /** Every node is queried, for as long as the cluster has a domain. */
     private static final Duration DOMAIN_MONITOR_INTERVAL = Duration.ofSeconds(15);
     /** A manager that has been unresponsive for this long is not serving its agents either. */

@@ -18,4 +18,12 @@ public final class VerdictText {
         };
         return outcome + verdict.getSummary();
     }
+
+    /** Like {@link #of}, and adds the new revision's requests and errors where the summary has only their shares. */
+    public static String withCounts(TrafficVerdict verdict) {
+        String counts = verdict.getNewErrors() + " of " + verdict.getNewRequests() + " requests";
+        return verdict.getOutcome() != TrafficVerdict.Outcome.PASSED || verdict.getSummary().contains(counts)
+                ? of(verdict)
+                : of(verdict) + "; it failed " + counts;
+    }
 }

@@ -280,7 +280,7 @@ public final class Convergence {
     private String verdictNote(ServiceView service) {
         boolean followed = sawUpdate || goal instanceof ConvergenceGoal.Updated;
         return followed && state(service) == RolloutState.ROLLOUT_STATE_COMPLETED && service.getRollout().hasVerdict()
-                ? "verdict: " + VerdictText.of(service.getRollout().getVerdict())
+                ? "verdict: " + VerdictText.withCounts(service.getRollout().getVerdict())
                 : "";
     }
 

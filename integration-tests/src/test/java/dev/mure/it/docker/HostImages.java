@@ -65,6 +65,29 @@ public final class HostImages {
     }
 
     /**
+     * Creates releases of a web application: {@code app:good}, {@code app:500}, {@code app:local}, which listens only
+     * on loopback, and {@code app:8080-500}.
+     */
+    public static void createReleases(EngineApi engine) {
+        createRelease(engine, "good", "80", 200);
+        createRelease(engine, "500", "80", 500);
+        createRelease(engine, "local", "127.0.0.1:80", 200);
+        createRelease(engine, "8080-500", "8080", 500);
+    }
+
+    private static void createRelease(EngineApi engine, String tag, String address, int status) {
+        String script = """
+                mkdir -p /tmp/cgi-bin
+                echo '#!/bin/sh
+                echo Status: %d Test; echo Content-Type: text/plain; echo' >/tmp/cgi-bin/index.cgi
+                chmod +x /tmp/cgi-bin/index.cgi
+                trap exit TERM; httpd -f -p %s -h /tmp & wait
+                """.formatted(status, address);
+        engine.importImage("app", tag, archive(tag, List.of("sh", "chmod", "httpd", "mkdir"), "/bin/busybox"),
+                List.of("sh", "-c", script), 80);
+    }
+
+    /**
      * Creates the images that readers of the manual pull from a registry: {@code busybox}, with a link for each applet
      * in use, and {@code redis:7}.
      */

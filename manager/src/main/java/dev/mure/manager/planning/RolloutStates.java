@@ -1,6 +1,7 @@
 package dev.mure.manager.planning;
 
 import com.google.protobuf.Timestamp;
+import dev.mure.v1.PauseCause;
 import dev.mure.v1.Rollout;
 import dev.mure.v1.RolloutOrBuilder;
 import dev.mure.v1.Service;
@@ -19,6 +20,15 @@ public final class RolloutStates {
             case ROLLOUT_STATE_UPDATING, ROLLOUT_STATE_ROLLBACK_STARTED -> true;
             default -> false;
         };
+    }
+
+    /**
+     * True if failed tasks and verdicts trigger the failure action. They do during a planned pause, but not after a user
+     * or a failure has paused the rollout.
+     */
+    public static boolean isMonitored(Rollout rollout) {
+        return isInProgress(rollout) || rollout.getPauseCause() == PauseCause.PAUSE_CAUSE_CANARY
+                || rollout.getPauseCause() == PauseCause.PAUSE_CAUSE_STAGE;
     }
 
     /** True if the rollout is waiting to be resumed, replaced or aborted. */

@@ -40,6 +40,7 @@ final class Invariants {
     private final FailureCountInvariant failures = new FailureCountInvariant();
     private final RolloutInvariants rollouts = new RolloutInvariants(failures);
     private final RejectionInvariant rejections = new RejectionInvariant();
+    private final EvidenceInvariant evidence = new EvidenceInvariant();
     private final Set<Transaction> userTransactions = Collections.newSetFromMap(new IdentityHashMap<>());
     /** Tasks that were on a node while it was marked down; they may run concurrently with their successors. */
     private final Set<String> exemptTasks = new HashSet<>();
@@ -53,6 +54,10 @@ final class Invariants {
 
     RejectionInvariant rejections() {
         return rejections;
+    }
+
+    EvidenceInvariant evidence() {
+        return evidence;
     }
 
     /** Marks the transaction as requested by a user. */
@@ -90,6 +95,7 @@ final class Invariants {
         }
         services.forEach(id -> rollouts.check(before, after, id, byUser));
         services.forEach(id -> rejections.check(before, after, id, byUser));
+        evidence.onApplied(before, after, byUser);
         if (!byUser) {
             SimulatedShares.check(before, after);
         }

@@ -8,7 +8,8 @@ import dev.mure.manager.planning.IdSource;
 import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.PlanningRound;
 import dev.mure.manager.planning.TimerKey;
-import dev.mure.manager.planning.judging.RolloutJudge;
+import dev.mure.manager.planning.judging.Judges;
+import dev.mure.manager.planning.judging.Ruling;
 import dev.mure.manager.planning.orchestrator.Planners;
 import dev.mure.manager.planning.traffic.HeldStops;
 import dev.mure.manager.planning.traffic.RouteConvergence;
@@ -50,7 +51,7 @@ final class SimulatedLeader {
     private final Deque<InFlightEntry> inFlight = new ArrayDeque<>();
     private final RouteAcks routeAcks = new RouteAcks();
     private final RouteConvergence convergence = new RouteConvergence();
-    private final RolloutJudge judge = new RolloutJudge();
+    private final Judges judges = new Judges(500);
     private ClusterState pending;
     private boolean deposed;
     private boolean pollingStops;
@@ -172,8 +173,8 @@ final class SimulatedLeader {
         ClusterState applied = simulation.log().state();
         if (!pollingRequests && !deposed && simulation.shares().isJudging(applied)) {
             pollingRequests = true;
-            List<RolloutJudge.Ruling> rulings =
-                    judge.observe(applied, simulation.shares().count(applied), simulation.log().clock());
+            List<Ruling> rulings =
+                    judges.observe(applied, simulation.shares().count(applied), simulation.log().clock());
             // Shorter than the real interval while faults occur, which they do only for seconds.
             simulation.timeline().after(simulation.faults().isStopped() ? 5_000 : 500, () -> {
                 pollingRequests = false;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.mure.manager.planning.CurrentSpec;
 import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.RolloutStates;
-import dev.mure.manager.planning.judging.RolloutJudge;
+import dev.mure.manager.planning.judging.Judges;
 import dev.mure.manager.planning.storage.LocalVolumes;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
@@ -72,7 +72,7 @@ final class SimulatedShares {
 
     /** Returns true if the leader has rollouts to judge. */
     boolean isJudging(ClusterState state) {
-        return enabled && !RolloutJudge.watchedRollouts(state).isEmpty();
+        return enabled && !Judges.serviceIds(state).isEmpty();
     }
 
     /** Sends requests to every running task, and returns the node's response, which is sometimes missing. */
@@ -83,16 +83,23 @@ final class SimulatedShares {
         return random.nextInt(8) == 0 ? Map.of() : Map.of("node", response.build());
     }
 
-    /** A third of the revisions fail half of their requests. */
+    /** Returns the share of its requests that a revision fails. */
+    static double errorRate(String serviceId, long revision) {
+        return switch (Math.floorMod(serviceId.hashCode() + revision, 6)) {
+            case 0 -> 0.5;
+            case 2, 3 -> 1;
+            default -> 0;
+        };
+    }
+
     private void sendRequests(Task task) {
-        RequestCounts.Builder counts = counters.computeIfAbsent(task.getServiceId() + "/" + task.getRevision(),
-                _ -> RevisionRequests.newBuilder().setServiceId(task.getServiceId()).setRevision(task.getRevision()))
-                .getJudgedBuilder();
+        RevisionRequests.Builder counter = counters.computeIfAbsent(task.getServiceId() + "/" + task.getRevision(),
+                _ -> RevisionRequests.newBuilder().setServiceId(task.getServiceId()).setRevision(task.getRevision()));
         int requests = random.nextInt(100);
-        counts.setRequests(counts.getRequests() + requests);
-        if (Math.floorMod(task.getServiceId().hashCode() + task.getRevision(), 3) == 0) {
-            counts.setErrors(counts.getErrors() + requests / 2);
-        }
+        RequestCounts.Builder counts = counter.getJudgedBuilder();
+        counts.setRequests(counts.getRequests() + requests)
+                .setErrors(counts.getErrors() + (long) (requests * errorRate(task.getServiceId(), task.getRevision())));
+        counter.setTotal(counts);
     }
 
     private static boolean isServing(ClusterState state, Task task) {

@@ -111,6 +111,10 @@ final class Simulation {
             timeline.runUntil(nextCheck);
         }
         quiescence.check();
+        if (invariants.evidence().hasFailingRevisions()) {
+            timeline.runUntil(timeline.now() + EvidenceInvariant.JUDGING_MILLIS);
+            invariants.evidence().check(log.state());
+        }
         events.check(log.state());
         if (random.nextInt(4) == 0) {
             log.checkReplicas();

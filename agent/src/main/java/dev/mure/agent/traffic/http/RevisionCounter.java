@@ -20,6 +20,7 @@ import java.util.function.LongSupplier;
 final class RevisionCounter {
     private static final long SLICE_NANOS = Duration.ofSeconds(5).toNanos();
     private static final int SLICES_PER_MINUTE = 12;
+    private static final int BASELINE_MINUTES = 10;
     private static final int MAX_VISITORS = 10_000;
 
     /** The ways in which a visitor counts towards a verdict, once each. */
@@ -51,11 +52,15 @@ final class RevisionCounter {
 
     private record Slice(long number, Counts counts) {}
 
+    /** The totals at the start of a minute. */
+    private record Reading(long minute, long requests, long errors) {}
+
     private final long id = ThreadLocalRandom.current().nextLong();
     private final LongSupplier nanoTime;
     private final Counts total = new Counts();
     private final Counts judged = new Counts();
     private final Deque<Slice> lastMinute = new ArrayDeque<>();
+    private final Deque<Reading> lastTenMinutes = new ArrayDeque<>();
     private final LongAdder pending = new LongAdder();
     /** In the order of access. */
     private final SequencedMap<Long, Set<Contribution>> visitors = new LinkedHashMap<>(16, 0.75f, true);
@@ -93,16 +98,16 @@ final class RevisionCounter {
 
     /** Counts a request whose connection was refused: an error without a latency. */
     synchronized void countRefusal(Optional<Visitor> visitor) {
-        total.requests++;
         currentSlice().requests++;
+        total.requests++;
         judged.requests += counts(visitor, Contribution.REQUEST) ? 1 : 0;
         countError(visitor);
     }
 
     /** Marks a request that was counted as failed. */
     synchronized void countError(Optional<Visitor> visitor) {
-        total.errors++;
         currentSlice().errors++;
+        total.errors++;
         judged.errors += counts(visitor, Contribution.ERROR) ? 1 : 0;
     }
 
@@ -128,20 +133,32 @@ final class RevisionCounter {
         return first;
     }
 
+    /** Must be called before the totals change. */
     private Counts currentSlice() {
         long number = Math.floorDiv(nanoTime.getAsLong(), SLICE_NANOS);
         if (lastMinute.isEmpty() || lastMinute.getLast().number != number) {
             lastMinute.removeIf(slice -> slice.number <= number - SLICES_PER_MINUTE);
             lastMinute.add(new Slice(number, new Counts()));
+            recordReading(Math.floorDiv(number, SLICES_PER_MINUTE));
         }
         return lastMinute.getLast().counts;
+    }
+
+    private void recordReading(long minute) {
+        if (lastTenMinutes.isEmpty() || lastTenMinutes.getLast().minute != minute) {
+            lastTenMinutes.removeIf(reading -> reading.minute < minute - BASELINE_MINUTES);
+            lastTenMinutes.add(new Reading(minute, total.requests, total.errors));
+        }
     }
 
     synchronized RevisionRequests.Builder snapshot() {
         Counts _ = currentSlice(); // Drops the expired slices.
         Counts recent = new Counts();
         lastMinute.forEach(slice -> recent.add(slice.counts));
+        Reading oldest = lastTenMinutes.getFirst();
         return RevisionRequests.newBuilder().setCounterId(id).setTotal(total.toProto())
+                .setLastTenMinutes(RequestCounts.newBuilder().setRequests(total.requests - oldest.requests)
+                        .setErrors(total.errors - oldest.errors))
                 .setLastMinute(recent.toProto()).setJudged(judged.toProto()).setPending(Math.max(0, pending.sum()));
     }
 }

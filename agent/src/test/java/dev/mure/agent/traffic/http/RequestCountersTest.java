@@ -69,6 +69,18 @@ class RequestCountersTest {
     }
 
     @Test
+    void theLastTenMinutesForgetOlderRequests() {
+        route(OLD);
+        for (int i = 0; i < 3; i++) {
+            fail(OLD, Optional.empty());
+            nanos.addAndGet(Duration.ofMinutes(4).toNanos());
+        }
+
+        assertThat(snapshot().getFirst().getLastTenMinutes())
+                .isEqualTo(RequestCounts.newBuilder().setRequests(2).setErrors(2).build());
+    }
+
+    @Test
     void aRevisionIsReportedForAMinuteAfterItsLastTask() {
         route(OLD, NEW);
         fail(OLD, Optional.empty());

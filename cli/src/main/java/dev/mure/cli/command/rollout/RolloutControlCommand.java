@@ -33,7 +33,8 @@ record RolloutControlCommand(String description, String details, ControlRolloutR
 
     static Command promote() {
         return new RolloutControlCommand("Continue a rollout past its canary and all other stages.",
-                "Use 'rollout resume' to continue to the next stage only.",
+                "Also overrules a verdict against the new revision, and stops watching its responses after the update."
+                        + " Use 'rollout resume' to continue to the next stage only.",
                 ControlRolloutRequest.newBuilder().setPromote(PromoteRollout.getDefaultInstance()).build(), "promoted");
     }
 

@@ -4,6 +4,7 @@ import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.follow.DetachNotice;
 import dev.mure.cli.format.FailureReport;
+import dev.mure.cli.format.VerdictText;
 import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.process.TimeSource;
@@ -144,8 +145,20 @@ final class StackFollower {
             case ROLLOUT_STATE_ROLLBACK_COMPLETED -> isRollback
                     ? reportSuccess("rolled back")
                     : reportFailure(stack, "was rolled back: " + stack.getMessage(), ExitCode.ROLLED_BACK);
-            default -> reportSuccess("deployed");
+            default -> {
+                reportVerdicts(stack);
+                yield reportSuccess("deployed");
+            }
         };
+    }
+
+    private void reportVerdicts(StackView stack) {
+        for (StackServiceView service : stack.getServicesList()) {
+            if (service.hasVerdict() && !invocation.flags().isSet("--quiet")) {
+                invocation.out()
+                        .append(service.getName() + ": verdict: " + VerdictText.withCounts(service.getVerdict()) + "\n");
+            }
+        }
     }
 
     private ExitCode reportSuccess(String outcome) {

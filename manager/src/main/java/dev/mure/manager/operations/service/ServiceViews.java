@@ -66,7 +66,7 @@ public final class ServiceViews {
                 .setTrouble(running < desired
                         ? firstProblem(service)
                         : desired == 0 ? problems.noNodesReason(service) : trafficProblems(service))
-                .setRollbackTarget(Rollback.target(state, service).map(Revision::getNumber).orElse(0L));
+                .setRollbackTarget(Rollback.manualTarget(state, service).map(Revision::getNumber).orElse(0L));
         if (service.hasJob()) {
             int completed = completedSlots(service);
             CurrentSpec current = new CurrentSpec(state, service);

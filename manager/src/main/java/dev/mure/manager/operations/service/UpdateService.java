@@ -9,6 +9,7 @@ import dev.mure.manager.planning.CurrentSpec;
 import dev.mure.manager.planning.ImportPhases;
 import dev.mure.manager.planning.RolloutStates;
 import dev.mure.manager.planning.images.PushedImages;
+import dev.mure.manager.planning.judging.TrafficWatches;
 import dev.mure.manager.planning.rollout.RolloutControl;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
@@ -186,6 +187,12 @@ public record UpdateService(UpdateServiceRequest request, ResolvedImage image,
                     .ifPresent(revision -> mutations.add(Mutation.newBuilder().setPutRevision(revision).build()));
             mutations.add(putService(pending, service, after, sent, service.getRevision(), false, nowMillis));
             updateRolloutPolicy(pending, service, before, after).ifPresent(mutations::add);
+        }
+        if (changed && !onlyScales(before, after)) {
+            // Errors from now on may be due to this update rather than to the revision.
+            pending.rollout(service.getId()).filter(TrafficWatches::continuesAfterCompletion)
+                    .ifPresent(watched -> mutations
+                            .add(Mutation.newBuilder().setPutRollout(TrafficWatches.end(watched.toBuilder())).build()));
         }
         if (!after.getEndpoint().equals(before.getEndpoint())) {
             ClusterState next = NextState.of(pending, mutations, nowMillis);

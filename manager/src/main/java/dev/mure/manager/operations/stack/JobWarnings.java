@@ -1,8 +1,8 @@
 package dev.mure.manager.operations.stack;
 
+import dev.mure.manager.planning.StackStates;
 import dev.mure.manager.planning.stack.JobRuns;
 import dev.mure.manager.planning.stack.JobWaits;
-import dev.mure.manager.planning.stack.StackStates;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Service;
 import dev.mure.v1.StackRollout;

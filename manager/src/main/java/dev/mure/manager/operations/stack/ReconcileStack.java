@@ -1,15 +1,24 @@
 package dev.mure.manager.operations.stack;
 
 import dev.mure.manager.operations.object.RemoveNetwork;
+import dev.mure.manager.planning.Deployments;
 import dev.mure.manager.planning.IdSource;
-import dev.mure.manager.planning.stack.StackStates;
+import dev.mure.manager.planning.StackStates;
+import dev.mure.manager.planning.judging.Verdicts;
+import dev.mure.manager.planning.rollout.LateVerdicts;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.DeployedSettings;
 import dev.mure.v1.NamedObject;
+import dev.mure.v1.RolloutFailure;
+import dev.mure.v1.Service;
+import dev.mure.v1.Stack;
 import dev.mure.v1.StackRollout;
+import dev.mure.v1.StackStep;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -26,6 +35,25 @@ record ReconcileStack(String id, IdSource ids) implements Decision<Boolean> {
         transaction.put(advance(transaction, ids, stack));
     }
 
+    /**
+     * Stores a stack with the rollback of one of its deployments started.
+     *
+     * @param reason the message for the user
+     */
+    static void beginRollback(TransactionBuilder transaction, IdSource ids, NamedObject object,
+            StackRollout.Builder deployment, String reason) {
+        Stack stack = object.getStack();
+        if (!StackStates.isInProgress(deployment.build())) {
+            refreshFinishedRollout(deployment, stack);
+        }
+        new StackRolloutRound(transaction, ids, deployment).startRollback(reason);
+        Stack.Builder next = stack.toBuilder().setRollout(deployment);
+        if (deployment.getIndex() == stack.getPrevious().getIndex()) {
+            next.clearPrevious();
+        }
+        begin(transaction, ids, object.toBuilder().setStack(next).build());
+    }
+
     @Override
     public DecisionResult<Boolean> decide(ClusterState pending, long nowMillis) {
         Optional<NamedObject> found = pending.object(id).filter(NamedObject::hasStack);
@@ -35,8 +63,15 @@ record ReconcileStack(String id, IdSource ids) implements Decision<Boolean> {
         NamedObject stack = found.get();
         StackRollout rollout = stack.getStack().getRollout();
         TransactionBuilder transaction = new TransactionBuilder(pending, nowMillis);
+        Optional<Service> judgedBad = serviceWithLateVerdict(pending, stack.getStack());
         if (stack.getStack().getRemoved()) {
             removeNetworks(transaction, stack.getName());
+        } else if (judgedBad.isPresent()) {
+            String name = judgedBad.get().getName();
+            RolloutFailure failure =
+                    Verdicts.toFailure(pending.rollout(judgedBad.get().getId()).orElseThrow().getVerdict());
+            beginRollback(transaction, ids, stack, StackStates.rollbackTarget(stack.getStack()).orElseThrow()
+                    .toBuilder().setFailedService(name).setFailure(failure), name + ": " + failure.getError());
         } else if (StackStates.isInProgress(rollout)) {
             NamedObject next = advance(transaction, ids, stack);
             if (!next.equals(stack)) {
@@ -49,6 +84,21 @@ record ReconcileStack(String id, IdSource ids) implements Decision<Boolean> {
         }
         return new DecisionResult<>(transaction.mutations(), Optional.empty(), Optional.empty(),
                 !transaction.mutations().isEmpty(), rollout.getAuthor());
+    }
+
+    /** Returns a service of the stack's latest deployment that a verdict wants rolled back after its own update. */
+    private Optional<Service> serviceWithLateVerdict(ClusterState state, Stack stack) {
+        for (StackStep step : StackStates.rollbackTarget(stack).map(StackRollout::getStepsList).orElse(List.of())) {
+            Optional<Service> judgedBad = state.serviceByName(step.getServiceName())
+                    .filter(service -> state.rollout(service.getId())
+                            .filter(update -> LateVerdicts.callsForRollback(service, update)).isPresent())
+                    .filter(service -> Deployments.stackThatDeployed(state, service)
+                            .filter(origin -> origin.getId().equals(id)).isPresent());
+            if (judgedBad.isPresent()) {
+                return judgedBad;
+            }
+        }
+        return Optional.empty();
     }
 
     private static NamedObject advance(TransactionBuilder transaction, IdSource ids, NamedObject stack) {
@@ -66,5 +116,18 @@ record ReconcileStack(String id, IdSource ids) implements Decision<Boolean> {
             networks.forEach(network -> StackObjects.removeIfUnused(transaction, network));
             transaction.removeObject(id);
         }
+    }
+
+    /**
+     * Prepares a finished rollout for its rollback: its deadlines have expired, and a later rollout may have newer
+     * records of the services.
+     */
+    private static void refreshFinishedRollout(StackRollout.Builder rollout, Stack stack) {
+        Map<String, DeployedSettings> deployed = StackStates.deployed(stack);
+        for (StackStep.Builder step : rollout.getStepsBuilderList()) {
+            step.clearWaitDeadlineClockMillis();
+            Optional.ofNullable(deployed.remove(step.getServiceName())).ifPresent(step::setDeployed);
+        }
+        deployed.forEach((service, record) -> rollout.addStepsBuilder().setServiceName(service).setDeployed(record));
     }
 }

@@ -3,20 +3,17 @@ package dev.mure.manager.operations.stack;
 import dev.mure.manager.operations.NextState;
 import dev.mure.manager.operations.ObjectLookup;
 import dev.mure.manager.planning.IdSource;
+import dev.mure.manager.planning.StackStates;
 import dev.mure.manager.planning.stack.StackRollbackPlan;
-import dev.mure.manager.planning.stack.StackStates;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
-import dev.mure.v1.DeployedSettings;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.RollBackStackResponse;
 import dev.mure.v1.RolloutState;
 import dev.mure.v1.Stack;
 import dev.mure.v1.StackRollout;
-import dev.mure.v1.StackStep;
-import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -38,34 +35,14 @@ public record RollBackStack(String name, IdSource ids, String author) implements
                                 + " has no earlier deployment to roll back to: deploy the files that you want"));
         TransactionBuilder transaction = new TransactionBuilder(pending, nowMillis);
         if (target.getState() != RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED) {
-            StackRollout.Builder rollout = target.toBuilder().setAuthor(author).clearFailure().clearFailedService();
-            if (!StackStates.isInProgress(target)) {
-                refreshFinishedRollout(rollout, stack);
-            }
-            new StackRolloutRound(transaction, ids, rollout).startRollback("manually requested rollback");
-            Stack.Builder next = stack.toBuilder().setRollout(rollout);
-            if (target.getIndex() == stack.getPrevious().getIndex()) {
-                next.clearPrevious();
-            }
-            ReconcileStack.begin(transaction, ids, existing.orElseThrow().toBuilder().setStack(next).build());
+            ReconcileStack.beginRollback(transaction, ids, existing.orElseThrow(),
+                    target.toBuilder().setAuthor(author).clearFailure().clearFailedService(),
+                    "manually requested rollback");
         }
         return new DecisionResult<>(transaction.mutations(), Optional.empty(), RollBackStackResponse.newBuilder()
                 .setRolloutIndex(target.getIndex())
                 .addAllTargets(StackRollbackPlan.describeTargets(target))
                 .setIndex(NextState.index(pending, transaction.mutations()))
                 .build());
-    }
-
-    /**
-     * Prepares a finished rollout for its rollback: its deadlines have expired, and a later rollout may have newer
-     * records of the services.
-     */
-    private static void refreshFinishedRollout(StackRollout.Builder rollout, Stack stack) {
-        Map<String, DeployedSettings> deployed = StackStates.deployed(stack);
-        for (StackStep.Builder step : rollout.getStepsBuilderList()) {
-            step.clearWaitDeadlineClockMillis();
-            Optional.ofNullable(deployed.remove(step.getServiceName())).ifPresent(step::setDeployed);
-        }
-        deployed.forEach((service, record) -> rollout.addStepsBuilder().setServiceName(service).setDeployed(record));
     }
 }

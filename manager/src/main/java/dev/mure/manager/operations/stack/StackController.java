@@ -1,7 +1,7 @@
 package dev.mure.manager.operations.stack;
 
 import dev.mure.manager.planning.IdSource;
-import dev.mure.manager.planning.stack.StackStates;
+import dev.mure.manager.planning.StackStates;
 import dev.mure.manager.replication.leader.Decisions;
 import dev.mure.manager.replication.leader.LeaderTask;
 import dev.mure.manager.replication.leader.NotLeadingException;

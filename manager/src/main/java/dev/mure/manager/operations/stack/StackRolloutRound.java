@@ -1,11 +1,11 @@
 package dev.mure.manager.operations.stack;
 
 import dev.mure.manager.planning.IdSource;
+import dev.mure.manager.planning.StackStates;
 import dev.mure.manager.planning.StateTime;
 import dev.mure.manager.planning.stack.JobWaits;
 import dev.mure.manager.planning.stack.ReadySteps;
 import dev.mure.manager.planning.stack.StackRollbackPlan;
-import dev.mure.manager.planning.stack.StackStates;
 import dev.mure.manager.planning.stack.StepEvaluator;
 import dev.mure.manager.planning.stack.StepStatus;
 import dev.mure.manager.replication.leader.RejectedException;

@@ -3,6 +3,7 @@ package dev.mure.manager.planning.explain;
 import dev.mure.manager.planning.RolloutStates;
 import dev.mure.manager.planning.explain.Remediation.Advice;
 import dev.mure.manager.planning.judging.FailingRevisions;
+import dev.mure.manager.planning.judging.TrafficWatches;
 import dev.mure.manager.planning.rollout.Rollback;
 import dev.mure.manager.planning.rollout.RolloutControl;
 import dev.mure.manager.state.store.ClusterState;
@@ -20,9 +21,10 @@ final class FailingDomains {
 
     private FailingDomains() {}
 
-    /** Reports the newest failing revision, unless a verdict against it has paused its rollout and says the same. */
+    /** Reports the newest failing revision, unless a verdict against it is reported and says the same. */
     static Optional<Cause> of(ClusterState state, Service service) {
-        long judged = state.rollout(service.getId()).filter(RolloutControl::isPausedByVerdict)
+        long judged = state.rollout(service.getId())
+                .filter(rollout -> RolloutControl.isPausedByVerdict(rollout) || TrafficWatches.hasLateVerdict(service, rollout))
                 .map(Rollout::getToRevision).orElse(0L);
         return FailingRevisions.of(state, service).reversed().stream()
                 .filter(revision -> revision.getNumber() != judged)

@@ -117,6 +117,8 @@ final class FindingText {
             case Cause.NotRestarted(Task task) -> taskProblems.describe(task);
             case Cause.SlowStart(Task task) ->
                     startPhase(task) + " on " + nodeName(task.getNodeId()) + " for " + timeInState(task);
+            case Cause.RolloutStopped stopped when stopped.problem() == ProblemKind.UPDATE_JUDGED_BAD ->
+                    "the update completed, but " + stopped.rollout().getVerdict().getSummary();
             case Cause.RolloutStopped(ProblemKind problem, var _, var rollout) -> problem == ProblemKind.ROLLED_BACK
                     ? "rolled back to revision " + rollout.getToRevision() + ": "
                             + (Verdicts.isVerdict(rollout.getFailure())

@@ -1,5 +1,6 @@
 package dev.mure.manager.planning.explain;
 
+import dev.mure.manager.planning.Deployments;
 import dev.mure.manager.planning.NodeUnavailability;
 import dev.mure.manager.planning.PlacementFailure;
 import dev.mure.manager.planning.rollout.Rollback;
@@ -15,6 +16,7 @@ import dev.mure.spec.placement.Constraints;
 import dev.mure.spec.placement.GenericResourceKind;
 import dev.mure.v1.Action;
 import dev.mure.v1.MachineRange;
+import dev.mure.v1.NamedObject;
 import dev.mure.v1.Node;
 import dev.mure.v1.Revision;
 import dev.mure.v1.Service;
@@ -316,6 +318,7 @@ final class Remediation {
                     .map(target -> rollBack(state, stopped.service(), target, ", or update to a fixed image"))
                     .orElseGet(() -> new Advice("update to a fixed image", "mure service update --image IMAGE " + name)
                             .withAction(Action.Kind.UPDATE_IMAGE, stopped.service()));
+            case UPDATE_JUDGED_BAD -> adviseOnLateVerdict(stopped.service());
             case CANARY_WAITS -> stopped.service().hasReplicated()
                     && stopped.service().getReplicated().getReplicas() == 0
                             ? new Advice("scale the service up; 'mure rollout abort " + name + "' rolls back",
@@ -329,6 +332,19 @@ final class Remediation {
             default -> new Advice("resume; 'mure rollout abort " + name + "' rolls back", "mure rollout resume " + name)
                     .withAction(Action.Kind.RESUME, stopped.service());
         };
+    }
+
+    private Advice adviseOnLateVerdict(Service service) {
+        String promote = "mure rollout promote " + service.getName();
+        String otherwise = "; if the revision is not to blame, '" + promote + "'";
+        Optional<NamedObject> stack = Deployments.stackThatDeployed(state, service);
+        if (stack.isPresent()) {
+            return new Advice("roll back the deployment" + otherwise, "mure stack rollback " + stack.get().getName());
+        }
+        return Rollback.target(state, service).map(target -> rollBack(state, service, target, otherwise))
+                .orElseGet(() -> new Advice("update to a fixed image" + otherwise,
+                        "mure service update --image IMAGE " + service.getName())
+                        .withAction(Action.Kind.UPDATE_IMAGE, service));
     }
 
     /** A job that its stack's rollback left unfinished would otherwise be run against the previous release. */

@@ -7,6 +7,7 @@ import dev.mure.manager.planning.RolloutStates;
 import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.StateTime;
 import dev.mure.manager.planning.forecast.RecentStarts;
+import dev.mure.manager.planning.judging.TrafficWatches;
 import dev.mure.manager.planning.rollout.Stage;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.spec.ShutdownDelay;
@@ -102,7 +103,7 @@ public final class RolloutViews {
                     .build())));
         }
         if (RolloutStates.isInProgress(rollout)) {
-            Stream.of(canary(rollout).or(() -> nextSlotBlocker(service, rollout, slots)), monitoring(rollout, slots),
+            Stream.of(canary(rollout).or(() -> nextSlotBlocker(service, rollout, slots)), monitoring(service, rollout, slots),
                     progressDeadline(rollout)).flatMap(Optional::stream).map(WaitEntry::new).forEach(entries::add);
         }
         FailingDomains.hotfixHint(state, service)
@@ -150,10 +151,18 @@ public final class RolloutViews {
                         : Optional.empty();
     }
 
-    private Optional<WaitCondition> monitoring(Rollout rollout, List<SlotView> slots) {
+    private Optional<WaitCondition> monitoring(Service service, Rollout rollout, List<SlotView> slots) {
+        if (slots.stream().anyMatch(SlotView::isUnfinished)) {
+            return Optional.empty();
+        }
         long until = rollout.getWatchUntilClockMillis();
-        return slots.stream().noneMatch(SlotView::isUnfinished) && until > nowMillis
-                ? Optional.of(WaitCondition.until(Gate.MONITOR, "monitor", until, nowMillis))
+        if (until > nowMillis) {
+            return Optional.of(WaitCondition.until(Gate.MONITOR, "monitor", until, nowMillis));
+        }
+        long heldUntil = TrafficWatches.holdUntilMillis(service, rollout).orElse(0);
+        return heldUntil > nowMillis
+                ? Optional.of(WaitCondition.until(Gate.MONITOR, "watching errors", heldUntil, nowMillis)
+                        .withSuffix("; " + TrafficWatches.describe(rollout)))
                 : Optional.empty();
     }
 

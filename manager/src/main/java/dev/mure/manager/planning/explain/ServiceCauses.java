@@ -3,6 +3,7 @@ package dev.mure.manager.planning.explain;
 import com.google.protobuf.util.Timestamps;
 import dev.mure.manager.planning.RolloutStates;
 import dev.mure.manager.planning.StateTime;
+import dev.mure.manager.planning.judging.TrafficWatches;
 import dev.mure.manager.planning.schedule.ScheduledRuns;
 import dev.mure.manager.planning.scheduler.ClusterCapacity;
 import dev.mure.manager.planning.traffic.HeldStops;
@@ -90,6 +91,9 @@ final class ServiceCauses {
                 || rollout.getState() == RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED;
         if (rolledBack && rollout.hasFailure() && !rollout.getAcknowledged()) {
             return Optional.of(new Cause.RolloutStopped(ProblemKind.ROLLED_BACK, service, rollout));
+        }
+        if (TrafficWatches.hasLateVerdict(service, rollout)) {
+            return Optional.of(new Cause.RolloutStopped(ProblemKind.UPDATE_JUDGED_BAD, service, rollout));
         }
         return RolloutStates.isPaused(rollout)
                 ? Optional.of(new Cause.RolloutStopped(classifyPause(rollout.getPauseCause()), service, rollout))

@@ -22,7 +22,7 @@ final class Urgencies {
                             ? Urgency.URGENCY_NOTE
                             : Urgency.URGENCY_WAITS;
             case Cause.RolloutStopped(ProblemKind problem, var _, var rollout) -> switch (problem) {
-                case UPDATE_FAILED, UPDATE_STUCK -> Urgency.URGENCY_BROKEN;
+                case UPDATE_FAILED, UPDATE_STUCK, UPDATE_JUDGED_BAD -> Urgency.URGENCY_BROKEN;
                 default -> RolloutStates.isInProgress(rollout) ? Urgency.URGENCY_NOTE : Urgency.URGENCY_WAITS;
             };
             case Cause.Deployment(ProblemKind problem, var _, var _) -> switch (problem) {

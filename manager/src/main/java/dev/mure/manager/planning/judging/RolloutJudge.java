@@ -4,7 +4,6 @@ import dev.mure.manager.planning.RolloutStates;
 import dev.mure.manager.planning.traffic.ServiceRoutes;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Mutation;
-import dev.mure.v1.PauseCause;
 import dev.mure.v1.RequestsCounted;
 import dev.mure.v1.Rollout;
 import dev.mure.v1.Route;
@@ -18,10 +17,10 @@ import java.util.Optional;
 import java.util.OptionalDouble;
 
 /**
- * Scores the judged rollouts from the nodes' request counts, and finds the verdicts that are due. The scores are in
+ * Scores the revisions of judged rollouts that serve side by side, and finds the verdicts that are due. The scores are in
  * memory only, so a new leader starts over. Not thread-safe.
  */
-public final class RolloutJudge {
+final class RolloutJudge {
 
     /** With fewer intervals, not even a total failure could have been caught. */
     private static final int MIN_INTERVALS = 3;
@@ -31,9 +30,9 @@ public final class RolloutJudge {
      *
      * @param rollout the rollout as it was judged
      */
-    public record Ruling(Rollout rollout, TrafficVerdict verdict) {
+    record DueVerdict(Rollout rollout, TrafficVerdict verdict) implements Ruling {
 
-        /** Returns the mutation that records the verdict; none if the rollout has moved on in the meantime. */
+        @Override
         public List<Mutation> mutations(ClusterState pending) {
             return pending.rollout(rollout.getServiceId())
                     .filter(current -> isWatched(pending, current)
@@ -48,18 +47,10 @@ public final class RolloutJudge {
         }
     }
 
-    /** Identifies a rollout. A resume after a failure changes the start time, and so resets the scores. */
-    private record RolloutKey(String serviceId, long revision, long startedMillis) {
-
-        static RolloutKey of(Rollout rollout) {
-            return new RolloutKey(rollout.getServiceId(), rollout.getToRevision(), rollout.getStartedClockMillis());
-        }
-    }
-
     private Map<RolloutKey, Trial> trials = Map.of();
 
     /** Returns the rollouts whose responses are being compared. */
-    public static List<Rollout> watchedRollouts(ClusterState state) {
+    static List<Rollout> watchedRollouts(ClusterState state) {
         return state.services().stream()
                 .filter(service -> service.getEndpoint().getDomainsCount() > 0)
                 .flatMap(service -> state.rollout(service.getId()).stream())
@@ -67,12 +58,10 @@ public final class RolloutJudge {
                 .toList();
     }
 
-    /** Like failures of tasks, verdicts count during a planned pause, but not after a user or a failure has paused. */
     private static boolean isWatched(ClusterState state, Rollout rollout) {
         return state.service(rollout.getServiceId()).filter(service -> RolloutStates.isJudged(service, rollout))
                 .isPresent()
-                && (RolloutStates.isInProgress(rollout) || rollout.getPauseCause() == PauseCause.PAUSE_CAUSE_CANARY
-                        || rollout.getPauseCause() == PauseCause.PAUSE_CAUSE_STAGE);
+                && RolloutStates.isMonitored(rollout);
     }
 
     /**
@@ -81,7 +70,7 @@ public final class RolloutJudge {
      * @param responses the counts of the services of all {@link #watchedRollouts}, by the id of each node that
      *     responded
      */
-    public List<Ruling> observe(ClusterState state, Map<String, RequestsCounted> responses, long nowMillis) {
+    List<Ruling> observe(ClusterState state, Map<String, RequestsCounted> responses, long nowMillis) {
         Map<RolloutKey, Trial> continued = new HashMap<>();
         List<Ruling> rulings = new ArrayList<>();
         for (Rollout rollout : watchedRollouts(state)) {
@@ -90,7 +79,7 @@ public final class RolloutJudge {
             continued.put(key, trial);
             trial.score(rollout, routingShare(state, rollout), responses)
                     .flatMap(comparison -> dueVerdict(rollout, comparison, trial.counter.pending(), nowMillis))
-                    .ifPresent(verdict -> rulings.add(new Ruling(rollout, verdict)));
+                    .ifPresent(verdict -> rulings.add(new DueVerdict(rollout, verdict)));
         }
         trials = continued;
         return rulings;

@@ -4,6 +4,7 @@ import dev.mure.manager.planning.RolloutStates;
 import dev.mure.v1.FailureKind;
 import dev.mure.v1.Rollout;
 import dev.mure.v1.RolloutFailure;
+import dev.mure.v1.RolloutOrBuilder;
 import dev.mure.v1.TrafficVerdict;
 import dev.mure.v1.TrafficVerdict.Outcome;
 import java.util.Optional;
@@ -24,7 +25,7 @@ public final class Verdicts {
     }
 
     /** Returns the number of the current share stage, from 1; 0 if there is none. */
-    static int currentStage(Rollout rollout) {
+    static int currentStage(RolloutOrBuilder rollout) {
         return RolloutStates.remainingShares(rollout).isEmpty() ? 0 : rollout.getPassedShares() + 1;
     }
 
@@ -41,8 +42,8 @@ public final class Verdicts {
         return failure.getTaskId().isEmpty() && failure.getSlot() == 0 && !failure.getError().isEmpty();
     }
 
-    /** Returns the verdict for an update that completes without one. */
-    public static TrafficVerdict missed(Rollout rollout) {
+    /** Returns the verdict for an update that completes without one, and without a traffic watch. */
+    static TrafficVerdict missed(Rollout rollout) {
         return verdict(rollout, Outcome.NOT_JUDGED, "not judged: revision " + rollout.getToRevision()
                 + (rollout.getPolicy().getSharesCount() == 0
                         ? " served too little beside an older one; --update-shares holds an update for a verdict"

@@ -55,17 +55,9 @@ record FailureActions(ClusterState state, Service service, UpdatePolicy policy, 
                 RolloutTransitions.withoutProgress(policy.progressDeadlineMillis(), blocker));
     }
 
-    /**
-     * True if failures trigger the failure action. They do not while the rollout is paused by a user or already paused
-     * by a failure, but they do during a canary or stage pause, when the rollout is still monitored.
-     */
     private boolean actsOnFailures() {
         return policy.failureAction() != FailureAction.CONTINUE
-                && (progress.isAdvancing()
-                        || switch (progress.rollout().getPauseCause()) {
-                            case PAUSE_CAUSE_CANARY, PAUSE_CAUSE_STAGE -> true;
-                            default -> false;
-                        });
+                && RolloutStates.isMonitored(progress.rollout().buildPartial());
     }
 
     /** Rolls back if the policy requires it and a target revision exists, and pauses otherwise. */
@@ -77,13 +69,7 @@ record FailureActions(ClusterState state, Service service, UpdatePolicy policy, 
         if (target.isEmpty()) {
             return pause(cause, shouldRollBack ? reason + "; there is no stable revision to roll back to" : reason);
         }
-        Service rolledBack = service.toBuilder().setRevision(target.get().getNumber()).build();
-        return Optional.of(RolloutStart.forRollback(state, service, rolledBack, Optional.of(progress.build()),
-                "update rolled back " + reason, nowMillis)
-                .toBuilder()
-                .setStartedAt(rollout.getStartedAt())
-                .setFailure(rollout.getFailure())
-                .build());
+        return Optional.of(Rollback.afterFailure(state, service, target.get(), progress.build(), reason, nowMillis));
     }
 
     private Optional<Rollout> pause(PauseCause cause, String reason) {

@@ -9,6 +9,7 @@ import dev.mure.manager.planning.RolloutStates;
 import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.StateTime;
 import dev.mure.manager.planning.TimerKey;
+import dev.mure.manager.planning.judging.TrafficWatches;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Revision;
@@ -28,7 +29,8 @@ import java.util.stream.Collectors;
  * <p>A revision becomes stable when no rollout is in progress or paused, and all slots have run it concurrently for the
  * update's monitor time or have completed successfully with it. This includes a service's first revision, which no
  * rollout introduced. The time at which all slots first ran the revision is recorded too, without the stable flag, so
- * that a rollback can target a revision that ran if none is stable.
+ * that a rollback can target a revision that ran if none is stable. A revision that has failed most of its requests
+ * waits for the end of its traffic watch.
  */
 public final class RevisionPlanner implements Planner {
 
@@ -91,7 +93,8 @@ public final class RevisionPlanner implements Planner {
     private static boolean isIdle(ClusterState state, Service service) {
         Optional<Rollout> rollout = state.rollout(service.getId());
         return rollout.filter(existing -> existing.getToRevision() != service.getRevision()
-                || RolloutStates.isInProgress(existing) || RolloutStates.isPaused(existing)).isEmpty();
+                || RolloutStates.isInProgress(existing) || RolloutStates.isPaused(existing)
+                || TrafficWatches.withholdsStability(service, existing)).isEmpty();
     }
 
     private static void markIfStable(ClusterState state, Service service, List<Slot> changedSlots,

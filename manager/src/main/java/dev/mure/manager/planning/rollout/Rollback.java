@@ -102,6 +102,17 @@ public final class Rollback {
         return mutations(state, service, start(state, service, target, message, nowMillis));
     }
 
+    /** Returns the rollback that replaces a failed update. Both count as one operation, so it keeps the start time. */
+    static Rollout afterFailure(ClusterState state, Service service, Revision target, Rollout update, String reason,
+            long nowMillis) {
+        return RolloutStart.forRollback(state, service, restored(state, service, target.getNumber()),
+                Optional.of(update), "update rolled back " + reason, nowMillis)
+                .toBuilder()
+                .setStartedAt(update.getStartedAt())
+                .setFailure(update.getFailure())
+                .build();
+    }
+
     private static Rollout start(ClusterState state, Service service, Revision target, String message, long nowMillis) {
         return RolloutStart.forRollback(state, service, restored(state, service, target.getNumber()),
                 state.rollout(service.getId()), message, nowMillis);

@@ -2,6 +2,7 @@ package dev.mure.manager.planning.rollout;
 
 import dev.mure.manager.planning.RolloutStates;
 import dev.mure.manager.planning.StateTime;
+import dev.mure.manager.planning.judging.TrafficWatches;
 import dev.mure.manager.planning.judging.Verdicts;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Mutation;
@@ -78,18 +79,46 @@ public final class RolloutControl {
                 : resumePaused(state, service, nowMillis, steps, "stepped");
     }
 
-    /** Resumes the rollout and skips all remaining stages. Overrules a verdict that has paused the rollout. */
+    /**
+     * Resumes the rollout and skips all remaining stages. Overrules a verdict against the new revision, and ends a
+     * traffic watch that has delayed or outlasted the update.
+     */
     public static Outcome promote(ClusterState state, Service service, long nowMillis) {
+        Optional<Rollout> completed = state.rollout(service.getId()).filter(
+                rollout -> TrafficWatches.continuesAfterCompletion(rollout) || TrafficWatches.hasLateVerdict(service, rollout));
+        if (completed.isPresent()) {
+            return accept(state, service, completed.get());
+        }
         Optional<TrafficVerdict> overruled =
                 state.rollout(service.getId()).filter(RolloutControl::isPausedByVerdict).map(Rollout::getVerdict);
         UnaryOperator<Rollout.Builder> promoted = rollout -> {
             overruled.ifPresent(
                     verdict -> rollout.setVerdict(Verdicts.overruled(verdict)).getPolicyBuilder().setNoJudge(true));
+            if (TrafficWatches.holdUntilMillis(service, rollout).isPresent()) {
+                rollout.clearWatch();
+            }
             return rollout.setPromoted(true).clearStepUntilSlots().clearCanaryUntilClockMillis();
         };
         return state.rollout(service.getId()).filter(RolloutStates::isInProgress).isPresent()
                 ? changed(state.rollout(service.getId()).get(), promoted)
                 : resumePaused(state, service, nowMillis, promoted, "promoted");
+    }
+
+    /** Accepts the revision of a completed update, whatever its responses are. */
+    private static Outcome accept(ClusterState state, Service service, Rollout completed) {
+        Rollout.Builder accepted = TrafficWatches.end(completed.toBuilder());
+        if (Verdicts.isFailing(completed.getVerdict())) {
+            accepted.setVerdict(Verdicts.overruled(completed.getVerdict()));
+        }
+        List<Mutation> mutations = new ArrayList<>(List.of(Mutation.newBuilder().setPutRollout(accepted).build()));
+        mutations.addAll(clearRejection(state, service));
+        return new Outcome.Changed(mutations);
+    }
+
+    private static List<Mutation> clearRejection(ClusterState state, Service service) {
+        return state.currentRevision(service)
+                .map(revision -> RevisionMarks.toMutations(RevisionMarks.setRejected(state, revision, false)))
+                .orElse(List.of());
     }
 
     /** True if the update is paused and cannot continue without a new verdict or a promotion. */
@@ -190,12 +219,14 @@ public final class RolloutControl {
         Rollout.Builder next = resumed.toBuilder();
         SlotStages.pass(next, progress.started());
         ShareStages.onResume(paused, next);
+        if (resetFailures) {
+            TrafficWatches.restart(next);
+        }
         List<Mutation> mutations = new ArrayList<>();
         mutations.add(Mutation.newBuilder().setPutRollout(adjust.apply(next)).build());
         if (Verdicts.isFailing(paused.getVerdict()) && !RolloutStates.isRollback(paused)) {
             // The verdict is overruled, or the revision is judged again.
-            state.currentRevision(service).ifPresent(revision -> mutations
-                    .addAll(RevisionMarks.toMutations(RevisionMarks.setRejected(state, revision, false))));
+            mutations.addAll(clearRejection(state, service));
         }
         if (resetFailures) {
             transitions.stream()

@@ -5,7 +5,7 @@ import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.RolloutStates;
 import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.TimerKey;
-import dev.mure.manager.planning.judging.Verdicts;
+import dev.mure.manager.planning.judging.TrafficWatches;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Rollout;
 import dev.mure.v1.Service;
@@ -50,7 +50,7 @@ final class RolloutRound {
     static Rollout advance(ClusterState state, Service service, Rollout rollout, List<Slot> slots,
             List<SlotTransition> transitions, IdSource ids, long nowMillis, Plan.Builder plan) {
         if (!RolloutStates.isInProgress(rollout) && !RolloutStates.isPaused(rollout)) {
-            return rollout;
+            return LateVerdicts.actOn(state, service, rollout, nowMillis);
         }
         return new RolloutRound(state, service, rollout, slots, transitions, ids, nowMillis, plan).run();
     }
@@ -208,13 +208,12 @@ final class RolloutRound {
             return;
         }
         Rollout.Builder rollout = progress.rollout();
-        if (nowMillis < rollout.getWatchUntilClockMillis()) {
-            wakeAt(rollout.getWatchUntilClockMillis());
+        long completeAt = TrafficWatches.holdUntilMillis(service, rollout).orElse(rollout.getWatchUntilClockMillis());
+        if (nowMillis < completeAt) {
+            wakeAt(completeAt);
             return;
         }
-        if (!rollout.hasVerdict() && RolloutStates.isJudged(service, rollout)) {
-            rollout.setVerdict(Verdicts.missed(rollout.build()));
-        }
+        TrafficWatches.onCompletion(service, rollout, nowMillis);
         RolloutTransitions.complete(rollout, state, nowMillis);
     }
 

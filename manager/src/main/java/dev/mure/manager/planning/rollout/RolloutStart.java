@@ -5,11 +5,13 @@ import dev.mure.manager.planning.StateTime;
 import dev.mure.manager.planning.judging.Verdicts;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
+import dev.mure.v1.Revision;
 import dev.mure.v1.Rollout;
 import dev.mure.v1.RolloutState;
 import dev.mure.v1.Service;
 import dev.mure.v1.SlotProgress;
 import dev.mure.v1.Task;
+import dev.mure.v1.TrafficWatch;
 import dev.mure.v1.UpdateConfig;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -46,20 +48,24 @@ final class RolloutStart {
         List<SlotTransition> toUpdate = transitions.stream()
                 .filter(transition -> transition.isDirty() || remaining.contains(transition)).toList();
         UpdatePolicy policy = UpdatePolicy.of(service, service.getUpdate(), transitions.size());
-        return toUpdate.isEmpty()
-                ? Optional.empty()
-                : Optional.of(initialize(Rollout.newBuilder().setServiceId(service.getId()), policy, nowMillis)
-                        .setState(RolloutState.ROLLOUT_STATE_UPDATING)
-                        .setMessage(IN_PROGRESS_MESSAGE)
-                        .setStartedAt(StateTime.wallTime(state, nowMillis))
-                        .setFromRevision(mostCommonRevision(toUpdate))
-                        .setToRevision(service.getRevision())
-                        .setSlotsTotal(toUpdate.size())
-                        .setPromoted(policy.config().getSharesCount() > 0
-                                && isProven(state, service, transitions, replaced))
-                        .addAllSlots(
-                                remaining.stream().map(transition -> carryOver(transition, policy, nowMillis)).toList())
-                        .build());
+        if (toUpdate.isEmpty()) {
+            return Optional.empty();
+        }
+        Rollout.Builder rollout = initialize(Rollout.newBuilder().setServiceId(service.getId()), policy, nowMillis)
+                .setState(RolloutState.ROLLOUT_STATE_UPDATING)
+                .setMessage(IN_PROGRESS_MESSAGE)
+                .setStartedAt(StateTime.wallTime(state, nowMillis))
+                .setFromRevision(mostCommonRevision(toUpdate))
+                .setToRevision(service.getRevision())
+                .setSlotsTotal(toUpdate.size())
+                .setPromoted(policy.config().getSharesCount() > 0 && isProven(state, service, transitions, replaced))
+                .addAllSlots(remaining.stream().map(transition -> carryOver(transition, policy, nowMillis)).toList());
+        // A node that catches up must not put a revision on trial again that has long been stable.
+        if (RolloutStates.isJudged(service, rollout)
+                && state.currentRevision(service).filter(Revision::getStable).isEmpty()) {
+            rollout.setWatch(TrafficWatch.getDefaultInstance());
+        }
+        return Optional.of(rollout.build());
     }
 
     /**
@@ -76,8 +82,7 @@ final class RolloutStart {
     }
 
     /**
-     * Builds the rollout back to an older revision. After an automatic rollback the caller restores the update's start
-     * time, because both count as one operation.
+     * Builds the rollout back to an older revision.
      *
      * @param rolledBack the service with the target as its current revision
      * @param replaced the rollout that is being rolled back, or that ended earlier
@@ -103,6 +108,7 @@ final class RolloutStart {
         return rollout.setState(RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED)
                 .setMessage(message)
                 .setFromRevision(service.getRevision())
+                .clearWatch()
                 .build();
     }
 

@@ -4,6 +4,7 @@ import dev.mure.manager.planning.CurrentSpec;
 import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.RolloutStates;
 import dev.mure.manager.planning.Slot;
+import dev.mure.manager.planning.StackStates;
 import dev.mure.manager.planning.explain.RolloutViews;
 import dev.mure.manager.planning.explain.SlotName;
 import dev.mure.manager.planning.explain.TaskProblem;

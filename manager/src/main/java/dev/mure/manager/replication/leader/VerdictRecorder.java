@@ -1,11 +1,13 @@
 package dev.mure.manager.replication.leader;
 
-import dev.mure.manager.planning.judging.RolloutJudge;
+import dev.mure.manager.planning.judging.Judges;
+import dev.mure.manager.planning.judging.Ruling;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.RequestsCounted;
 import dev.mure.v1.Rollout;
 import dev.mure.v1.Service;
+import dev.mure.v1.TrafficVerdict;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
@@ -24,6 +26,8 @@ public final class VerdictRecorder extends LeaderTask {
 
     private static final Logger log = LoggerFactory.getLogger(VerdictRecorder.class);
 
+    private static final Duration COMMIT_TIMEOUT = Duration.ofSeconds(5);
+
     /** The source of request counts. */
     public interface RequestSource {
         /** Returns the counts of the given services, by the id of each node that responds. */
@@ -36,14 +40,14 @@ public final class VerdictRecorder extends LeaderTask {
     private final LongSupplier stateClock;
     private final RequestSource requests;
     private final IdleWait idleWait;
-    private RolloutJudge judge = new RolloutJudge();
+    private Judges judges = new Judges();
 
     /**
      * Creates the task; {@link #start} starts it.
      *
      * @param state supplies the locally applied state
      * @param stateClock the state clock in milliseconds
-     * @param period the length of the intervals that are scored
+     * @param period the interval at which the judges may ask for counts
      */
     public VerdictRecorder(long term, Decisions decisions, Supplier<ClusterState> state, LongSupplier stateClock,
             RequestSource requests, Duration period, IdleWait idleWait) {
@@ -58,30 +62,41 @@ public final class VerdictRecorder extends LeaderTask {
     @Override
     protected void poll() throws InterruptedException {
         ClusterState current = state.get();
-        List<String> serviceIds = RolloutJudge.watchedRollouts(current).stream().map(Rollout::getServiceId).toList();
+        List<String> serviceIds = Judges.serviceIds(current);
         if (serviceIds.isEmpty()) {
-            judge = new RolloutJudge();
+            judges = new Judges();
             idleWait.awaitNewerThan(current);
             return;
         }
         long nowMillis = stateClock.getAsLong();
-        for (RolloutJudge.Ruling ruling : judge.observe(current, requests.count(current, serviceIds), nowMillis)) {
-            commit(ruling, current.service(ruling.rollout().getServiceId()).map(Service::getName).orElseThrow());
+        if (judges.isDue(current, nowMillis)) {
+            for (Ruling ruling : judges.observe(current, requests.count(current, serviceIds), nowMillis)) {
+                commit(ruling);
+            }
         }
     }
 
-    private void commit(RolloutJudge.Ruling ruling, String service) throws InterruptedException {
+    private void commit(Ruling ruling) throws InterruptedException {
         try {
-            boolean recorded = decisions.commit((pending, _) -> {
+            Optional<String> verdict = decisions.commit((pending, _) -> {
                 List<Mutation> mutations = ruling.mutations(pending);
-                return new DecisionResult<>(mutations, Optional.empty(), !mutations.isEmpty());
-            }, period());
-            if (recorded) {
-                log.info("Verdict {} for service {}: {}", ruling.verdict().getOutcome(), service,
-                        ruling.verdict().getSummary());
-            }
+                return new DecisionResult<>(mutations, Optional.empty(),
+                        mutations.stream().findFirst().flatMap(put -> newVerdict(pending, put.getPutRollout())));
+            }, COMMIT_TIMEOUT);
+            verdict.ifPresent(description -> log.info("Verdict {}", description));
         } catch (RejectedException | NotLeadingException | OutcomeUnknownException e) {
-            log.debug("Failed to record a verdict for service {}; will retry: {}", service, e.getMessage());
+            log.debug("Failed to record a ruling on a rollout; will retry: {}", e.getMessage());
         }
+    }
+
+    /** Describes the rollout's verdict, unless only its counts differ from the previous one. */
+    private static Optional<String> newVerdict(ClusterState before, Rollout judged) {
+        TrafficVerdict previous = before.rollout(judged.getServiceId()).orElseThrow().getVerdict();
+        TrafficVerdict verdict = judged.getVerdict();
+        if (verdict.getOutcome() == previous.getOutcome() && verdict.getStage() == previous.getStage()) {
+            return Optional.empty();
+        }
+        String service = before.service(judged.getServiceId()).map(Service::getName).orElseThrow();
+        return Optional.of(verdict.getOutcome() + " for service " + service + ": " + verdict.getSummary());
     }
 }

@@ -18,6 +18,7 @@ import dev.mure.v1.RolloutState;
 import dev.mure.v1.ScheduledRun;
 import dev.mure.v1.ServerCertificate;
 import dev.mure.v1.Service;
+import dev.mure.v1.TrafficVerdict;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -51,6 +52,7 @@ record EventDeriver(ClusterState before, ClusterState after, String author) {
         delta.services().forEach(id -> ofService(id).ifPresent(events::add));
         delta.services().forEach(id -> after.service(id).ifPresent(service -> events.addAll(ofFailedRuns(service))));
         delta.services().forEach(id -> after.service(id).ifPresent(service -> events.addAll(ofRequests(service))));
+        delta.services().forEach(id -> after.service(id).flatMap(this::ofLateVerdict).ifPresent(events::add));
         return events;
     }
 
@@ -98,6 +100,26 @@ record EventDeriver(ClusterState before, ClusterState after, String author) {
             }
         }
         return events;
+    }
+
+    /** Returns an event for a new verdict against an update that has completed, whose state therefore does not tell. */
+    private Optional<Event> ofLateVerdict(Service service) {
+        Optional<Rollout> judgedBad = after.rollout(service.getId()).filter(EventDeriver::hasLateVerdict);
+        if (judgedBad.isEmpty() || before.rollout(service.getId()).filter(EventDeriver::hasLateVerdict).isPresent()) {
+            return Optional.empty();
+        }
+        Map<String, String> attributes = nameAttributes(service.getName());
+        attributes.put("revision", Long.toString(judgedBad.get().getToRevision()));
+        attributes.put("problem.old", "none");
+        attributes.put("problem.new", "update-judged-bad");
+        attributes.put("problem.message", judgedBad.get().getVerdict().getSummary());
+        return Optional.of(event("service", UPDATE, service.getId(), attributes));
+    }
+
+    private static boolean hasLateVerdict(Rollout rollout) {
+        TrafficVerdict.Outcome outcome = rollout.getVerdict().getOutcome();
+        return rollout.getState() == RolloutState.ROLLOUT_STATE_COMPLETED
+                && (outcome == TrafficVerdict.Outcome.ERRORS || outcome == TrafficVerdict.Outcome.SLOW);
     }
 
     /** Returns an event for each revision that has begun or ceased to fail the requests to the service's domains. */

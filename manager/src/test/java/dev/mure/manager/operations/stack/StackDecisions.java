@@ -1,7 +1,7 @@
 package dev.mure.manager.operations.stack;
 
 import dev.mure.manager.planning.IdSource;
-import dev.mure.manager.planning.stack.StackStates;
+import dev.mure.manager.planning.StackStates;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.DeployStackRequest;

@@ -72,7 +72,7 @@ final class JudgedScenario {
             totals.forEach((revision, counts) -> response.addRevisions(
                     RevisionRequests.newBuilder().setServiceId("web").setRevision(revision).setJudged(counts)
                             .setPending(pending.getOrDefault(revision, 0L))));
-            for (RolloutJudge.Ruling ruling : judge.observe(web.state(),
+            for (Ruling ruling : judge.observe(web.state(),
                     responding ? Map.of("n1", response.build()) : Map.of(), web.now())) {
                 ruling.mutations(web.state()).stream().map(Mutation::toBuilder).forEach(web::commit);
             }

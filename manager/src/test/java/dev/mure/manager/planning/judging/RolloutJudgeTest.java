@@ -264,8 +264,7 @@ class RolloutJudgeTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', value = {
-        "0|10|not judged: revision 2 served too little beside an older one;"
-                + " --update-shares holds an update for a verdict",
+        "0|10|not judged yet: revision 2 got no requests; watching for up to 10 minutes",
         "30|65|revision 2 got 50 % of the requests and gave no errors"})
     void anOrdinaryUpdateDoesNotWaitForItsVerdict(int delaySeconds, int seconds, String summary) {
         update(2, policy -> policy.setDelay(Durations.fromSeconds(delaySeconds)));
@@ -297,7 +296,7 @@ class RolloutJudgeTest {
     @Test
     void aRulingDoesNotApplyToAnotherStageOrRollout() {
         updateByShare(1, 0, FailureAction.PAUSE);
-        RolloutJudge.Ruling ruling = new RolloutJudge.Ruling(web.rollout(), Verdicts.assumed(web.rollout()));
+        Ruling ruling = new RolloutJudge.DueVerdict(web.rollout(), Verdicts.assumed(web.rollout()));
         assertThat(ruling.mutations(web.state())).hasSize(1);
 
         assertThat(ruling.mutations(web.advance(5_000).resume().state())).isEmpty();

@@ -4,16 +4,17 @@ import dev.mure.docker.StackLabel;
 import dev.mure.manager.operations.service.ServiceViews;
 import dev.mure.manager.operations.stack.JobWarnings;
 import dev.mure.manager.operations.stack.StackMembers;
+import dev.mure.manager.planning.StackStates;
 import dev.mure.manager.planning.schedule.ScheduledRuns;
 import dev.mure.manager.planning.stack.JobWaits;
 import dev.mure.manager.planning.stack.ReadySteps;
 import dev.mure.manager.planning.stack.StackRollbackPlan;
-import dev.mure.manager.planning.stack.StackStates;
 import dev.mure.manager.planning.stack.StepEvaluator;
 import dev.mure.manager.planning.stack.StepStatus;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.NamedObject.KindCase;
+import dev.mure.v1.Rollout;
 import dev.mure.v1.RolloutState;
 import dev.mure.v1.Service;
 import dev.mure.v1.ServiceView;
@@ -23,6 +24,7 @@ import dev.mure.v1.StackServiceView;
 import dev.mure.v1.StackStep;
 import dev.mure.v1.StackStep.Progress;
 import dev.mure.v1.StackView;
+import dev.mure.v1.TrafficVerdict;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
@@ -85,7 +87,9 @@ public final class StackViews {
                         step.getProgress() == Progress.WAITING ? readySteps.awaitedServices(step) : List.of();
                 Optional<String> job = jobs.blockingJob(step).filter(_ -> awaited.isEmpty());
                 boolean mayStay = StackStates.isRollback(rollout) && StackRollbackPlan.isUnfinishedJob(state, step);
-                view.addServices(viewWithCounts(step.getServiceName())
+                StackServiceView.Builder service = viewWithCounts(step.getServiceName());
+                verdict(step).ifPresent(service::setVerdict);
+                view.addServices(service
                         .addAllDependsOn(step.getDependsOnList())
                         .setProgress(step.getProgress())
                         .setGoes(step.getGoes() && ReadySteps.isUnfinished(step) && !mayStay)
@@ -102,6 +106,13 @@ public final class StackViews {
                     .setMessage(statuses.firstKey() + ": " + statuses.sequencedValues().getFirst().message());
         }
         return view.build();
+    }
+
+    private Optional<TrafficVerdict> verdict(StackStep step) {
+        return state.serviceByName(step.getServiceName()).flatMap(service -> state.rollout(service.getId()))
+                .filter(update -> step.getTouched() && step.getBefore().getRevision() != step.getRevision()
+                        && update.hasVerdict() && update.getVerdict().getRevision() == step.getRevision())
+                .map(Rollout::getVerdict);
     }
 
     private static String waitMessage(StackStep step, String job) {

@@ -1,4 +1,4 @@
-package dev.mure.manager.planning.stack;
+package dev.mure.manager.planning;
 
 import dev.mure.v1.DeployedSettings;
 import dev.mure.v1.RolloutState;

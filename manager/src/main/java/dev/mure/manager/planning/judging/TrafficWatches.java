@@ -1,0 +1,153 @@
+package dev.mure.manager.planning.judging;
+
+import dev.mure.manager.planning.RolloutStates;
+import dev.mure.v1.Rollout;
+import dev.mure.v1.RolloutOrBuilder;
+import dev.mure.v1.RolloutState;
+import dev.mure.v1.Service;
+import dev.mure.v1.TrafficVerdict;
+import dev.mure.v1.TrafficVerdict.Outcome;
+import dev.mure.v1.TrafficWatch;
+import dev.mure.v1.UpdateConfig.FailureAction;
+import java.util.OptionalLong;
+
+/**
+ * Defines the life of an update's traffic watch, in which the {@link BaselineRule} judges the new revision. The watch
+ * begins with the update, may delay its completion, and outlasts it until there is a verdict.
+ */
+public final class TrafficWatches {
+
+    private static final long MAX_HOLD_MILLIS = 60_000;
+    private static final long MIN_MILLIS_AFTER_COMPLETION = 60_000;
+    private static final long MAX_MILLIS_AFTER_COMPLETION = 600_000;
+    /** A watch that is this overdue has outlasted a loss of the leader, and its counts are outdated. */
+    private static final long OVERDUE_MILLIS = 60_000;
+
+    private TrafficWatches() {}
+
+    /** True if the rollout has a watch that still needs a verdict. */
+    public static boolean isOpen(Service service, RolloutOrBuilder rollout) {
+        return rollout.hasWatch() && rollout.getToRevision() == service.getRevision()
+                && FailingRevisions.servesRequests(service) && !rollout.getPolicy().getNoJudge()
+                && !Verdicts.isFailing(rollout.getVerdict())
+                && (rollout.getVerdict().getOutcome() != Outcome.PASSED || Verdicts.currentStage(rollout) > 0);
+    }
+
+    /** Returns the time until which errors delay the completion of an update; empty if they do not. */
+    public static OptionalLong holdUntilMillis(Service service, RolloutOrBuilder rollout) {
+        boolean holds = isOpen(service, rollout) && rollout.getState() == RolloutState.ROLLOUT_STATE_UPDATING
+                && rollout.getPolicy().getFailureAction() != FailureAction.CONTINUE
+                && BaselineRule.suspects(rollout.getWatch());
+        return holds ? OptionalLong.of(rollout.getWatchUntilClockMillis() + MAX_HOLD_MILLIS) : OptionalLong.empty();
+    }
+
+    /** True if the new revision must not become stable yet, because it has failed most requests so far. */
+    public static boolean withholdsStability(Service service, Rollout rollout) {
+        return isOpen(service, rollout) && BaselineRule.hasFailedMost(rollout.getWatch());
+    }
+
+    /** Gives a judged update that is completing its verdict so far, and ends the watch unless it needs one. */
+    public static void onCompletion(Service service, Rollout.Builder rollout, long nowMillis) {
+        if (isOpen(service, rollout)) {
+            rollout.getWatchBuilder().setCompletedClockMillis(nowMillis);
+            if (!rollout.hasVerdict() || rollout.getWatch().getRequests() > 0) {
+                rollout.setVerdict(interimVerdict(rollout));
+            }
+            return;
+        }
+        rollout.clearWatch();
+        if (!rollout.hasVerdict() && RolloutStates.isJudged(service, rollout)) {
+            rollout.setVerdict(Verdicts.missed(rollout.build()));
+        }
+    }
+
+    /** Starts the watch of a resumed update over, with the same baseline. */
+    public static void restart(Rollout.Builder rollout) {
+        if (rollout.hasWatch()) {
+            rollout.getWatchBuilder().clearRequests().clearErrors().clearUnanswered().clearBadIntervals()
+                    .clearLastBadClockMillis();
+        }
+    }
+
+    /** Ends the watch of a completed update without a verdict. */
+    public static Rollout.Builder end(Rollout.Builder rollout) {
+        if (rollout.hasWatch() && rollout.getVerdict().getOutcome() == Outcome.NOT_JUDGED
+                && rollout.getVerdict().getStage() == 0) {
+            rollout.setVerdict(verdict(rollout, Outcome.NOT_JUDGED, "not judged: " + describe(rollout)));
+        }
+        return rollout.clearWatch();
+    }
+
+    /** True if a completed update has a verdict against it. */
+    public static boolean hasLateVerdict(Service service, Rollout rollout) {
+        return isCompleted(rollout) && rollout.getToRevision() == service.getRevision()
+                && Verdicts.isFailing(rollout.getVerdict());
+    }
+
+    /** True if the watch has outlasted its update. */
+    public static boolean continuesAfterCompletion(Rollout rollout) {
+        return rollout.hasWatch() && isCompleted(rollout);
+    }
+
+    /**
+     * Returns the rollout with the watch's new counts, and the verdict that they imply. A watch stays after a verdict
+     * against the revision, until the failure action has been taken.
+     */
+    static Rollout judged(Rollout rollout, TrafficWatch watch, long nowMillis) {
+        Rollout.Builder next = rollout.toBuilder().setWatch(watch);
+        // An older leader completes an update without recording the time, so its watch is overdue.
+        long overdueMillis = nowMillis - watch.getCompletedClockMillis() - MAX_MILLIS_AFTER_COMPLETION;
+        if (isCompleted(rollout) && (overdueMillis >= OVERDUE_MILLIS || watch.getCompletedClockMillis() == 0)) {
+            return end(rollout.toBuilder()).build();
+        }
+        boolean expired = isCompleted(rollout) && overdueMillis >= 0;
+        if (BaselineRule.confirms(watch) || (expired && BaselineRule.confirmsAtTheEnd(watch))) {
+            return next.setVerdict(verdict(next, Outcome.ERRORS, describe(next))).build();
+        }
+        if (!isCompleted(rollout)) {
+            return next.build();
+        }
+        if (BaselineRule.passes(watch) && nowMillis - watch.getCompletedClockMillis() >= MIN_MILLIS_AFTER_COMPLETION) {
+            return next.setVerdict(verdict(next, Outcome.PASSED, describe(next))).clearWatch().build();
+        }
+        if (watch.getRequests() > 0) {
+            next.setVerdict(interimVerdict(next));
+        }
+        return (expired ? end(next) : next).build();
+    }
+
+    /** Describes the counts of the rollout's watch. */
+    public static String describe(RolloutOrBuilder rollout) {
+        TrafficWatch watch = rollout.getWatch();
+        long requests = Math.max(watch.getErrors(), watch.getRequests());
+        if (requests == 0) {
+            return "revision " + rollout.getToRevision()
+                    + (watch.getUnanswered() ? " has not responded to any request" : " got no requests");
+        }
+        return "revision " + rollout.getToRevision() + " failed " + watch.getErrors() + " of " + requests
+                + (requests == 1 ? " request" : " requests") + ", against " + watch.getOldErrors() + " of "
+                + Math.max(watch.getOldErrors(), watch.getOldRequests()) + " before the update";
+    }
+
+    private static TrafficVerdict interimVerdict(RolloutOrBuilder rollout) {
+        return verdict(rollout, Outcome.NOT_JUDGED,
+                "not judged yet: " + describe(rollout) + "; watching for up to 10 minutes");
+    }
+
+    private static TrafficVerdict verdict(RolloutOrBuilder rollout, Outcome outcome, String summary) {
+        TrafficWatch watch = rollout.getWatch();
+        return TrafficVerdict.newBuilder()
+                .setOutcome(outcome)
+                .setSummary(summary)
+                .setRevision(rollout.getToRevision())
+                .setNewRequests(watch.getRequests())
+                .setNewErrors(watch.getErrors())
+                .setAllRequests(watch.getRequests() + watch.getOldRequests())
+                .setAllErrors(watch.getErrors() + watch.getOldErrors())
+                .build();
+    }
+
+    private static boolean isCompleted(Rollout rollout) {
+        return rollout.getState() == RolloutState.ROLLOUT_STATE_COMPLETED;
+    }
+}

@@ -1,0 +1,59 @@
+package dev.mure.manager.simulator;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mure.manager.planning.EffectiveTaskState;
+import dev.mure.manager.planning.RolloutStates;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.TaskStates;
+import dev.mure.v1.Revision;
+import dev.mure.v1.Rollout;
+import dev.mure.v1.Service;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/**
+ * Checks that no judged update leaves a revision stable that fails every request, where the old one did not. A user who
+ * intervenes takes over the responsibility.
+ */
+final class EvidenceInvariant {
+
+    /** Enough for a verdict, although some intervals are not measured. */
+    static final long JUDGING_MILLIS = 90_000;
+
+    /** The revisions that fail every request, by the id of the service that is updated to them. */
+    private final Map<String, Long> failing = new TreeMap<>();
+
+    void onApplied(ClusterState before, ClusterState after, boolean byUser) {
+        if (byUser) {
+            failing.keySet().removeIf(id -> !before.service(id).equals(after.service(id))
+                    || !before.rollout(id).equals(after.rollout(id)));
+            return;
+        }
+        for (Service service : after.services()) {
+            Optional<Rollout> started = after.rollout(service.getId()).filter(rollout -> before.rollout(service.getId())
+                    .filter(previous -> previous.getToRevision() == rollout.getToRevision()).isEmpty());
+            if (started.isPresent() && RolloutStates.isJudged(service, started.get())
+                    && after.currentRevision(service).filter(Revision::getStable).isEmpty()
+                    && SimulatedShares.errorRate(service.getId(), service.getRevision()) == 1
+                    && SimulatedShares.errorRate(service.getId(), started.get().getFromRevision()) < 1) {
+                failing.put(service.getId(), service.getRevision());
+            }
+        }
+    }
+
+    boolean hasFailingRevisions() {
+        return !failing.isEmpty();
+    }
+
+    void check(ClusterState state) {
+        failing.forEach((serviceId, number) -> {
+            boolean getsRequests = state.tasksOfService(serviceId).stream().anyMatch(task -> task.getRevision() == number
+                    && TaskStates.isRunning(task) && EffectiveTaskState.holdsSlot(state, task));
+            assertThat(state.revision(serviceId, number)
+                    .filter(revision -> getsRequests && revision.getStable() && !revision.getRejected()))
+                    .as("stable revision that fails every request").isEmpty();
+        });
+    }
+}

@@ -3,9 +3,10 @@ package dev.mure.it.services;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.it.SharedCluster;
-import dev.mure.it.SharedEngine;
 import dev.mure.it.cluster.CommandWaits;
+import dev.mure.it.docker.DockerEngine;
 import dev.mure.it.docker.HostImages;
+import dev.mure.it.traffic.EngineHosts;
 import dev.mure.lab.CliResult;
 import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
@@ -17,12 +18,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Runs some rows of the manager's {@code BadReleasesTest} on a real engine. */
+@DisabledIfSystemProperty(named = "mure.docker", matches = "host", disabledReason = "has an engine on its own host")
 @Tag("long-6")
 class BadReleasesIT {
 
@@ -30,20 +32,18 @@ class BadReleasesIT {
     private static final int ROLLED_BACK = 11;
     private static final Duration TIMEOUT = ClusterHarness.CONVERGENCE_TIMEOUT.multipliedBy(2);
 
-    @RegisterExtension
-    @Order(1)
-    static final SharedEngine ENGINE = new SharedEngine();
+    private static final EngineHosts HOSTS = new EngineHosts("a1");
 
     @RegisterExtension
-    @Order(2)
-    static final SharedCluster SHARED = SharedCluster.ofDocker(ClusterShape.of(3, 1), () -> ENGINE.get().socket());
+    static final SharedCluster SHARED = SharedCluster.of(ClusterShape.of(3, 1),
+            () -> HOSTS.start(DockerEngine.Trait.DEFAULT_BRIDGE), HOSTS::network);
 
     private final ClusterHarness cluster = SHARED.get();
     private final MureCli mure = cluster.cli();
 
     @BeforeAll
     static void createImages() {
-        HostImages.createReleases(ENGINE.get().api());
+        HostImages.createReleases(HOSTS.engine("a1").api());
     }
 
     @Test
@@ -89,7 +89,7 @@ class BadReleasesIT {
 
             assertThat(result.exitCode()).as(result.toString()).isEqualTo(ROLLED_BACK);
             assertThat(result.err()).containsPattern("shop_web: revision 2 failed \\d+ of \\d+ requests");
-            assertThat(PacedLoad.succeeds("shop.test", cluster.httpPort())).isTrue();
+            assertThat(serves("shop")).isTrue();
         }
     }
 
@@ -105,13 +105,17 @@ class BadReleasesIT {
     }
 
     private PacedLoad load(String name) {
-        CommandWaits.awaiting(name + " serves").until(() -> PacedLoad.succeeds(name + ".test", cluster.httpPort()));
-        return new PacedLoad(name + ".test", cluster.httpPort(), REQUESTS_PER_SECOND);
+        CommandWaits.awaiting(name + " serves").until(() -> serves(name));
+        return new PacedLoad(() -> serves(name), REQUESTS_PER_SECOND);
+    }
+
+    private boolean serves(String name) {
+        return HOSTS.httpStatus("a1", cluster.httpPort(), name + ".test") == 200;
     }
 
     private void assertServesTheGoodRelease(String service) {
         assertThat(cluster.control().service(service).getRevision()).isEqualTo(1);
-        assertThat(PacedLoad.succeeds(service + ".test", cluster.httpPort())).isTrue();
+        assertThat(serves(service)).isTrue();
         assertThat(mure.run("service", "history", service).succeeded()).contains("rejected");
     }
 }

@@ -9,8 +9,9 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 
-/** Sends HTTP requests for a domain to a loopback port at a fixed rate, and counts those that fail. */
+/** Sends HTTP requests at a fixed rate, and counts those that fail. */
 public final class PacedLoad implements AutoCloseable {
 
     private static final int TIMEOUT_MILLIS = 30_000;
@@ -20,8 +21,13 @@ public final class PacedLoad implements AutoCloseable {
     private final AtomicLong failed = new AtomicLong();
 
     public PacedLoad(String domain, int port, int requestsPerSecond) {
+        this(() -> succeeds(domain, port), requestsPerSecond);
+    }
+
+    /** @param request sends one request, and returns true if it succeeds */
+    PacedLoad(BooleanSupplier request, int requestsPerSecond) {
         var _ = timer.scheduleAtFixedRate(() -> {
-            failed.addAndGet(succeeds(domain, port) ? 0 : 1);
+            failed.addAndGet(request.getAsBoolean() ? 0 : 1);
             sent.incrementAndGet();
         }, 0, 1_000_000 / requestsPerSecond, TimeUnit.MICROSECONDS);
     }

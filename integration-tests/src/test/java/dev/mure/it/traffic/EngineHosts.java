@@ -79,6 +79,15 @@ public final class EngineHosts {
         return SystemCommand.run(command);
     }
 
+    /** Returns the status of an HTTP GET for a domain, from a host outside the cluster; 0 without a response. */
+    public int httpStatus(String node, int port, String domain) {
+        List<String> command = new ArrayList<>(network().host("visitors").launcher());
+        command.addAll(List.of("sh", "-c",
+                "curl -s --noproxy '*' -m 40 -o /dev/null -w '%{http_code}' -H \"Host: $0\" \"$1\" || true", domain,
+                "http://" + network().host(node).address() + ":" + port));
+        return Integer.parseInt(SystemCommand.run(command).strip());
+    }
+
     public DockerEngine engine(String agent) {
         return Objects.requireNonNull(engines.get(agent));
     }

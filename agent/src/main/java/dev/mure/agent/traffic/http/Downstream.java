@@ -1,5 +1,6 @@
 package dev.mure.agent.traffic.http;
 
+import dev.mure.agent.traffic.connections.DeadlineTimer;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelInboundHandlerAdapter;

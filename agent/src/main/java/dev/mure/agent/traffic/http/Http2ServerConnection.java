@@ -1,5 +1,6 @@
 package dev.mure.agent.traffic.http;
 
+import dev.mure.agent.traffic.connections.DeadlineTimer;
 import dev.mure.agent.traffic.connections.ProxyChannels;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;

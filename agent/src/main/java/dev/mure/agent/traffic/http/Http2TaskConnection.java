@@ -1,6 +1,7 @@
 package dev.mure.agent.traffic.http;
 
 import dev.mure.agent.traffic.connections.CloseOnFailure;
+import dev.mure.agent.traffic.connections.DeadlineTimer;
 import dev.mure.agent.traffic.connections.HalfClose;
 import dev.mure.agent.traffic.connections.ProxyChannels;
 import dev.mure.agent.traffic.connections.TunnelNotice;

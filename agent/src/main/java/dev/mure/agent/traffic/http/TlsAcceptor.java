@@ -1,6 +1,7 @@
 package dev.mure.agent.traffic.http;
 
 import dev.mure.agent.traffic.connections.CloseOnFailure;
+import dev.mure.agent.traffic.connections.DeadlineTimer;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.ssl.AbstractSniHandler;

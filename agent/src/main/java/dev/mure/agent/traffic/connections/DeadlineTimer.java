@@ -1,4 +1,4 @@
-package dev.mure.agent.traffic.http;
+package dev.mure.agent.traffic.connections;
 
 import io.netty.channel.EventLoop;
 import java.time.Duration;
@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * A timeout that is moved often. Moving it to a later time schedules nothing, so it costs a request next to nothing.
  * Must be used on its event loop.
  */
-final class DeadlineTimer {
+public final class DeadlineTimer {
     private final EventLoop loop;
     private final Runnable onExpiry;
     private @Nullable Future<?> scheduled;
@@ -18,13 +18,13 @@ final class DeadlineTimer {
     private long deadlineNanos;
     private boolean running;
 
-    DeadlineTimer(EventLoop loop, Runnable onExpiry) {
+    public DeadlineTimer(EventLoop loop, Runnable onExpiry) {
         this.loop = loop;
         this.onExpiry = onExpiry;
     }
 
     /** Sets the deadline to this long from now. */
-    void restart(Duration timeout) {
+    public void restart(Duration timeout) {
         deadlineNanos = System.nanoTime() + timeout.toNanos();
         running = true;
         if (scheduled == null || deadlineNanos - scheduledNanos < 0) {
@@ -33,12 +33,12 @@ final class DeadlineTimer {
     }
 
     /** Clears the deadline until the next {@link #restart}. */
-    void suspend() {
+    public void suspend() {
         running = false;
     }
 
     /** Clears the deadline, and releases the event loop's reference to the owner. */
-    void close() {
+    public void close() {
         running = false;
         cancel();
     }

@@ -64,3 +64,14 @@ test('describes the events of a domain', () => {
   assert.deepEqual(describe({ 'problem.new': 'unresolved', 'problem.message': 'no DNS record' }), ['has a problem', 'no DNS record']);
   assert.deepEqual(describe({ 'problem.new': 'none' }), ['has recovered', '']);
 });
+
+test('describes the events of a revision that fails requests', () => {
+  /** @param {Record<string, string>} values */
+  function describe(values) {
+    const attributes = Object.entries({ revision: '4', ...values }).map(([key, value]) => ({ key, value }));
+    const { description, reason } = describeEvent({ type: 'service', action: 'update', attributes });
+    return [description, reason];
+  }
+  assert.deepEqual(describe({ 'problem.new': 'domain-failing', 'problem.message': '9 of 9' }), ['is failing requests', '9 of 9']);
+  assert.deepEqual(describe({ 'problem.new': 'none' }), ['is no longer failing requests', 'revision 4 has recovered or stopped']);
+});

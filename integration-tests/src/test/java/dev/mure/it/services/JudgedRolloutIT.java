@@ -71,8 +71,16 @@ class JudgedRolloutIT {
                 .contains("share of requests 25% (current)")
                 .containsPattern("Verdict: +(not judged: revision 2 failed|passed: revision 2 got)")
                 .containsPattern("REVISION +REQUESTS.*\n  1 +[1-9].*\n  2 +[1-9]");
+        assertOutageIsReported();
         cluster.cli().run("rollout", "resume", "outage").succeeded();
         new ObservedService(cluster, "outage").awaitRollout(RolloutState.ROLLOUT_STATE_COMPLETED);
+    }
+
+    private void assertOutageIsReported() {
+        CommandWaits.awaiting("the outage is explained").atMost(TIMEOUT).until(
+                () -> cluster.cli().run("explain", "outage").out(), text -> text.contains("outage.test is failing"));
+        assertThat(cluster.cli().run("events", "--filter", "service=outage", "--since", "1h", "--until", "0s")
+                .succeeded()).contains("problem.new=domain-failing");
     }
 
     private void create(String service) {

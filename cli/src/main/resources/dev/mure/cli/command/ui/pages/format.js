@@ -195,6 +195,13 @@ function describeDomainEvent({ certificate, expires = '', 'problem.message': pro
   return certificate ? { description: 'has an expiring certificate', reason: validity } : { description: 'has recovered', reason: '' };
 }
 
+/** @param {Record<string, string>} attributes */
+function describeRequestsEvent({ revision, 'problem.message': problem }) {
+  return problem
+    ? { description: 'is failing requests', reason: problem }
+    : { description: 'is no longer failing requests', reason: `revision ${revision} has recovered or stopped` };
+}
+
 /** Describes an event. `description` is displayed after the name. @param {v1.EventJson} event */
 export function describeEvent({ action, type, attributes = [] }) {
   const values = Object.fromEntries(attributes.map(({ key, value }) => [key, value ?? '']));
@@ -209,5 +216,6 @@ export function describeEvent({ action, type, attributes = [] }) {
     reason: values['updatestate.error'] ?? values['updatestate.message'] ?? '',
     changes,
     ...(type === 'domain' ? describeDomainEvent(values) : {}),
+    ...(type === 'service' && 'problem.new' in values ? describeRequestsEvent(values) : {}),
   };
 }

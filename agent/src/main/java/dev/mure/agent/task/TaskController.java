@@ -52,6 +52,7 @@ final class TaskController {
     private final Thread supervisor;
     private final Semaphore events = new Semaphore(0);
     private final ShutdownDelayTimer shutdownDelay = new ShutdownDelayTimer();
+    private final ResidualDrain residualDrain = new ResidualDrain();
 
     private final ReentrantLock lock = new ReentrantLock();
     // Guarded by lock.
@@ -119,6 +120,11 @@ final class TaskController {
         return shutdownDelay.elapsed();
     }
 
+    /** Returns how long the task may still serve requests for a domain that its service has lost. */
+    Duration residualDrain() {
+        return residualDrain.remaining(System.nanoTime());
+    }
+
     void start() {
         supervisor.start();
     }
@@ -140,6 +146,7 @@ final class TaskController {
             boolean newLogin = latest.hasRegistryLogin()
                     && !latest.getRegistryLogin().equals(assignment.getRegistryLogin());
             shutdownDelay.update(latest.getShutdownDelayed(), System.nanoTime());
+            residualDrain.update(assignment, latest, System.nanoTime());
             assignment = latest;
             if (newLogin && currentAction == Action.PREPARE && !registryError.isEmpty()) {
                 supervisor.interrupt(); // Retry the pull: the new login may have more permissions.

@@ -18,6 +18,7 @@ import dev.mure.node.Deadline;
 import dev.mure.v1.Assignment;
 import dev.mure.v1.TaskState;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -171,9 +172,12 @@ final class TaskSupervisor implements Runnable {
     /** Returns once the container's exit is observed, which may be before the runtime's call returns. */
     private void stop() throws ContainerRuntimeException, InterruptedException {
         Assignment assignment = task.assignment();
-        boolean receivesTraffic = assignment.getEndpointPortsCount() > 0 || assignment.getAddressesCount() > 0;
+        Duration residual = task.residualDrain();
+        boolean receivesTraffic =
+                assignment.getEndpointPortsCount() > 0 || assignment.getAddressesCount() > 0 || residual.isPositive();
         StopCall call = StopCall.start(task.taskId(), runtime, task.container(),
-                receivesTraffic ? Optional.of(this::drainPeriod) : Optional.empty(), gracePeriod(), task::wake);
+                receivesTraffic ? Optional.of(() -> drainPeriod(residual)) : Optional.empty(), gracePeriod(),
+                task::wake);
         try {
             while (task.isRunning() && !call.isDone()) {
                 task.awaitEvent();
@@ -226,12 +230,14 @@ final class TaskSupervisor implements Runnable {
     /**
      * Evaluated repeatedly, so that a changed drain period applies immediately. A task that is stopped for being
      * unhealthy is not drained. The shutdown delay counts towards the period.
+     *
+     * @param residual the minimum
      */
-    private Duration drainPeriod() {
+    private Duration drainPeriod(Duration residual) {
         Assignment assignment = task.assignment();
         return assignment.getDesired().getState() == TaskState.TASK_STATE_RUNNING
                 ? Duration.ZERO
-                : duration(assignment.getDrainPeriod()).minus(task.shutdownDelay());
+                : Collections.max(List.of(residual, duration(assignment.getDrainPeriod()).minus(task.shutdownDelay())));
     }
 
     private Duration gracePeriod() {

@@ -2,12 +2,14 @@ package dev.mure.manager.operations.domain;
 
 import dev.mure.docker.StackLabel;
 import dev.mure.manager.planning.certificates.CertificateSource;
+import dev.mure.manager.planning.traffic.DomainHandover;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.spec.DomainPorts;
 import dev.mure.manager.state.spec.ServiceDomain;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.HostPort;
 import dev.mure.spec.domain.DomainClaims;
+import dev.mure.spec.domain.DomainText;
 import dev.mure.v1.Domain;
 import dev.mure.v1.EndpointSpec;
 import dev.mure.v1.Revision;
@@ -31,9 +33,14 @@ public final class DomainChecks {
      *
      * @param before the stored spec; the default instance for a new service
      * @param after the requested spec, with its defaults
+     * @param takesOver true if the service may add domains that another one has
      */
-    public static void check(ClusterState state, String serviceId, ServiceSpec before, ServiceSpec after)
-            throws RejectedException {
+    public static void check(ClusterState state, String serviceId, ServiceSpec before, ServiceSpec after,
+            boolean takesOver) throws RejectedException {
+        if (takesOver && !DomainHandover.isSupported(state)) {
+            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION,
+                    "a domain can't be moved while a manager runs an older version: upgrade all managers first");
+        }
         List<Domain> added = after.getEndpoint().getDomainsList().stream()
                 .filter(domain -> !before.getEndpoint().getDomainsList().contains(domain)).toList();
         checkNewPorts(state, serviceId, before, after);
@@ -42,11 +49,14 @@ public final class DomainChecks {
         }
         requireFreePorts(state, serviceId, after, added.getFirst());
         Optional<String> stack = StackLabel.stackOf(after.getLabelsList());
+        List<String> claimed = before.getEndpoint().getDomainsList().stream().map(DomainText::address).toList();
         for (Domain domain : added) {
+            boolean needsFreeAddress = !takesOver && !claimed.contains(DomainText.address(domain));
             // The services of a stack are updated one by one, so they could never change the TLS of a shared name.
             requireNoConflict(domain, others(state, serviceId)
-                    .filter(other -> other.domain().getPath().equals(domain.getPath()) || stack.isEmpty()
-                            || !StackLabel.belongsTo(other.service().getLabelsList(), stack.get())));
+                    .filter(other -> other.domain().getPath().equals(domain.getPath())
+                            ? needsFreeAddress
+                            : stack.isEmpty() || !StackLabel.belongsTo(other.service().getLabelsList(), stack.get())));
             DomainSecrets.check(state, domain);
         }
     }

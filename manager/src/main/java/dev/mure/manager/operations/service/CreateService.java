@@ -3,6 +3,7 @@ package dev.mure.manager.operations.service;
 import dev.mure.manager.operations.RequestChecks;
 import dev.mure.manager.operations.SentFields;
 import dev.mure.manager.operations.domain.DomainChecks;
+import dev.mure.manager.planning.traffic.DomainHandover;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
@@ -29,14 +30,20 @@ import java.util.Optional;
  * Creates a service with its first revision; the planners create its tasks.
  *
  * @param sent present if the request came through the Docker API
+ * @param takesOverDomains true if the service may have domains that another one has
  */
 public record CreateService(String id, ServiceSpec spec, RequestLogin login, ResolvedImage image,
-        Optional<SentSpec> sent)
+        Optional<SentSpec> sent, boolean takesOverDomains)
         implements
             Decision<CreateServiceResponse> {
 
     public CreateService(String id, ServiceSpec spec, RequestLogin login, ResolvedImage image) {
         this(id, spec, login, image, Optional.empty());
+    }
+
+    public CreateService(String id, ServiceSpec spec, RequestLogin login, ResolvedImage image,
+            Optional<SentSpec> sent) {
+        this(id, spec, login, image, sent, false);
     }
 
     @Override
@@ -54,7 +61,7 @@ public record CreateService(String id, ServiceSpec spec, RequestLogin login, Res
         }
         ResolvedSpec.requireCompatibleVolumes(pending, TaskSpec.getDefaultInstance(), spec.getTask());
         ServiceSpec full = SpecDefaults.complete(ResolvedSpec.of(pending, id, spec));
-        DomainChecks.check(pending, id, ServiceSpec.getDefaultInstance(), full);
+        DomainChecks.check(pending, id, ServiceSpec.getDefaultInstance(), full, takesOverDomains);
         SentFields fields = sent.map(sentSpec -> SentFields.of(pending, spec, sentSpec, full)).orElse(SentFields.NONE);
         Service.Builder service =
                 StoredSpec.copyInto(fields.storeIn(Service.newBuilder()).setId(id).setName(full.getName()), full)
@@ -73,7 +80,7 @@ public record CreateService(String id, ServiceSpec spec, RequestLogin login, Res
         List<Mutation> mutations = new ArrayList<>(login.storeMutations(id));
         mutations.add(Mutation.newBuilder().setPutRevision(
                 image.withDetails(revision, Optional.empty(), ImageChoice.IMAGE_CHOICE_UNSPECIFIED)).build());
-        mutations.add(Mutation.newBuilder().setPutService(service).build());
+        mutations.add(Mutation.newBuilder().setPutService(DomainHandover.markPending(pending, service)).build());
         return new DecisionResult<>(mutations, Optional.empty(), CreateServiceResponse.newBuilder()
                 .setId(id)
                 .setIndex(pending.index() + 1)

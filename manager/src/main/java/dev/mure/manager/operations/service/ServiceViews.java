@@ -13,7 +13,9 @@ import dev.mure.manager.planning.explain.TaskProblem;
 import dev.mure.manager.planning.images.PushedImages;
 import dev.mure.manager.planning.rollout.Rollback;
 import dev.mure.manager.planning.schedule.ScheduledRuns;
+import dev.mure.manager.state.spec.ServiceDomain;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.spec.domain.DomainText;
 import dev.mure.v1.Cell;
 import dev.mure.v1.DockerServiceView;
 import dev.mure.v1.DockerSpec;
@@ -81,6 +83,7 @@ public final class ServiceViews {
         if (ScheduledRuns.isIdle(service)) {
             view.setDesiredTasks(0).setTrouble(lastFailure(service));
         }
+        ServiceDomain.pendingFor(state, service).forEach(domain -> view.addPendingDomains(DomainText.address(domain)));
         state.rollout(service.getId()).ifPresent(view::setRollout);
         state.currentRevision(service).ifPresent(revision -> addWarnings(view, revision));
         return view.build();

@@ -10,6 +10,7 @@ import dev.mure.manager.planning.ImportPhases;
 import dev.mure.manager.planning.RolloutStates;
 import dev.mure.manager.planning.images.PushedImages;
 import dev.mure.manager.planning.rollout.RolloutControl;
+import dev.mure.manager.planning.traffic.DomainHandover;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
@@ -74,7 +75,7 @@ public record UpdateService(UpdateServiceRequest request, ResolvedImage image,
         ServiceSpec after = SpecDefaults.complete(
                 ResolvedSpec.of(pending, service.getId(), request.getSpec()), before);
         requireSameIdentity(before, after);
-        DomainChecks.check(pending, service.getId(), before, after);
+        DomainChecks.check(pending, service.getId(), before, after, request.getTakeOverDomains());
         ResolvedSpec.requireCompatibleVolumes(pending, before.getTask(), after.getTask());
         RequestLogin login = RequestLogin.of(request);
         login.validateFor(after.getTask());
@@ -267,7 +268,7 @@ public record UpdateService(UpdateServiceRequest request, ResolvedImage image,
         new ScheduleChange(pending, service, after).status(startsOrdinaryRun, nowMillis)
                 .ifPresent(updated::setScheduleStatus);
         return Mutation.newBuilder()
-                .setPutService(StoredSpec.copyInto(updated, after)
+                .setPutService(DomainHandover.markPending(pending, StoredSpec.copyInto(updated, after))
                         .setRevision(revision)
                         .setPrevious(StoredSpec.previous(pending, service, revision).setUpdatedClockMillis(nowMillis)))
                 .build();

@@ -12,6 +12,7 @@ import dev.mure.manager.planning.schedule.SchedulePlanner;
 import dev.mure.manager.planning.scheduler.Scheduler;
 import dev.mure.manager.planning.storage.MisplacedTaskPlanner;
 import dev.mure.manager.planning.storage.VolumePlanner;
+import dev.mure.manager.planning.traffic.DomainHandoverPlanner;
 import java.util.List;
 
 /** Lists the planners that a leader runs, in execution order. */
@@ -62,6 +63,7 @@ public final class Planners {
                 new JobPlanner(ids, batchSize),
                 new RolloutPlanner(ids),
                 new RevisionPlanner(),
+                new DomainHandoverPlanner(),
                 new RestartPlanner(ids),
                 new EvictionPlanner(ids),
                 new StartPlanner(),

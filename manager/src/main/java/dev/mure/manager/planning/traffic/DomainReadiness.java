@@ -1,5 +1,6 @@
 package dev.mure.manager.planning.traffic;
 
+import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.RolloutStates;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
@@ -11,7 +12,7 @@ import dev.mure.v1.TargetPort;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
 import java.util.List;
-import java.util.SortedSet;
+import java.util.NavigableSet;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 
@@ -43,18 +44,16 @@ public final class DomainReadiness {
     public List<Integer> awaitedPorts(Task task) {
         if (service.getEndpoint().getDomainsCount() == 0
                 || !TaskStates.isBefore(task.getStatus().getState(), TaskState.TASK_STATE_RUNNING)
-                || state.rollout(service.getId())
-                        .filter(rollout -> RolloutStates.isInProgress(rollout) || RolloutStates.isPaused(rollout))
-                        .isEmpty()) {
+                || !hasUnfinishedRollout()) {
             return List.of();
         }
-        SortedSet<String> served = recordedAsServed(task.getRevision());
+        NavigableSet<String> served = recordedAsServed(task.getRevision());
         return ports(domains(task).filter(domain -> served.contains(DomainText.address(domain))));
     }
 
     /** Returns the name and path of each domain that a running task serves, or that the service served earlier. */
-    public SortedSet<String> servedDomains() {
-        SortedSet<String> served = recordedAsServed(service.getRevision());
+    public NavigableSet<String> servedDomains() {
+        NavigableSet<String> served = recordedAsServed(service.getRevision());
         for (Task task : state.tasksOfService(service.getId())) {
             domains(task).filter(domain -> accepts(task, domain.getTarget())).map(DomainText::address)
                     .forEach(served::add);
@@ -62,8 +61,30 @@ public final class DomainReadiness {
         return served;
     }
 
+    /**
+     * True if the service is stable, and all its running tasks accept connections for the domain. A redirect needs no
+     * task, and a service that is scaled to 0 will never have one.
+     */
+    boolean canTakeOver(Domain domain) {
+        if (!domain.getRedirect().isEmpty()
+                || (service.hasReplicated() && service.getReplicated().getReplicas() == 0)) {
+            return true;
+        }
+        if (hasUnfinishedRollout() || state.currentRevision(service).filter(Revision::getStable).isEmpty()) {
+            return false;
+        }
+        List<Task> running = state.tasksOfService(service.getId()).stream()
+                .filter(task -> TaskStates.isDesired(task) && EffectiveTaskState.isRunning(state, task)).toList();
+        return !running.isEmpty() && running.stream().allMatch(task -> accepts(task, domain.getTarget()));
+    }
+
+    private boolean hasUnfinishedRollout() {
+        return state.rollout(service.getId())
+                .filter(rollout -> RolloutStates.isInProgress(rollout) || RolloutStates.isPaused(rollout)).isPresent();
+    }
+
     /** True if the task runs and has accepted a connection at the port, or its agent is too old to tell. */
-    boolean accepts(Task task, int port) {
+    private boolean accepts(Task task, int port) {
         return TaskStates.isRunning(task) && (task.getStatus().getContainer().getOpenPortsList().contains(port)
                 || state.node(task.getNodeId()).filter(node -> node.getDescription().getFeatureLevel() < LEVEL)
                         .isPresent());
@@ -77,8 +98,8 @@ public final class DomainReadiness {
                 : domains(task).filter(domain -> closed.contains(domain.getTarget())).toList();
     }
 
-    private SortedSet<String> recordedAsServed(long revision) {
-        SortedSet<String> served = new TreeSet<>();
+    private NavigableSet<String> recordedAsServed(long revision) {
+        NavigableSet<String> served = new TreeSet<>();
         state.revision(service.getId(), revision).map(Revision::getTargetPortsList).orElse(List.of()).stream()
                 .filter(TargetPort::getServed).map(TargetPort::getDomain).forEach(served::add);
         return served;

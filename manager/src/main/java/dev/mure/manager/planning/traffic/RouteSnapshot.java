@@ -65,12 +65,12 @@ public record RouteSnapshot(Map<String, Route> services, List<String> removedNod
     private Map<String, Route> servicesAfter(ClusterState state, StateDelta delta) {
         Map<String, Optional<Route>> changed = new HashMap<>();
         for (String routeId : affectedRouteIds(state, delta)) {
-            Optional<Route> current = ContainerRoutes.nodeOf(routeId)
-                    .map(node -> ContainerRoutes.of(state, node))
-                    .orElseGet(() -> ServiceRoutes.of(state, routeId));
-            if (!current.equals(Optional.ofNullable(services.get(routeId)))) {
-                changed.put(routeId, current);
-            }
+            addIfChanged(state, routeId, changed);
+        }
+        if (changesDomains(changed)) {
+            // A domain that one service has lost passes to another that was taking it over.
+            state.services().stream().filter(service -> service.getPendingDomainsCount() > 0)
+                    .forEach(service -> addIfChanged(state, service.getId(), changed));
         }
         if (delta.restored() || delta.cluster() || !delta.objects().isEmpty() || changesDomains(changed)) {
             addChangedHosts(state, changed);
@@ -81,6 +81,15 @@ public record RouteSnapshot(Map<String, Route> services, List<String> removedNod
         Map<String, Route> all = new HashMap<>(services);
         changed.forEach((routeId, route) -> all.compute(routeId, (_, _) -> route.orElse(null)));
         return Map.copyOf(all);
+    }
+
+    private void addIfChanged(ClusterState state, String routeId, Map<String, Optional<Route>> changed) {
+        Optional<Route> current = ContainerRoutes.nodeOf(routeId)
+                .map(node -> ContainerRoutes.of(state, node))
+                .orElseGet(() -> ServiceRoutes.of(state, routeId));
+        if (!current.equals(Optional.ofNullable(services.get(routeId)))) {
+            changed.put(routeId, current);
+        }
     }
 
     private boolean changesDomains(Map<String, Optional<Route>> changed) {

@@ -3,6 +3,7 @@ package dev.mure.manager.planning.traffic;
 import dev.mure.docker.StackLabel;
 import dev.mure.manager.planning.AgentCompatibility;
 import dev.mure.manager.planning.ImportPhases;
+import dev.mure.manager.state.spec.ServiceDomain;
 import dev.mure.manager.state.spec.TaskNetworks;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
@@ -42,7 +43,7 @@ public final class ServiceRoutes {
                 .setStack(StackLabel.stackOf(service.getLabelsList()).orElse(""))
                 // While an import is held, the swarm still serves these ports.
                 .addAllPorts(ImportPhases.isHeld(service) ? List.of() : service.getEndpoint().getPortsList())
-                .addAllDomains(service.getEndpoint().getDomainsList())
+                .addAllDomains(ServiceDomain.servedBy(state, service))
                 .addAllNetworks(networks);
         TaskTargets targets = new TaskTargets(state, service);
         boolean hasLiveTasks = false;

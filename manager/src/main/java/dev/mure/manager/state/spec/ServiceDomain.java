@@ -3,19 +3,60 @@ package dev.mure.manager.state.spec;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.spec.domain.DomainDefaults;
 import dev.mure.spec.domain.DomainLabels;
+import dev.mure.spec.domain.DomainText;
 import dev.mure.v1.Domain;
 import dev.mure.v1.DomainProblem;
 import dev.mure.v1.Service;
 import dev.mure.v1.ServiceSpec;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /** A domain with the service that it belongs to. */
 public record ServiceDomain(Service service, Domain domain) {
 
-    /** Returns the domains of all services that are not removed, ordered by service id. */
+    /** Returns each domain with the service that serves it, ordered by service id. */
     public static Stream<ServiceDomain> all(ClusterState state) {
+        return claims(state).filter(claim -> !claim.isPending(state));
+    }
+
+    /** Returns the service's domains that it serves; not those that it is still taking over. */
+    public static List<Domain> servedBy(ClusterState state, Service service) {
+        return select(state, service, false);
+    }
+
+    /** Returns the service's domains that another service still serves. */
+    public static List<Domain> pendingFor(ClusterState state, Service service) {
+        return select(state, service, true);
+    }
+
+    /** Returns the service that serves a domain with this name and path. */
+    public static Optional<Service> ownerOf(ClusterState state, Domain domain) {
+        return all(state).filter(served -> served.hasAddressOf(domain)).map(ServiceDomain::service).findFirst();
+    }
+
+    private static List<Domain> select(ClusterState state, Service service, boolean pending) {
+        return service.getEndpoint().getDomainsList().stream()
+                .filter(domain -> new ServiceDomain(service, domain).isPending(state) == pending).toList();
+    }
+
+    /** If the previous owner is gone, a service that was taking the domain over has it: of several, the first. */
+    private boolean isPending(ClusterState state) {
+        return isMarkedPending() && claims(state).anyMatch(other -> other.hasAddressOf(domain)
+                && (!other.isMarkedPending() || other.service.getId().compareTo(service.getId()) < 0));
+    }
+
+    private boolean isMarkedPending() {
+        return service.getPendingDomainsCount() > 0
+                && service.getPendingDomainsList().contains(DomainText.address(domain));
+    }
+
+    private boolean hasAddressOf(Domain other) {
+        return domain.getName().equals(other.getName()) && domain.getPath().equals(other.getPath());
+    }
+
+    private static Stream<ServiceDomain> claims(ClusterState state) {
         return state.services().stream().filter(service -> !service.getRemoved())
                 .flatMap(service -> service.getEndpoint().getDomainsList().stream()
                         .map(domain -> new ServiceDomain(service, domain)));

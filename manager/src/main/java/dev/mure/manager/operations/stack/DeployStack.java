@@ -60,6 +60,7 @@ public final class DeployStack implements Decision<DeployStackResponse> {
         StackRollout unfinished = replaces ? current.getRollout() : StackRollout.getDefaultInstance();
 
         TransactionBuilder transaction = new TransactionBuilder(pending, nowMillis);
+        StackDomains.cancelHandovers(transaction, unfinished.getStepsList());
         DeployStackResponse.Builder response = DeployStackResponse.newBuilder();
         StackRollout.Builder rollout = StackRollout.newBuilder()
                 .setIndex(pending.index() + 1)

@@ -10,6 +10,7 @@ import dev.mure.manager.planning.stack.StepEvaluator;
 import dev.mure.manager.planning.stack.StepStatus;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.spec.FileReference;
+import dev.mure.v1.Domain;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.RolloutState;
 import dev.mure.v1.Service;
@@ -17,6 +18,7 @@ import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.StackRollout;
 import dev.mure.v1.StackStep;
 import dev.mure.v1.StackStep.Progress;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -53,6 +55,7 @@ record StackRolloutRound(TransactionBuilder transaction, IdSource ids, StackRoll
      * @param reason the message for the user
      */
     void startRollback(String reason) {
+        StackDomains.cancelHandovers(transaction, rollout.getStepsList());
         Set<String> withdrawn = new HashSet<>(rollout.getReplacedFileIdsList());
         withdrawn.addAll(new FileConsumers(transaction.state(), rollout.getReplacedFileIdsList()).currentIds());
         for (String id : rollout.getReplacedFileIdsList().reversed()) {
@@ -144,16 +147,52 @@ record StackRolloutRound(TransactionBuilder transaction, IdSource ids, StackRoll
             if (transaction.bytes() >= MAX_BYTES_PER_ROUND || jobs.blockingJob(steps.get(i)).isPresent()) {
                 continue;
             }
-            try {
-                if (step.getFilesOnly()) {
-                    new StepApplier(transaction, ids).updateFiles(step, consumers, rollingBack);
-                } else {
-                    new StepApplier(transaction, ids).apply(step, rollingBack);
+            List<StackStep.Builder> starting = new ArrayList<>(List.of(step));
+            starting.addAll(domainHeirs(step, readySteps, jobs));
+            for (StackStep.Builder next : starting) {
+                try {
+                    if (next.getFilesOnly()) {
+                        new StepApplier(transaction, ids).updateFiles(next, consumers, rollingBack);
+                    } else {
+                        apply(next);
+                    }
+                } catch (RejectedException rejection) {
+                    fail(next, new StepStatus(StepStatus.Kind.FAILED,
+                            next.getServiceName() + ": " + rejection.getMessage()));
+                    return;
                 }
-            } catch (RejectedException rejection) {
-                fail(step,
-                        new StepStatus(StepStatus.Kind.FAILED, step.getServiceName() + ": " + rejection.getMessage()));
-                return;
+            }
+        }
+    }
+
+    /**
+     * Returns the steps that take a domain over from a service that must be removed first, because they also need its
+     * port or volume. They start together with the removal, so that requests wait instead of finding no domain. Their
+     * tasks still wait for the volume.
+     */
+    private List<StackStep.Builder> domainHeirs(StackStep.Builder step, ReadySteps readySteps, JobWaits jobs) {
+        StackDomains domains = new StackDomains(transaction, StackStates.isRollback(rollout));
+        return rollout.getStepsBuilderList().stream()
+                .filter(heir -> step.getGoes() && heir.getProgress() == Progress.WAITING
+                        && readySteps.awaitedServices(heir.build()).equals(List.of(step.getServiceName()))
+                        && jobs.blockingJob(heir.build()).isEmpty()
+                        && !domains.passing(step.build(), heir.build()).isEmpty())
+                .toList();
+    }
+
+    private void apply(StackStep.Builder step) throws RejectedException {
+        boolean rollingBack = StackStates.isRollback(rollout);
+        StackDomains domains = new StackDomains(transaction, rollingBack);
+        StepApplier applier = new StepApplier(transaction, ids);
+        StackStep waiting = step.build();
+        List<Domain> passing = rollout.getStepsList().stream()
+                .flatMap(other -> domains.passing(waiting, other).stream()).distinct().toList();
+        applier.apply(step, rollingBack);
+        domains.retain(step.getServiceName(), passing);
+        List<String> previousOwners = domains.previousOwners(step.getServiceName());
+        for (StackStep.Builder other : rollout.getStepsBuilderList()) {
+            if (!rollingBack && previousOwners.contains(other.getServiceName())) {
+                applier.recordBefore(other);
             }
         }
     }

@@ -99,6 +99,12 @@ record StepApplier(TransactionBuilder transaction, IdSource ids) {
         markStarted(step);
     }
 
+    /** Records the service's previous version in a step that has not started, because a handover is changing it. */
+    void recordBefore(StackStep.Builder step) {
+        transaction.state().serviceByName(step.getServiceName()).filter(_ -> !step.getTouched())
+                .ifPresent(service -> step.setBefore(captureVersion(service, step)).setTouched(true));
+    }
+
     private void markStarted(StackStep.Builder step) {
         step.setTouched(true)
                 .clearNext()
@@ -135,8 +141,8 @@ record StepApplier(TransactionBuilder transaction, IdSource ids) {
     }
 
     CreateServiceResponse create(ServiceVersion version) throws RejectedException {
-        return transaction.add(new CreateService(ids.next(), version.getSpec(), login(version), image(version)))
-                .response();
+        return transaction.add(new CreateService(ids.next(), version.getSpec(), login(version), image(version),
+                Optional.empty(), StackDomains.takesOver(transaction.state(), version.getSpec()))).response();
     }
 
     /** Keeps the {@code --force} counter: no file specifies it, so it does not count as a difference. */
@@ -148,7 +154,10 @@ record StepApplier(TransactionBuilder transaction, IdSource ids) {
             throws RejectedException {
         ServiceSpec.Builder spec = version.getSpec().toBuilder();
         spec.getTaskBuilder().setForceUpdate(spec(service).getTask().getForceUpdate() + (force ? 1 : 0));
-        return transaction.add(new UpdateService(request(service, spec.build()).build(), image(version)));
+        return transaction.add(new UpdateService(
+                request(service, spec.build())
+                        .setTakeOverDomains(StackDomains.takesOver(transaction.state(), version.getSpec())).build(),
+                image(version)));
     }
 
     /**
@@ -169,7 +178,9 @@ record StepApplier(TransactionBuilder transaction, IdSource ids) {
         TransactionBuilder attempt = transaction.branch();
         try {
             attempt.add(
-                    new UpdateService(request(service, otherSettings).setKeepPaused(true).build(), ResolvedImage.NONE));
+                    new UpdateService(request(service, otherSettings).setKeepPaused(true)
+                            .setTakeOverDomains(StackDomains.takesOver(transaction.state(), otherSettings)).build(),
+                            ResolvedImage.NONE));
             attempt.add(new RollbackService(RollbackServiceRequest.newBuilder()
                     .setService(service.getId())
                     .setToRevision(before.getRevision())

@@ -1,5 +1,6 @@
 package dev.mure.manager.planning.stack;
 
+import dev.mure.manager.planning.traffic.DomainHandover;
 import dev.mure.manager.state.spec.DomainPorts;
 import dev.mure.manager.state.spec.ServiceDomain;
 import dev.mure.manager.state.store.ClusterState;
@@ -25,7 +26,7 @@ import java.util.stream.Stream;
  * Finds the resources that one service of a stack takes over from another, for example after a rename or when a proxy
  * is added in front: a published port, a domain, or the volume of a service that is being removed. The new owner must
  * wait for the resource regardless of the compose files, because two services cannot share a port or domain and must
- * not write to the same database.
+ * not write to the same database. A domain needs that only while a manager is too old for a {@link DomainHandover}.
  */
 public final class ResourceHandovers {
 
@@ -58,6 +59,7 @@ public final class ResourceHandovers {
                 .forEach(port -> releasedPorts.put(port, step.getServiceName()));
         List<String> retainedDomains = domains(step.getNext().getSpec());
         domains(current).stream().filter(domain -> !retainedDomains.contains(domain))
+                .filter(_ -> !DomainHandover.isSupported(state))
                 .forEach(domain -> releasedDomains.put(domain, step.getServiceName()));
         if (retainedDomains.isEmpty() && !domains(current).isEmpty()) {
             releasingDomainPorts.add(step.getServiceName());

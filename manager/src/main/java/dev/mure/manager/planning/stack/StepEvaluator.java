@@ -4,6 +4,7 @@ import dev.mure.manager.planning.CurrentSpec;
 import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.RolloutStates;
 import dev.mure.manager.planning.Slot;
+import dev.mure.manager.planning.explain.RefusedDomains;
 import dev.mure.manager.planning.explain.RolloutViews;
 import dev.mure.manager.planning.explain.SlotName;
 import dev.mure.manager.planning.explain.TaskProblem;
@@ -12,10 +13,13 @@ import dev.mure.manager.planning.orchestrator.GlobalPlanner;
 import dev.mure.manager.planning.rollout.FailureRule;
 import dev.mure.manager.planning.rollout.UpdatePolicy;
 import dev.mure.manager.planning.stack.StepStatus.Kind;
+import dev.mure.manager.state.spec.ServiceDomain;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.node.template.GoDuration;
 import dev.mure.spec.SpecDefaults;
+import dev.mure.spec.domain.DomainText;
+import dev.mure.v1.Domain;
 import dev.mure.v1.FailureKind;
 import dev.mure.v1.PauseCause;
 import dev.mure.v1.Revision;
@@ -68,11 +72,29 @@ public final class StepEvaluator {
         StepEvaluator evaluator = new StepEvaluator(state, rollout, nowMillis);
         SortedMap<String, StepStatus> statuses = new TreeMap<>();
         rollout.getStepsList().stream().filter(step -> step.getProgress() == Progress.UNDER_WAY)
-                .forEach(step -> statuses.put(step.getServiceName(), evaluator.statusOf(step)));
+                .forEach(step -> statuses.put(step.getServiceName(), evaluator.statusWithDomains(step)));
         if (statuses.values().stream().allMatch(status -> status.kind() == Kind.CRASHING)) {
             statuses.replaceAll((_, status) -> new StepStatus(Kind.FAILED, status.message(), status.failure()));
         }
         return statuses;
+    }
+
+    /** A service that takes a domain over is healthy only once it serves the domain. */
+    private StepStatus statusWithDomains(StackStep step) {
+        StepStatus status = statusOf(step);
+        Optional<Service> service = state.serviceByName(step.getServiceName()).filter(_ -> !step.getFilesOnly());
+        List<Domain> pending = service.map(found -> ServiceDomain.pendingFor(state, found)).orElse(List.of());
+        if (status.kind() != Kind.HEALTHY || service.isEmpty() || pending.isEmpty()) {
+            return status;
+        }
+        long since = Math.max(step.getClockMillis(),
+                state.rollout(service.get().getId()).map(Rollout::getWatchUntilClockMillis).orElse(0L));
+        UpdatePolicy policy = UpdatePolicy.of(service.get(), SpecDefaults.complete(service.get().getUpdate()), 1);
+        String refusal = RefusedDomains.describe(state, service.get());
+        String domain = DomainText.address(pending.getFirst()) + (refusal.isEmpty() ? "" : ": " + refusal);
+        return nowMillis < policy.progressDeadline(since)
+                ? new StepStatus(Kind.IN_PROGRESS, "taking over " + domain)
+                : new StepStatus(Kind.FAILED, step.getServiceName() + " cannot take over " + domain);
     }
 
     private StepStatus statusOf(StackStep step) {

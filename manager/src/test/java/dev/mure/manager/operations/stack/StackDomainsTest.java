@@ -41,12 +41,13 @@ class StackDomainsTest {
         define(oldA, oldB).deploySuccessfully();
         List<Domain> before = shop.spec("b").getEndpoint().getDomainsList();
 
-        define(newA, newB).deploySuccessfully();
+        define(newA, newB).deploy();
+        assertThat(shop.runToEndListening()).isEqualTo(RolloutState.ROLLOUT_STATE_COMPLETED);
         assertThat(shop.spec("a").getEndpoint().getDomainsList())
                 .isEqualTo(ServiceDomain.requestedIn(DomainFixture.with(ServiceSpec.newBuilder(), newA).build()));
 
         shop.rollBack();
-        assertThat(shop.runToEnd()).isEqualTo(RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED);
+        assertThat(shop.runToEndListening()).isEqualTo(RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED);
         assertThat(shop.spec("b").getEndpoint().getDomainsList()).isEqualTo(before);
     }
 

@@ -22,6 +22,7 @@ import dev.mure.node.registry.ImageName;
 import dev.mure.v1.ConfigReference;
 import dev.mure.v1.DeployStackRequest;
 import dev.mure.v1.DeployStackResponse;
+import dev.mure.v1.Domain;
 import dev.mure.v1.EndpointSpec;
 import dev.mure.v1.IngressPort;
 import dev.mure.v1.Mutation;
@@ -255,6 +256,18 @@ final class StackScenario {
      */
     RolloutState runToEnd() {
         for (int i = 0; i < 1800 && isInProgress(); i++) {
+            advance(1);
+        }
+        return view().getState();
+    }
+
+    /** Like {@link #runToEnd}, with tasks that accept connections for all their domains. */
+    RolloutState runToEndListening() {
+        for (int i = 0; i < 1800 && isInProgress(); i++) {
+            for (Service service : StackMembers.services(state(), "shop")) {
+                reportPorts(service.getName().replace("shop_", ""),
+                        service.getEndpoint().getDomainsList().stream().map(Domain::getTarget).toList(), List.of());
+            }
             advance(1);
         }
         return view().getState();

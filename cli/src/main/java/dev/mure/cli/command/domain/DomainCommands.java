@@ -10,12 +10,12 @@ public final class DomainCommands implements CommandGroup {
 
     @Override
     public String description() {
-        return "Show the domains of services, and manage their certificates.";
+        return "Show and move the domains of services, and manage their certificates.";
     }
 
     @Override
     public List<String> verbs() {
-        return List.of("ca", "ls", "renew", "settings");
+        return List.of("ca", "ls", "move", "renew", "settings");
     }
 
     @Override
@@ -23,6 +23,7 @@ public final class DomainCommands implements CommandGroup {
         return switch (name) {
             case "ca" -> new DomainCa();
             case "ls", "list" -> new DomainList();
+            case "move" -> new DomainMove();
             case "renew" -> new DomainRenew();
             case "settings" -> new DomainSettingsShow();
             default -> null;

@@ -23,7 +23,7 @@ import java.time.Duration;
 import java.util.concurrent.ThreadLocalRandom;
 
 /** Updates a service's spec by read-modify-write, and retries when a concurrent update causes a version conflict. */
-final class ServiceUpdater {
+public final class ServiceUpdater {
     /** Maximum time to retry while other clients change the same service. */
     private static final Duration RETRY_TIMEOUT = Duration.ofSeconds(30);
     private static final int BASE_BACKOFF_MILLIS = 20;
@@ -31,7 +31,7 @@ final class ServiceUpdater {
 
     /** A change to a spec. Applied again to the newer spec after a version conflict. */
     @FunctionalInterface
-    interface Change {
+    public interface Change {
         ServiceSpec apply(ServiceSpec current);
 
         /** Sets the request fields that are not part of the spec. */
@@ -67,7 +67,7 @@ final class ServiceUpdater {
      * @param before the service before the update
      * @param sent false if there was nothing to change, so no update request was sent
      */
-    record UpdateResult(ServiceView before, boolean sent, UpdateServiceResponse response) {}
+    public record UpdateResult(ServiceView before, boolean sent, UpdateServiceResponse response) {}
 
     private ServiceUpdater() {}
 
@@ -77,7 +77,7 @@ final class ServiceUpdater {
      *
      * @param ifRevision the required number of the current revision; 0 for any
      */
-    static UpdateResult update(Invocation invocation, String service, Change change, long ifRevision) {
+    public static UpdateResult update(Invocation invocation, String service, Change change, long ifRevision) {
         return update(invocation, service, change, ifRevision, PauseHandling.KEEP_PAUSED);
     }
 

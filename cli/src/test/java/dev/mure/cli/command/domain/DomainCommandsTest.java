@@ -9,15 +9,19 @@ import dev.mure.cli.testing.SampleViews;
 import dev.mure.cli.testing.TestWithManager;
 import dev.mure.features.FeatureLevel;
 import dev.mure.node.Pem;
+import dev.mure.spec.domain.DomainText;
 import dev.mure.v1.Consistency;
 import dev.mure.v1.DomainSettingsUpdate;
 import dev.mure.v1.GetClusterResponse;
+import dev.mure.v1.GetServiceResponse;
 import dev.mure.v1.GetSwarmStatusResponse;
 import dev.mure.v1.ListDomainsRequest;
 import dev.mure.v1.ListDomainsResponse;
 import dev.mure.v1.ManagerStatus;
 import dev.mure.v1.RenewDomainRequest;
 import dev.mure.v1.RenewDomainResponse;
+import dev.mure.v1.UpdateServiceRequest;
+import dev.mure.v1.UpdateServiceResponse;
 import dev.mure.v1.UpdateSwarmRequest;
 import dev.mure.v1.UpdateSwarmResponse;
 import java.io.IOException;
@@ -100,6 +104,63 @@ class DomainCommandsTest extends TestWithManager {
 
         assertThat(mure("domain", "renew", "A.test.")).isEqualTo(new CliRun(ExitCode.OK, "a.test\n", ""));
         assertThat(RenewDomainRequest.parseFrom(manager.bodies("RenewDomain").getLast()).getName()).isEqualTo("a.test");
+    }
+
+    private void stubMove(int replicas, String... laterViews) throws IOException {
+        manager.respond("ListDomains", TextFormat.parse(
+                "domains { domain { name: 'a.test' path: '/v1' target: 80 sticky: true } }", ListDomainsResponse.class))
+                .respond("UpdateService", UpdateServiceResponse.getDefaultInstance())
+                .respond("GetService", TextFormat.parse(
+                        "service { id: 'id' spec { name: 'api' replicated { replicas: " + replicas + " } } }",
+                        GetServiceResponse.class));
+        for (String view : laterViews) {
+            manager.respond("GetService", TextFormat.parse(
+                    "service { spec { endpoint { domains { name: 'a.test' path: '/v1' } } } " + view + " }",
+                    GetServiceResponse.class));
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"A.test/v1/, 80", "a.test/v1:81, 81"})
+    void movesADomainWithItsOptionsAndWaitsForIt(String domain, int port) throws IOException {
+        String waiting = "pending_domains: 'a.test/v1' trouble: 'api.1: nothing listens'";
+        stubMove(1, waiting, waiting, "");
+
+        assertThat(mure("domain", "move", domain, "api"))
+                .isEqualTo(new CliRun(ExitCode.OK, "a.test/v1\n", "waiting: api.1: nothing listens\n"));
+        UpdateServiceRequest sent = UpdateServiceRequest.parseFrom(manager.bodies("UpdateService").getLast());
+        assertThat(sent.getTakeOverDomains()).isTrue();
+        assertThat(sent.getSpec().getEndpoint().getDomainsList()).map(DomainText::format)
+                .containsExactly("a.test/v1:" + port + ",sticky");
+    }
+
+    @Test
+    void aMoveEndsAtTheProgressDeadline() throws IOException {
+        manager.respond("ListDomains",
+                TextFormat.parse("domains { domain { name: 'a.test' target: 80 } }", ListDomainsResponse.class))
+                .respond("UpdateService", UpdateServiceResponse.getDefaultInstance())
+                .respond("GetService", TextFormat.parse("""
+                        service { pending_domains: 'a.test' spec { name: 'api' endpoint { domains { name: 'a.test' } }
+                          update { progress_deadline { seconds: 1 } } } }
+                        """, GetServiceResponse.class));
+
+        assertThat(mure("domain", "move", "a.test", "api")).isEqualTo(new CliRun(ExitCode.TIMED_OUT, "",
+                "mure: a.test has not moved yet, and does once service api is ready: see 'mure explain api', or cancel"
+                        + " with 'mure service update --domain-rm a.test api'\n"));
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            a.test           | 1 | no service has the domain a.test
+            a.test/v1        | 0 | service api has no task to serve a.test/v1
+            a.test/v1,sticky | 1 | a domain moves with its options
+            a.test/v1:0      | 1 | the port on which the tasks listen
+            """)
+    void refusesAnImpossibleMove(String domain, int replicas, String message) throws IOException {
+        stubMove(replicas);
+
+        assertThat(mure("domain", "move", domain, "api").err()).contains(message);
+        assertThat(manager.bodies("UpdateService")).isEmpty();
     }
 
     @Test

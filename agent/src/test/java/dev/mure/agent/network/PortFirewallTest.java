@@ -77,6 +77,16 @@ class PortFirewallTest {
     }
 
     @Test
+    void forwardsOnlyToTasksWithTheSameTargetPort() throws InterruptedException {
+        Route.Builder route = Route.newBuilder().setServiceId("web").addPorts(WEB);
+        route.addTargetsBuilder().setTaskId("task0").setNodeId("node1")
+                .addTargetPortsBuilder().setPublishedPort(8080).setTarget(81);
+        route.addTargetsBuilder().setTaskId("task1").setNodeId("node1");
+
+        assertThat(of(true, route.build()).forwards()).isEqualTo(Map.of(TCP, forward(81, false, "172.17.0.2")));
+    }
+
+    @Test
     void forwardsToOtherNodesWithoutALocalTask() throws InterruptedException {
         Forward toOtherNodes = forward(8080, false, "10.127.240.2", "10.127.240.3");
         assertThat(of(true, WEB, "node2", "node3").forwards()).isEqualTo(Map.of(TCP, toOtherNodes));

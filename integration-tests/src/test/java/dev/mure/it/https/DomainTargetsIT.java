@@ -48,7 +48,8 @@ class DomainTargetsIT {
         mure("service create --name web --domain a.test:80,tls=off" + QUICKLY + "web:1").succeeded();
         try (PacedLoad load = load("web")) {
             CliResult refusing = mure("service update --image redis:3.0.6 --domain-add a.test:82,tls=off"
-                    + " --update-start-deadline 5s --update-failure-action rollback web");
+                    + " --update-start-deadline 5s --drain-period 5s --stop-grace-period 2s"
+                    + " --update-failure-action rollback web");
 
             assertThat(refusing.exitCode()).as(refusing.toString()).isEqualTo(ROLLED_BACK);
             assertThat(domains()).isEqualTo("web:80");

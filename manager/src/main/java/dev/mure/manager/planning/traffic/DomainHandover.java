@@ -11,7 +11,7 @@ import dev.mure.v1.Service;
 import dev.mure.v1.ServiceSpec;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.SortedSet;
+import java.util.NavigableSet;
 import java.util.TreeSet;
 
 /**
@@ -36,7 +36,7 @@ public final class DomainHandover {
         if (service.getEndpoint().getDomainsCount() == 0) {
             return service;
         }
-        SortedSet<String> servedByOthers = new TreeSet<>();
+        NavigableSet<String> servedByOthers = new TreeSet<>();
         ServiceDomain.all(state).filter(served -> !served.service().getId().equals(service.getId()))
                 .forEach(served -> servedByOthers.add(DomainText.address(served.domain())));
         return service.addAllPendingDomains(service.getEndpoint().getDomainsList().stream().map(DomainText::address)
@@ -60,7 +60,7 @@ public final class DomainHandover {
                 .filter(other -> !DomainText.address(other).equals(address)).toList();
         Service.Builder changed = withDomains(service, remaining).clearPendingDomains().addAllPendingDomains(
                 service.getPendingDomainsList().stream().filter(other -> !other.equals(address)).toList());
-        SortedSet<String> obsoleteLabels = new TreeSet<>();
+        NavigableSet<String> obsoleteLabels = new TreeSet<>();
         DomainLabels.domains(ServiceSpec.newBuilder().addAllLabels(service.getLabelsList())).forEach((key, other) -> {
             if (DomainText.address(other).equals(address)) {
                 obsoleteLabels.add(key);

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import dev.mure.it.Specs;
 import dev.mure.it.cluster.PreviousVersion;
 import dev.mure.it.cluster.TestImages;
+import dev.mure.it.services.PacedLoad;
 import dev.mure.lab.AgentRuntime;
 import dev.mure.lab.CliResult;
 import dev.mure.lab.ClusterHarness;
@@ -39,10 +40,12 @@ class RollingUpgradeIT {
     private static final int EXIT_UNSUPPORTED = 72;
 
     /**
-     * Feature level of the field that represents all new features here: no previous version supports it, and both
-     * managers and agents must.
+     * Feature level of the field that represents all new features here: the releases below that level lack it, and both
+     * managers and agents must support it.
      */
     private static final int NEW_FEATURE_LEVEL = 10;
+    /** No later level has a feature that locks older managers out. */
+    private static final int DOMAINS_LEVEL = 12;
     private static final String REJECTION = "target=bridge: needs a newer version on m";
 
     @Test
@@ -84,6 +87,12 @@ class RollingUpgradeIT {
             TestImages.addTo(cluster);
             try {
                 FaultRounds rounds = new FaultRounds(cluster, network, RegisterClients.Workload.SWAPS);
+                int previousLevel = cluster.control().nodes().stream()
+                        .mapToInt(node -> node.getNode().getManager().getFeatureLevel()).max().orElseThrow();
+                if (previousLevel >= DOMAINS_LEVEL) {
+                    upgradeAndDowngradeWithADomain(cluster, rounds, previous, current);
+                    return;
+                }
                 assertThat(createWithNewFeature(cluster.cli(current)).err()).contains(REJECTION);
                 rounds.run("managers-upgraded", () -> switchManagersTo(cluster, current));
                 rounds.run("agents-upgraded", () -> switchAgentsTo(cluster, current));
@@ -110,6 +119,38 @@ class RollingUpgradeIT {
                 throw new AssertionError(e.getMessage() + "\nLogs: " + logDirectory + cluster.logs().tails(), e);
             }
         }
+    }
+
+    /** Changes a domain's port and rolls that back with each mix of releases, none of which raises the level. */
+    private static void upgradeAndDowngradeWithADomain(ClusterHarness cluster, FaultRounds rounds, Distribution previous,
+            Distribution current) {
+        MureCli mure = cluster.cli(current);
+        mure.run("service", "create", "--name", "site", "--domain", "site.test:80,tls=off", "--update-monitor", "1s",
+                "--rollback-monitor", "1s", "web:1").succeeded();
+        rounds.run("managers-upgraded", () -> switchManagersTo(cluster, current));
+        updateAndRollBackSite(cluster, mure);
+        rounds.run("agents-upgraded", () -> switchAgentsTo(cluster, current));
+        updateAndRollBackSite(cluster, mure);
+        rounds.run("leader-killed-after-the-upgrade", () -> killAndRestartLeader(cluster));
+        rounds.run("managers-downgraded", () -> switchManagersTo(cluster, previous));
+        mure.run("service", "update", "--force", "site").succeeded();
+        awaitSite(cluster);
+        rounds.run("agents-downgraded", () -> switchAgentsTo(cluster, previous));
+        rounds.run("managers-upgraded-again", () -> switchManagersTo(cluster, current));
+        updateAndRollBackSite(cluster, mure);
+        assertThat(cluster.reader().cluster().getCluster().getFeatureLevel()).isEqualTo(DOMAINS_LEVEL);
+    }
+
+    private static void updateAndRollBackSite(ClusterHarness cluster, MureCli mure) {
+        mure.run("service", "update", "--image", "web:2", "--domain-add", "site.test:81,tls=off", "site").succeeded();
+        mure.run("service", "rollback", "site").succeeded();
+        assertThat(mure.run("domain", "ls", "--format", "{{.Target}}").succeeded()).isEqualTo("80\n");
+        awaitSite(cluster);
+    }
+
+    private static void awaitSite(ClusterHarness cluster) {
+        await("the domain is served").atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
+                .until(() -> PacedLoad.succeeds("site.test", cluster.httpPort()));
     }
 
     private static CliResult createWithNewFeature(MureCli mure) {

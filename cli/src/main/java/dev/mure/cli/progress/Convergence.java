@@ -86,9 +86,10 @@ public final class Convergence {
         sawUpdate |= state == RolloutState.ROLLOUT_STATE_UPDATING;
         if (state == RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED) {
             // The command that requests a rollback has already named the target.
-            rollbackReason = progress.getService().getRollout().getMessage() + (goal instanceof ConvergenceGoal.RolledBack
-                    ? ""
-                    : " (target: revision " + progress.getService().getRevision() + ")");
+            rollbackReason =
+                    progress.getService().getRollout().getMessage() + (goal instanceof ConvergenceGoal.RolledBack
+                            ? ""
+                            : " (target: revision " + progress.getService().getRevision() + ")");
         } else if (state == RolloutState.ROLLOUT_STATE_UPDATING) {
             rollbackReason = "";
         }

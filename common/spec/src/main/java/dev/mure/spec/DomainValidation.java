@@ -165,7 +165,8 @@ final class DomainValidation {
                         + " remove the shares");
         for (Mount mount : spec.getTask().getContainer().getMountsList()) {
             problems.require(mount.getReadOnly() || mount.getSource().isEmpty(), "an old and a new task would both"
-                    + " write to " + quote(mount.getSource()) + ": mount it read-only, or remove the shares");
+                    + " write to " + quote(mount.getSource()) + ": mount it read-only, or replace the shares with "
+                    + problems.spelling("--update-canary 1", "'canary: 1'"));
         }
     }
 }

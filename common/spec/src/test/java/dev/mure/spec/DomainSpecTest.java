@@ -113,7 +113,7 @@ class DomainSpecTest {
             a.test:80 | update { shares { percent: 5 } pause_after { count: 1 } } | stages go either by shares
             a.test:80 | rollback { shares { percent: 5 } }              | a rollback has no stages
             a.test,redirect=b.test | update { shares { percent: 5 } }   | give the service a domain with a target port
-            a.test:80 | update { shares { percent: 5 } } task { container { mounts { source: 'db' target: '/a' } } } | both write to "db"
+            a.test:80 | update { shares { percent: 5 } } task { container { mounts { source: 'db' target: '/a' } } } | both write to "db": mount it read-only, or replace the shares with --update-canary 1
             a.test:80 | update { shares { percent: 5 } } task { container { mounts { type: BIND source: '/v' target: '/a' } } } | both write to "/v"
             | labels { key: 'mure.domain.1' value: 'a.test' }           | label "mure.domain.1": invalid value "a.test": expected NAME
             | labels { key: 'mure.domain' value: 'a.lan:80' }           | label "mure.domain": no public authority

@@ -140,6 +140,12 @@ public final class Scenario {
                 Rollback.undoTarget(state(), service()).equals(target), now()));
     }
 
+    /** Marks a revision as rejected, so that a scale-up during a stage does not use it. */
+    public Scenario reject(long revision) {
+        return commit(Mutation.newBuilder().setPutRevision(
+                state().revision(service().getId(), revision).orElseThrow().toBuilder().setRejected(true)));
+    }
+
     public Scenario rollbackPolicy(UnaryOperator<UpdateConfig.Builder> change) {
         return service(service -> service.setRollback(change.apply(service.getRollback().toBuilder())));
     }

@@ -66,7 +66,8 @@ final class RejectionInvariant {
         boolean worked = before.revision(serviceId, left.number()).filter(Revision::getStable).isPresent()
                 && !rejected.contains(left);
         undoable.remove(serviceId);
-        if (worked && rollback.getMessage().startsWith("manually requested") && !rollback.getMessage().endsWith("stack")) {
+        if (worked && rollback.getMessage().startsWith("manually requested")
+                && !rollback.getMessage().endsWith("stack")) {
             undoable.put(serviceId, left.number());
         }
         rejected.add(left);

@@ -70,7 +70,14 @@ public record RollbackService(RollbackServiceRequest request,
                 .orElseThrow(() -> new RejectedException(RejectedException.Kind.FAILED_PRECONDITION,
                         "service " + service.getName()
                                 + " has no stable revision to roll back to: specify a retained revision ("
-                                + ObjectLookup.formatRetainedRevisions(pending, service) + ") as to_revision (--to)"));
+                                + ObjectLookup.formatRetainedRevisions(pending, service) + ") as to_revision (--to)"
+                                + rejectedNote(pending, service)));
+    }
+
+    private static String rejectedNote(ClusterState pending, Service service) {
+        List<String> rejected = pending.revisionsOf(service.getId()).stream().filter(Revision::getRejected)
+                .map(revision -> Long.toString(revision.getNumber())).toList();
+        return rejected.isEmpty() ? "" : "; rejected earlier: " + String.join(", ", rejected);
     }
 
     /**

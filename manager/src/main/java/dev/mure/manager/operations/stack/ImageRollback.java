@@ -54,8 +54,8 @@ record ImageRollback(TransactionBuilder transaction) {
     }
 
     /**
-     * Gives a finished job its earlier image back, with the container settings that belong to it, and does not run it.
-     * A job that failed stays as it is, for its log and a manual retry.
+     * Gives a finished job its earlier image back, with the container settings and labels that belong to it, and does
+     * not run it. A job that failed stays as it is, for its log and a manual retry.
      */
     void restoreJob(StackStep.Builder step) throws RejectedException {
         ClusterState state = transaction.state();
@@ -88,6 +88,7 @@ record ImageRollback(TransactionBuilder transaction) {
 
     private void continueRunWith(Service job, ServiceVersion before) throws RejectedException {
         ServiceSpec.Builder spec = new ServiceViews(transaction.state()).spec(job).toBuilder();
+        spec.clearLabels().addAllLabels(before.getSpec().getLabelsList());
         spec.getTaskBuilder().setContainer(before.getSpec().getTask().getContainer());
         transaction.add(
                 new UpdateService(StepApplier.request(job, spec.build()).build(), StepApplier.image(before), true));
@@ -97,7 +98,8 @@ record ImageRollback(TransactionBuilder transaction) {
     private void returnToEarlierRun(Service job, ServiceVersion before) {
         ClusterState state = transaction.state();
         Placement placement = state.currentRevision(job).orElseThrow().getTask().getPlacement();
-        Service earlier = job.toBuilder().setRevision(before.getRevision()).build();
+        Service earlier = job.toBuilder().setRevision(before.getRevision()).clearLabels()
+                .addAllLabels(before.getSpec().getLabelsList()).build();
         boolean usable = state.currentRevision(earlier).filter(revision -> hasImage(revision, before)
                 && revision.getTask().getPlacement().equals(placement) && Rollback.isRunnable(state, revision))
                 .isPresent();

@@ -80,7 +80,8 @@ record StepApplier(TransactionBuilder transaction, IdSource ids) {
      * Updates a service that is not in the stack's files to the current versions of the replaced secrets and configs.
      * Its other settings belong to its owner, who may change them at any time, so the rollback uses this method too.
      */
-    void updateFiles(StackStep.Builder step, FileConsumers consumers, StackRolloutOrBuilder rollout) throws RejectedException {
+    void updateFiles(StackStep.Builder step, FileConsumers consumers, StackRolloutOrBuilder rollout)
+            throws RejectedException {
         Optional<Service> consumer = transaction.state().serviceByName(step.getServiceName())
                 .filter(service -> !service.hasJob() && !consumers.outdatedFiles(service).isEmpty());
         if (consumer.isEmpty()) {
@@ -129,7 +130,8 @@ record StepApplier(TransactionBuilder transaction, IdSource ids) {
                 : version;
     }
 
-    private void restore(Service service, ServiceVersion before, StackRolloutOrBuilder rollout) throws RejectedException {
+    private void restore(Service service, ServiceVersion before, StackRolloutOrBuilder rollout)
+            throws RejectedException {
         if (service.hasScheduleStatus()) {
             restoreScheduledJob(service, before);
         } else if (!tryRollback(service, before, rollbackReason(rollout))) {

@@ -5,6 +5,7 @@ import dev.mure.manager.planning.StackStates;
 import dev.mure.manager.planning.explain.Remediation.Advice;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.NamedObject;
+import dev.mure.v1.RolloutState;
 import dev.mure.v1.Service;
 import dev.mure.v1.StackRollout;
 import dev.mure.v1.StackStep;
@@ -67,7 +68,8 @@ final class DeploymentCauses {
     static Optional<Advice> adviceAfterRollback(ClusterState state, Service service) {
         return StackLabel.stackOf(service.getLabelsList())
                 .flatMap(stack -> state.objectNamed(NamedObject.KindCase.STACK, stack))
-                .filter(stack -> StackStates.isRollback(stack.getStack().getRollout())
+                .filter(stack -> stack.getStack().getRollout()
+                        .getState() == RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED
                         && stack.getStack().getRollout().getStepsList().stream()
                                 .anyMatch(step -> step.getTouched() && !step.getFilesOnly()
                                         && step.getServiceName().equals(service.getName())))

@@ -42,7 +42,7 @@ final class PauseText {
                     .map(share -> share + ": resume to continue to the next stage, or promote to finish")
                     .orElse(RolloutStates.remainingShares(rollout).isEmpty()
                             ? "canary: the first slots are done: promote or resume to continue"
-                            : "stage: the service was scaled to 0: the stage continues once an old task runs again");
+                            : "stage: the service was scaled to 0: scale it up to continue, or promote to finish");
             case PAUSE_CAUSE_STAGE ->
                     "stage: " + healthySlots(rollout)
                             + " slots are done: resume to continue to the next stage, or promote to finish";

@@ -115,7 +115,8 @@ public final class RevisionPlanner implements Planner {
                 lastStart.getAsLong() + UpdatePolicy.of(service, service.getUpdate(), slots.size()).monitorMillis();
         if (nowMillis < stableAt) {
             plan.wakeAt(TimerKey.service(service.getId()), stableAt);
-            boolean anyStable = state.revisionsOf(service.getId()).stream().anyMatch(other -> other.getStable() && !other.getRejected());
+            boolean anyStable = state.revisionsOf(service.getId()).stream()
+                    .anyMatch(other -> other.getStable() && !other.getRejected());
             if (!anyStable && !revision.hasStableAt()) {
                 revision.setStableAt(StateTime.wallTime(state, nowMillis));
             }

@@ -181,8 +181,10 @@ final class RolloutRound {
 
     private void startNextSlots(ShareStages shares) {
         Lanes lanes = new Lanes(state, policy, transitions, progress, nowMillis, this::wakeAt);
-        for (SlotTransition transition : lanes.slotsToStart()) {
-            swaps.start(transition);
+        if (!shares.awaitsOldTask()) {
+            for (SlotTransition transition : lanes.slotsToStart()) {
+                swaps.start(transition);
+            }
         }
         shares.enforceStartFirst();
         for (SlotTransition transition : transitions) {

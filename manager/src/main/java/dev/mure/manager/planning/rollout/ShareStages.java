@@ -1,5 +1,6 @@
 package dev.mure.manager.planning.rollout;
 
+import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.RolloutStates;
 import dev.mure.manager.planning.StateTime;
 import dev.mure.manager.planning.judging.Verdicts;
@@ -11,11 +12,13 @@ import dev.mure.v1.PauseCause;
 import dev.mure.v1.Rollout;
 import dev.mure.v1.Service;
 import dev.mure.v1.SlotProgress;
+import dev.mure.v1.Task;
 import dev.mure.v1.UpdateConfig.Order;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.stream.Stream;
 
 /**
  * Implements the stages by share of requests, for one step of a rollout. Both revisions must serve during such a stage,
@@ -100,8 +103,7 @@ final class ShareStages implements Stages {
 
     /**
      * Keeps the current stage across scaling. Without replicas the rollout pauses, because it would otherwise complete.
-     * A rollout that is paused at the stage continues once it has old tasks and too few new ones, and so reaches the
-     * same stage again.
+     * A rollout that is paused at the stage continues if it has too few new tasks, and so reaches the same stage again.
      */
     void followScaling() {
         Rollout.Builder rollout = progress.rollout();
@@ -122,13 +124,23 @@ final class ShareStages implements Stages {
 
     private boolean mustReachStageAgain() {
         boolean wasScaledToZero = progress.rollout().getShareSinceClockMillis() == 0;
-        if (transitions.stream().noneMatch(SlotTransition::isDirty)) {
-            return wasScaledToZero;
-        }
-        // An old task that is still starting would be replaced like a broken one.
-        boolean oldTaskRuns =
-                transitions.stream().anyMatch(transition -> transition.serving().stream().anyMatch(TaskStates::isRunning));
-        return oldTaskRuns && (wasScaledToZero || !hasStartedSlotsFor(currentShare()));
+        return wasScaledToZero || (oldTasks().anyMatch(TaskStates::isRunning) && !hasStartedSlotsFor(currentShare()));
+    }
+
+    /**
+     * True if no slot may start, because the only old tasks were added by a scale-up and are still starting. They would
+     * be replaced like broken ones, which would end the stages.
+     */
+    boolean awaitsOldTask() {
+        long updateVersion = state.currentRevision(service).map(current -> current.getMeta().getCreatedVersion())
+                .orElse(0L);
+        return remain() && oldTasks().noneMatch(TaskStates::isRunning) && oldTasks()
+                .anyMatch(task -> task.getMeta().getCreatedVersion() > updateVersion && !task.hasRestart());
+    }
+
+    private Stream<Task> oldTasks() {
+        return transitions.stream().flatMap(transition -> transition.oldTasks().stream())
+                .filter(task -> EffectiveTaskState.holdsSlot(state, task));
     }
 
     private int currentShare() {

@@ -8,8 +8,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.manager.planning.images.PushedImages;
 import dev.mure.manager.replication.leader.RejectedException;
-import dev.mure.v1.DeployStackResponse;
 import dev.mure.v1.ImageContent;
+import dev.mure.v1.Label;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.ServiceSpec;
 import java.util.List;
@@ -27,8 +27,15 @@ class StackImageRollbackTest {
 
     private final StackScenario shop = new StackScenario();
 
+    /** The CLI repeats the image in a label. */
+    private StackScenario defineRelease(int release) {
+        Label.Builder label = Label.newBuilder().setKey("com.docker.stack.image").setValue("job:" + release);
+        return shop.service("migrate", "job:" + release, spec -> job().apply(spec).addLabels(label))
+                .service("web", "web:" + release, "migrate");
+    }
+
     private void deployRelease(int release) throws RejectedException {
-        shop.service("migrate", "job:" + release, job()).service("web", "web:" + release, "migrate").deploy();
+        defineRelease(release).deploy();
         assertThat(shop.advance(2).completeJob("migrate").runToEnd()).isEqualTo(ROLLOUT_STATE_COMPLETED);
     }
 
@@ -56,9 +63,7 @@ class StackImageRollbackTest {
 
         assertThat(imageOfJob()).isEqualTo("job:1");
         assertThat(shop.advance(5).runningImages()).isEqualTo("migrate= web=web:1");
-        DeployStackResponse reverted =
-                shop.service("migrate", "job:1", job()).service("web", "web:1", "migrate").deploy();
-        assertThat(effects(reverted)).containsExactly("shop_migrate UNCHANGED", "shop_web UNCHANGED");
+        assertThat(effects(defineRelease(1).deploy())).containsExactly("shop_migrate UNCHANGED", "shop_web UNCHANGED");
     }
 
     @ParameterizedTest

@@ -155,8 +155,8 @@ class StackJobsTest {
         }
         assertThat(shop.runToEnd()).isEqualTo(ROLLOUT_STATE_ROLLBACK_COMPLETED);
         assertThat(shop.advance(60).runningImages()).isEqualTo("db=db:1 mailer=mailer:1 migrate= web=web:1");
-        assertThat(effects(shop.service("mailer", "mailer:2").deploy()))
-                .contains(succeeds ? "shop_migrate UNCHANGED" : "shop_migrate CHANGED");
+        assertThat(shop.spec("migrate").getTask().getContainer().getImage()).isEqualTo(succeeds ? "job:1" : "job:2");
+        assertThat(effects(shop.service("mailer", "mailer:2").deploy())).contains("shop_migrate CHANGED");
     }
 
     @Test

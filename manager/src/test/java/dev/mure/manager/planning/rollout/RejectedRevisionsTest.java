@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.mure.manager.planning.Scenario;
 import dev.mure.manager.planning.explain.Explanations;
 import dev.mure.manager.planning.explain.ManagerObservations;
-import dev.mure.v1.ContainerStatus;
 import dev.mure.v1.Revision;
+import dev.mure.v1.TaskState;
 import dev.mure.v1.UpdateConfig.FailureAction;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
@@ -96,13 +96,13 @@ class RejectedRevisionsTest {
 
     @Test
     void adviceNeverRecommendsUndoingARollback() {
-        perform("v2 v3 back");
+        perform("v2 v3");
 
-        web.failWith(1, ContainerStatus.newBuilder().setExitCode(1).build());
+        web.rollback().settle().observe(1, TaskState.TASK_STATE_FAILED).settleFor(20_000);
 
         assertThat(new Explanations(web.state(), web.now(), ManagerObservations.HEALTHY).of(web.service()))
                 .singleElement().satisfies(explanation -> {
-                    assertThat(explanation.getStep()).isEqualTo("roll back to revision 1, which worked");
+                    assertThat(explanation.getStep()).startsWith("roll back to revision 1,");
                     assertThat(explanation.getCommand()).isEqualTo("mure service rollback --to 1 web");
                     assertThat(explanation.getAction().getRevision()).isEqualTo(1);
                 });

@@ -62,7 +62,7 @@ class RolloutRegressionTest {
                 .setFailureAction(FailureAction.CONTINUE)
                 .setStartDeadline(Durations.fromSeconds(1))
                 .setProgressDeadline(Durations.fromSeconds(20)));
-        web.update("bad").settle().scale(3).settleFor(20_000);
+        web.update("bad").settle().reject(1).scale(3).settleFor(20_000);
         assertThat(web.update()).startsWith("paused: update paused without progress for 20s");
     }
 

@@ -132,6 +132,20 @@ class ShareStagesTest {
     }
 
     @Test
+    void theLastOldTaskIsRetainedAlthoughScalingAddedNewOnes() {
+        Scenario web = pausedAtFirstStage(2).reject(1).scale(6).resume().settleFor(10_000);
+
+        assertThat(status(web)).isEqualTo("1 old, 6 new with 50 %");
+    }
+
+    @Test
+    void theStageReturnsAlthoughTheRemovedTasksWereStillStopping() {
+        Scenario web = pausedAtFirstStage(2).scale(0).scale(1).settleFor(20_000);
+
+        assertThat(status(web)).isEqualTo("1 old, 1 new with 10 %");
+    }
+
+    @Test
     void anUpdateWithoutReplicasCanBePromoted() {
         Scenario web = pausedAtFirstStage(2).scale(0).settle();
 
@@ -175,7 +189,7 @@ class ShareStagesTest {
     void retriesOfAFailingSlotExtendTheProgressDeadlineOnlyByTheTimeInTheStage() {
         Scenario web = updating(1, update -> waiting(update).setFailureAction(UpdateConfig.FailureAction.CONTINUE));
         // A stage with room for a second slot permits the retries.
-        web.scale(20);
+        web.reject(1).scale(20);
         long deadline = web.rollout().getProgressDeadlineClockMillis();
 
         // The stage is in effect during the restart delay between a failure and its retry.

@@ -1,4 +1,4 @@
-package dev.mure.manager.simulator;
+package dev.mure.manager.simulator.support;
 
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Mutation;
@@ -10,18 +10,18 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /** Optional line-by-line log of a simulation, and the concise form in which it and failures show objects. */
-final class Trace {
+public final class Trace {
 
     private final StringBuilder lines = new StringBuilder();
     private final boolean enabled;
     private final Timeline timeline;
 
-    Trace(boolean enabled, Timeline timeline) {
+    public Trace(boolean enabled, Timeline timeline) {
         this.enabled = enabled;
         this.timeline = timeline;
     }
 
-    void log(Supplier<String> line) {
+    public void log(Supplier<String> line) {
         if (enabled) {
             lines.append("%9d ".formatted(timeline.now())).append(line.get()).append('\n');
         }
@@ -32,17 +32,17 @@ final class Trace {
         return lines.toString();
     }
 
-    static String state(TaskState state) {
+    public static String state(TaskState state) {
         return state.name().replace("TASK_STATE_", "");
     }
 
-    static String task(Task task) {
+    public static String task(Task task) {
         return task.getServiceId() + "." + task.getSlot() + " " + task.getId() + " r" + task.getRevision() + " on "
                 + task.getNodeId() + " " + state(task.getDesired().getState()) + "/"
                 + state(task.getStatus().getState());
     }
 
-    static String mutation(ClusterState after, Mutation mutation) {
+    public static String mutation(ClusterState after, Mutation mutation) {
         return switch (mutation.getKindCase()) {
             case CREATE_TASK -> "create " + task(mutation.getCreateTask());
             case SET_DESIRED_STATE -> "desire " + state(mutation.getSetDesiredState().getState())

@@ -1,9 +1,9 @@
-package dev.mure.manager.simulator;
+package dev.mure.manager.simulator.support;
 
 import java.util.PriorityQueue;
 
 /** Event queue in virtual time. Events run in time order, and in insertion order at equal times. */
-final class Timeline {
+public final class Timeline {
 
     private record Event(long at, long sequence, Runnable action) implements Comparable<Event> {
         @Override
@@ -16,23 +16,23 @@ final class Timeline {
     private long now;
     private long sequence;
 
-    long now() {
+    public long now() {
         return now;
     }
 
-    void after(long delayMillis, Runnable action) {
+    public void after(long delayMillis, Runnable action) {
         events.add(new Event(now + Math.max(0, delayMillis), sequence++, action));
     }
 
     /** Runs all events up to {@code end}, including those that they schedule. */
-    void runUntil(long end) {
+    public void runUntil(long end) {
         while (step(end)) {
             // Each step runs one event.
         }
     }
 
     /** Runs the next event if it is due by {@code end}; returns false if there is none. */
-    boolean step(long end) {
+    public boolean step(long end) {
         Event next = events.peek();
         if (next == null || next.at() > end) {
             now = Math.max(now, end);

@@ -26,8 +26,10 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 /**
@@ -39,6 +41,7 @@ public final class SpecDifference {
     private static final int MAX_LENGTH = 200;
     /** Number of characters shown before the first difference in values that are too long to show in full. */
     private static final int CONTEXT = 40;
+    private static final Set<String> DIGEST_FIELDS = Set.of("task.container.pushed_image", "image_digest");
 
     private final List<Difference> differences = new ArrayList<>();
 
@@ -50,10 +53,12 @@ public final class SpecDifference {
         return List.copyOf(difference.differences);
     }
 
-    /** Formats a difference as a human-readable line. */
+    /** Formats a difference as a human-readable line, with short image digests. */
     public static String format(Difference difference) {
-        return difference.getField() + ": " + (difference.hasBefore() ? difference.getBefore() : NONE) + " -> "
-                + (difference.hasAfter() ? difference.getAfter() : NONE);
+        UnaryOperator<String> shown =
+                DIGEST_FIELDS.contains(difference.getField()) ? ReleaseText::shortDigest : UnaryOperator.identity();
+        return difference.getField() + ": " + (difference.hasBefore() ? shown.apply(difference.getBefore()) : NONE)
+                + " -> " + (difference.hasAfter() ? shown.apply(difference.getAfter()) : NONE);
     }
 
     private void compare(String path, Message before, Message after) {

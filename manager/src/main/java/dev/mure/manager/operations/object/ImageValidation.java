@@ -10,8 +10,10 @@ import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.registry.ImageLimits;
 import dev.mure.node.registry.ImageName;
 import dev.mure.spec.SpecValidation;
+import dev.mure.spec.StackValidation;
 import dev.mure.v1.Blob;
 import dev.mure.v1.ImageContent;
+import dev.mure.v1.ImageOrigin;
 import dev.mure.v1.Node;
 import dev.mure.v1.UploadStart;
 import java.util.List;
@@ -21,6 +23,7 @@ import java.util.regex.Pattern;
 public final class ImageValidation {
 
     private static final Pattern DIGEST = Pattern.compile("sha256:[0-9a-f]{64}");
+    private static final Pattern COMMIT = Pattern.compile("[0-9a-f]{40}|[0-9a-f]{64}");
 
     private ImageValidation() {}
 
@@ -49,6 +52,15 @@ public final class ImageValidation {
             throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "the cluster has "
                     + Limits.IMAGE_VERSIONS + " versions of pushed images, the limit:"
                     + " remove some with 'mure image rm'");
+        }
+    }
+
+    public static void checkOrigin(ImageOrigin origin) throws RejectedException {
+        RequestChecks.require(!origin.hasCommit() || COMMIT.matcher(origin.getCommit().getId()).matches(),
+                "origin.commit.id: expected 40 or 64 hexadecimal digits");
+        for (String stack : origin.getStacksList()) {
+            RequestChecks.require(StackValidation.isValidName(stack),
+                    "origin.stacks: " + SpecValidation.quote(stack) + " is not the name of a stack");
         }
     }
 

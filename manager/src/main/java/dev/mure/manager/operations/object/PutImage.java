@@ -3,6 +3,7 @@ package dev.mure.manager.operations.object;
 import dev.mure.manager.operations.NextState;
 import dev.mure.manager.operations.RequestChecks;
 import dev.mure.manager.planning.images.ImageCopies;
+import dev.mure.manager.planning.images.ImageOrigins;
 import dev.mure.manager.planning.images.PushedImages;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
@@ -28,14 +29,15 @@ public record PutImage(PutImageRequest request) implements Decision<PutImageResp
         ImageValidation.checkImage(pending, request.getName(), request.getContent());
         String name = PushedImages.storedName(request.getName());
         String digest = request.getContent().getDigest();
+        ImageValidation.checkOrigin(request.getOrigin());
         List<Node> nodes = receivers(pending);
         Optional<NamedObject> existing = PushedImages.version(pending, name, digest);
         boolean changed = existing.map(NamedObject::getSuperseded).orElse(true);
         List<Mutation> mutations = new ArrayList<>();
-        if (changed) {
-            List<String> nodeIds = nodes.stream().map(Node::getId).toList();
-            NamedObject image = existing.orElseGet(
-                    () -> PushedImages.newVersion(name, request.getContent(), nodeIds));
+        List<String> nodeIds = nodes.stream().map(Node::getId).toList();
+        NamedObject version = existing.orElseGet(() -> PushedImages.newVersion(name, request.getContent(), nodeIds));
+        NamedObject image = ImageOrigins.withBuild(version, request.getOrigin());
+        if (changed || !image.equals(version)) {
             mutations.add(Mutation.newBuilder().setPutObject(image.toBuilder().clearMeta().clearSuperseded()).build());
         }
         nodes.stream().filter(node -> !ImageCopies.hasCopy(node, digest))

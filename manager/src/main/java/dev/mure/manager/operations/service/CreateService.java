@@ -3,6 +3,7 @@ package dev.mure.manager.operations.service;
 import dev.mure.manager.operations.RequestChecks;
 import dev.mure.manager.operations.SentFields;
 import dev.mure.manager.operations.domain.DomainChecks;
+import dev.mure.manager.planning.images.ImageOrigins;
 import dev.mure.manager.planning.traffic.DomainHandover;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
@@ -10,6 +11,7 @@ import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.spec.ExpandedSpec;
 import dev.mure.manager.state.spec.TargetPorts;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.spec.ReleaseMessage;
 import dev.mure.spec.SpecDefaults;
 import dev.mure.spec.SpecValidation;
 import dev.mure.v1.CreateServiceResponse;
@@ -31,24 +33,21 @@ import java.util.Optional;
  *
  * @param sent present if the request came through the Docker API
  * @param takesOverDomains true if the service may have domains that another one has
+ * @param message the user's description of the revision; may be empty
  */
 public record CreateService(String id, ServiceSpec spec, RequestLogin login, ResolvedImage image,
-        Optional<SentSpec> sent, boolean takesOverDomains)
+        Optional<SentSpec> sent, boolean takesOverDomains, String message)
         implements
             Decision<CreateServiceResponse> {
 
     public CreateService(String id, ServiceSpec spec, RequestLogin login, ResolvedImage image) {
-        this(id, spec, login, image, Optional.empty());
-    }
-
-    public CreateService(String id, ServiceSpec spec, RequestLogin login, ResolvedImage image,
-            Optional<SentSpec> sent) {
-        this(id, spec, login, image, sent, false);
+        this(id, spec, login, image, Optional.empty(), false, "");
     }
 
     @Override
     public DecisionResult<CreateServiceResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
         RequestChecks.requireValid(() -> SpecValidation.check(spec));
+        RequestChecks.requireValid(() -> ReleaseMessage.check(message));
         ScheduleChange.requireValid(spec);
         login.validateFor(spec.getTask());
         if (pending.cluster().isEmpty()) {
@@ -72,6 +71,7 @@ public record CreateService(String id, ServiceSpec spec, RequestLogin login, Res
         Revision revision = fields.storeIn(Revision.newBuilder())
                 .setServiceId(id)
                 .setNumber(1)
+                .setMessage(message)
                 .setTask(full.getTask())
                 .setImageDigest(image.digest().orElse(""))
                 .addAllTargetPorts(TargetPorts.of(full.getEndpoint()).entries())
@@ -86,6 +86,8 @@ public record CreateService(String id, ServiceSpec spec, RequestLogin login, Res
                 .setIndex(pending.index() + 1)
                 .setSpecVersion(pending.index() + 1)
                 .addAllWarnings(image.warnings())
+                .addAllWarnings(
+                        ImageOrigins.otherStackWarning(pending, TaskSpec.getDefaultInstance(), full).stream().toList())
                 .addAllWarnings(AnonymousVolumes.onCreate(spec,
                         image.details().orElse(ImageDetails.getDefaultInstance())))
                 .addAllWarnings(SpecWarnings.of(pending, spec))

@@ -3,6 +3,7 @@ package dev.mure.manager.operations.service;
 import dev.mure.manager.operations.NextState;
 import dev.mure.manager.operations.ObjectLookup;
 import dev.mure.manager.planning.CurrentSpec;
+import dev.mure.manager.planning.images.Releases;
 import dev.mure.manager.planning.rollout.Rollback;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
@@ -56,6 +57,7 @@ public record RollbackService(RollbackServiceRequest request,
                 : Rollback.manuallyTo(pending, recorded, target, undoes, nowMillis);
         return new DecisionResult<>(mutations, Optional.empty(), response(service, target.getNumber())
                 .setImage(target.getTask().getContainer().getImage())
+                .setRelease(Releases.of(pending, target))
                 .setUndoesRollback(undoes)
                 .setIndex(NextState.index(pending, mutations))
                 .setSpecVersion(NextState.specVersion(pending, service, mutations))

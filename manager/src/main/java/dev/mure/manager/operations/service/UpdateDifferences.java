@@ -2,6 +2,7 @@ package dev.mure.manager.operations.service;
 
 import dev.mure.manager.state.spec.TargetPorts;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.spec.ReleaseText;
 import dev.mure.spec.SpecDefaults;
 import dev.mure.spec.SpecDifference;
 import dev.mure.v1.Difference;
@@ -29,7 +30,8 @@ public final class UpdateDifferences {
         return Stream.concat(specDifferences(state, service, requested).map(SpecDifference::format),
                 withMovedTag(mutations).map(revision -> "task.container.image: "
                         + revision.getTask().getContainer().getImage() + " was pushed again: "
-                        + (before.isEmpty() ? "(no digest)" : before) + " -> " + revision.getImageDigest()))
+                        + (before.isEmpty() ? "(no digest)" : ReleaseText.shortDigest(before)) + " -> "
+                        + ReleaseText.shortDigest(revision.getImageDigest())))
                 .toList();
     }
 

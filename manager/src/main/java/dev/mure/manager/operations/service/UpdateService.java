@@ -8,6 +8,7 @@ import dev.mure.manager.operations.domain.DomainChecks;
 import dev.mure.manager.planning.CurrentSpec;
 import dev.mure.manager.planning.ImportPhases;
 import dev.mure.manager.planning.RolloutStates;
+import dev.mure.manager.planning.images.ImageOrigins;
 import dev.mure.manager.planning.images.PushedImages;
 import dev.mure.manager.planning.judging.TrafficWatches;
 import dev.mure.manager.planning.rollout.RolloutControl;
@@ -20,6 +21,7 @@ import dev.mure.manager.state.spec.ExpandedSpec;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.node.registry.ImageName;
+import dev.mure.spec.ReleaseMessage;
 import dev.mure.spec.SpecDefaults;
 import dev.mure.spec.SpecValidation;
 import dev.mure.v1.ImageChoice;
@@ -71,6 +73,7 @@ public record UpdateService(UpdateServiceRequest request, ResolvedImage image,
                     + " is being imported from Docker Swarm: let 'mure import' finish, or run it again");
         }
         RequestChecks.requireValid(() -> SpecValidation.check(request.getSpec()));
+        RequestChecks.requireValid(() -> ReleaseMessage.check(request.getMessage()));
         ScheduleChange.requireValid(request.getSpec());
         ServiceSpec before = SpecDefaults.complete(new ServiceViews(pending).spec(service));
         ServiceSpec after = SpecDefaults.complete(
@@ -85,6 +88,7 @@ public record UpdateService(UpdateServiceRequest request, ResolvedImage image,
         if (!sameImage || !TaskPolicies.equalIgnoringPolicies(before.getTask(), after.getTask())) {
             List<String> warnings = new ArrayList<>(LostNodes.check(pending, before.getTask(), after));
             warnings.addAll(new ScheduleChange(pending, service, after).warnings());
+            ImageOrigins.otherStackWarning(pending, before.getTask(), after).ifPresent(warnings::add);
             CurrentSpec current = new CurrentSpec(pending, service);
             boolean continuesRun = keepsRun || (sameImage
                     && current.continuesRun(TaskPolicies.withPolicies(after.getTask(), before.getTask())));
@@ -153,6 +157,7 @@ public record UpdateService(UpdateServiceRequest request, ResolvedImage image,
         Revision revision = sent.storeIn(Revision.newBuilder())
                 .setServiceId(service.getId())
                 .setNumber(number)
+                .setMessage(request.getMessage())
                 .setTask(after.getTask())
                 .setImageDigest(digest)
                 .addAllTargetPorts(targets.of(after.getEndpoint()))

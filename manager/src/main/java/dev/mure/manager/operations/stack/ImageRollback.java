@@ -90,7 +90,8 @@ record ImageRollback(TransactionBuilder transaction) {
         ServiceSpec.Builder spec = new ServiceViews(transaction.state()).spec(job).toBuilder();
         spec.getTaskBuilder().setContainer(before.getSpec().getTask().getContainer());
         transaction.add(
-                new UpdateService(StepApplier.request(job, spec.build()).build(), StepApplier.image(before), true));
+                new UpdateService(StepApplier.request(job, spec.build()).setMessage(before.getMessage()).build(),
+                        StepApplier.image(before), true));
     }
 
     /** Makes the earlier revision current if that starts nothing: its completed tasks must still be retained. */

@@ -41,7 +41,7 @@ public record RollBackStack(String name, IdSource ids, String author) implements
         }
         return new DecisionResult<>(transaction.mutations(), Optional.empty(), RollBackStackResponse.newBuilder()
                 .setRolloutIndex(target.getIndex())
-                .addAllTargets(StackRollbackPlan.describeTargets(target))
+                .addAllTargets(StackRollbackPlan.describeTargets(pending, target))
                 .setIndex(NextState.index(pending, transaction.mutations()))
                 .build());
     }

@@ -11,6 +11,7 @@ import dev.mure.manager.operations.service.ResolvedImage;
 import dev.mure.manager.operations.service.ServiceViews;
 import dev.mure.manager.operations.service.UpdateDifferences;
 import dev.mure.manager.planning.IdSource;
+import dev.mure.manager.planning.images.Releases;
 import dev.mure.manager.planning.stack.JobRuns;
 import dev.mure.manager.planning.stack.ManualChanges;
 import dev.mure.manager.planning.stack.OmittedServices;
@@ -23,6 +24,7 @@ import dev.mure.manager.state.spec.HostAccessPolicy;
 import dev.mure.manager.state.spec.TaskNetworks;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.registry.ImageName;
+import dev.mure.spec.ReleaseMessage;
 import dev.mure.spec.StackValidation;
 import dev.mure.spec.host.HostAccess;
 import dev.mure.v1.DeployStackRequest;
@@ -94,13 +96,14 @@ final class StackPlanBuilder {
             throws RejectedException {
         Set<String> inactive = Set.copyOf(request.getInactiveServicesList());
         String stack = request.getStack().getName();
+        RequestChecks.requireValid(() -> ReleaseMessage.check(request.getMessage()));
         requireWithinSizeLimit(request.getStack(), unfinished);
         Map<String, StackStep.Builder> steps = new LinkedHashMap<>();
         Function<String, StackStep.Builder> step =
                 name -> steps.computeIfAbsent(name, StackStep.newBuilder()::setServiceName);
         for (StackService service : request.getStack().getServicesList()) {
             step.apply(service.getSpec().getName())
-                    .setNext(desiredVersion(stack, service))
+                    .setNext(desiredVersion(stack, service).setMessage(request.getMessage()))
                     .addAllDependsOn(new TreeSet<>(service.getDependsOnList()));
         }
         for (Service service : StackMembers.services(transaction.state(), stack)) {
@@ -218,7 +221,7 @@ final class StackPlanBuilder {
         RequestChecks.requireValid(() -> StackValidation.checkSize(stack.getName(), bytes));
     }
 
-    private ServiceVersion desiredVersion(String stack, StackService service) {
+    private ServiceVersion.Builder desiredVersion(String stack, StackService service) {
         // Restricted now, so that the step does what the plan showed even if host access is enabled before it runs.
         HostAccessPolicy.warning(transaction.state(), service.getSpec())
                 .ifPresent(warning -> warnings.add("service " + service.getSpec().getName() + ": " + warning));
@@ -236,7 +239,7 @@ final class StackPlanBuilder {
         if (service.hasRegistryLogin()) {
             version.setRegistryLogin(service.getRegistryLogin());
         }
-        return version.build();
+        return version;
     }
 
     /**
@@ -274,7 +277,8 @@ final class StackPlanBuilder {
 
     private StackStep planStep(String stack, StackStep draft, Set<String> inactive) throws RejectedException {
         StackStep.Builder step = draft.toBuilder();
-        Optional<Service> current = dryRun.state().serviceByName(step.getServiceName());
+        ClusterState before = dryRun.state();
+        Optional<Service> current = before.serviceByName(step.getServiceName());
         if (!step.hasNext() && current.isEmpty()) {
             return draft;
         }
@@ -304,6 +308,7 @@ final class StackPlanBuilder {
         } else {
             return step.setDeployed(step.getNext().getDeployed()).clearNext().build();
         }
+        Releases.change(before, dryRun.state(), step.getServiceName()).ifPresent(change::setRelease);
         return step.setProgress(Progress.WAITING).build();
     }
 

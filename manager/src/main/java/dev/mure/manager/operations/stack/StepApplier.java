@@ -80,7 +80,8 @@ record StepApplier(TransactionBuilder transaction, IdSource ids) {
      * Updates a service that is not in the stack's files to the current versions of the replaced secrets and configs.
      * Its other settings belong to its owner, who may change them at any time, so the rollback uses this method too.
      */
-    void updateFiles(StackStep.Builder step, FileConsumers consumers, StackRolloutOrBuilder rollout) throws RejectedException {
+    void updateFiles(StackStep.Builder step, FileConsumers consumers, StackRolloutOrBuilder rollout)
+            throws RejectedException {
         Optional<Service> consumer = transaction.state().serviceByName(step.getServiceName())
                 .filter(service -> !service.hasJob() && !consumers.outdatedFiles(service).isEmpty());
         if (consumer.isEmpty()) {
@@ -92,6 +93,7 @@ record StepApplier(TransactionBuilder transaction, IdSource ids) {
             step.setBefore(ServiceVersion.newBuilder().setRevision(service.getRevision()));
         }
         ServiceVersion target = captureVersion(service, step).toBuilder()
+                .clearMessage()
                 .setSpec(consumers.withCurrentVersions(spec(service)))
                 .setRevision(step.getBefore().getRevision())
                 .build();
@@ -129,7 +131,8 @@ record StepApplier(TransactionBuilder transaction, IdSource ids) {
                 : version;
     }
 
-    private void restore(Service service, ServiceVersion before, StackRolloutOrBuilder rollout) throws RejectedException {
+    private void restore(Service service, ServiceVersion before, StackRolloutOrBuilder rollout)
+            throws RejectedException {
         if (service.hasScheduleStatus()) {
             restoreScheduledJob(service, before);
         } else if (!tryRollback(service, before, rollbackReason(rollout))) {
@@ -151,12 +154,14 @@ record StepApplier(TransactionBuilder transaction, IdSource ids) {
     private void restoreScheduledJob(Service job, ServiceVersion before) throws RejectedException {
         ServiceSpec.Builder spec = before.getSpec().toBuilder();
         spec.getTaskBuilder().setForceUpdate(spec(job).getTask().getForceUpdate());
-        transaction.add(new UpdateService(request(job, spec.build()).build(), image(before), true));
+        transaction.add(new UpdateService(request(job, spec.build()).setMessage(before.getMessage()).build(),
+                image(before), true));
     }
 
     CreateServiceResponse create(ServiceVersion version) throws RejectedException {
         return transaction.add(new CreateService(ids.next(), version.getSpec(), login(version), image(version),
-                Optional.empty(), StackDomains.takesOver(transaction.state(), version.getSpec()))).response();
+                Optional.empty(), StackDomains.takesOver(transaction.state(), version.getSpec()), version.getMessage()))
+                .response();
     }
 
     /** Keeps the {@code --force} counter: no file specifies it, so it does not count as a difference. */
@@ -169,7 +174,7 @@ record StepApplier(TransactionBuilder transaction, IdSource ids) {
         ServiceSpec.Builder spec = version.getSpec().toBuilder();
         spec.getTaskBuilder().setForceUpdate(spec(service).getTask().getForceUpdate() + (force ? 1 : 0));
         return transaction.add(new UpdateService(
-                request(service, spec.build())
+                request(service, spec.build()).setMessage(version.getMessage())
                         .setTakeOverDomains(StackDomains.takesOver(transaction.state(), version.getSpec())).build(),
                 image(version)));
     }
@@ -224,6 +229,7 @@ record StepApplier(TransactionBuilder transaction, IdSource ids) {
                 .setImageDigest(transaction.state().currentRevision(service).map(Revision::getImageDigest).orElse(""));
         transaction.state().currentRevision(service).filter(Revision::hasImageDetails)
                 .ifPresent(revision -> version.setImageDetails(revision.getImageDetails()));
+        transaction.state().currentRevision(service).map(Revision::getMessage).ifPresent(version::setMessage);
         if (step.hasDeployed()) {
             version.setDeployed(step.getDeployed());
         }

@@ -1,6 +1,10 @@
 package dev.mure.manager.planning.stack;
 
+import dev.mure.manager.planning.images.Releases;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.spec.ReleaseText;
+import dev.mure.v1.Release;
+import dev.mure.v1.Revision;
 import dev.mure.v1.Service;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.StackRollout;
@@ -47,14 +51,14 @@ public final class StackRollbackPlan {
     }
 
     /** Describes the target of each service that a rollback of the deployment changes, for the user. */
-    public static List<String> describeTargets(StackRollout deployment) {
+    public static List<String> describeTargets(ClusterState state, StackRollout deployment) {
         return deployment.getStepsList().stream()
                 .filter(step -> step.getTouched() && !(step.getGoes() && !step.hasBefore()))
-                .map(step -> step.getServiceName() + ": " + describeTarget(step))
+                .map(step -> step.getServiceName() + ": " + describeTarget(state, step))
                 .toList();
     }
 
-    private static String describeTarget(StackStep step) {
+    private static String describeTarget(ClusterState state, StackStep step) {
         ServiceSpec before = step.getBefore().getSpec();
         if (!step.hasBefore()) {
             return "removed, because the deployment added it";
@@ -62,7 +66,9 @@ public final class StackRollbackPlan {
         if (changedOnlyFiles(step)) {
             return "its previous secrets and configs";
         }
-        String image = before.getTask().getContainer().getImage();
+        Release release = Releases.of(state,
+                Revision.newBuilder().setTask(before.getTask()).setMessage(step.getBefore().getMessage()).build());
+        String image = ReleaseText.withImage(before.getTask().getContainer().getImage(), release);
         if ((before.hasReplicatedJob() || before.hasGlobalJob()) && !before.hasSchedule()) {
             return step.getGoes() ? "stays removed" : image + " if its run completed; the job is not run again";
         }

@@ -228,7 +228,7 @@ class ImageResolutionTest {
                 .build());
         assertThat(plan.getEffect()).isEqualTo(Effect.NEW_REVISION);
         assertThat(plan.getDifferencesList())
-                .containsExactly("task.container.image: " + IMAGE + " was pushed again: sha256:a -> sha256:b");
+                .containsExactly("task.container.image: " + IMAGE + " was pushed again: a -> b");
     }
 
     @Test

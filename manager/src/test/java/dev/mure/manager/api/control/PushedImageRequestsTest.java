@@ -22,6 +22,7 @@ import dev.mure.v1.AgentQuestion;
 import dev.mure.v1.ControlGrpc;
 import dev.mure.v1.CreateServiceRequest;
 import dev.mure.v1.DeployStackRequest;
+import dev.mure.v1.Difference;
 import dev.mure.v1.ExportStackRequest;
 import dev.mure.v1.GetServiceRequest;
 import dev.mure.v1.ImageChoice;
@@ -190,8 +191,9 @@ class PushedImageRequestsTest {
         assertThat(apply(update(APP, IMAGE_CHOICE_UNSPECIFIED))).isEqualTo(Effect.UNCHANGED);
         assertThat(control.planUpdate(
                 PlanUpdateRequest.newBuilder().setUpdate(update(APP, IMAGE_CHOICE_LOOK_UP)).build())
-                .getDifferencesList())
-                .containsExactly("task.container.pushed_image: " + digest(1) + " -> " + digest(2));
+                .getChangesList())
+                .containsExactly(Difference.newBuilder().setField("task.container.pushed_image").setBefore(digest(1))
+                        .setAfter(digest(2)).build());
         assertThat(apply(update(APP, IMAGE_CHOICE_LOOK_UP))).isEqualTo(Effect.NEW_REVISION);
         assertRuns(APP, digest(2), "");
 

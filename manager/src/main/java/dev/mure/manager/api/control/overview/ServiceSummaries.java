@@ -69,6 +69,7 @@ public final class ServiceSummaries {
                 .setName(service.getName())
                 .setStack(StackLabel.stackOf(service.getLabelsList()).orElse(""))
                 .setImage(spec.getContainer().getImage())
+                .setPushedImage(spec.getContainer().getPushedImage())
                 .setRevision(service.getRevision())
                 .setGlobal(service.hasGlobal())
                 .setJob(service.hasJob())

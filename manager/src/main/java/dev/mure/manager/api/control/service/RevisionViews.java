@@ -4,6 +4,7 @@ import dev.mure.manager.api.common.PageCursor;
 import dev.mure.manager.api.common.ResultPage;
 import dev.mure.manager.operations.service.UpdateDifferences;
 import dev.mure.manager.planning.EffectiveTaskState;
+import dev.mure.manager.planning.images.Releases;
 import dev.mure.manager.planning.rollout.Rollback;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
@@ -31,6 +32,7 @@ final class RevisionViews {
                 revision -> new PageCursor(service.getName(), service.getId(), 0, revision.getNumber(), ""),
                 revision -> viewWithChanges(state, revision)
                         .setRevision(revision.toBuilder().clearSentFields())
+                        .setRelease(Releases.of(state, revision))
                         .setCurrent(revision.getNumber() == service.getRevision())
                         .setRollbackTarget(target.filter(number -> number == revision.getNumber()).isPresent())
                         .setRunningTasks(Math.toIntExact(running.getOrDefault(revision.getNumber(), 0L)))

@@ -60,7 +60,8 @@ public final class ServiceCalls implements ControlMethods.MethodGroup {
         methods.write(ControlGrpc.getCreateServiceMethod(), received -> {
             CreateServiceRequest request = images.pin(received);
             CreateService creation = new CreateService(ids.next(), request.getSpec(), RequestLogin.of(request),
-                    images.resolve(request), request.hasSent() ? Optional.of(request.getSent()) : Optional.empty());
+                    images.resolve(request), request.hasSent() ? Optional.of(request.getSent()) : Optional.empty(),
+                    false, request.getMessage());
             return request.hasArrival() ? new ImportService(creation, request.getArrival()) : creation;
         });
         methods.unary(ControlGrpc.getLookUpImageMethod(), images::lookUp);

@@ -6,6 +6,7 @@ import dev.mure.manager.operations.ObjectLookup;
 import dev.mure.manager.operations.service.ServiceViews;
 import dev.mure.manager.planning.explain.TaskCells;
 import dev.mure.manager.planning.images.PushedImages;
+import dev.mure.manager.planning.images.Releases;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.spec.TaskName;
 import dev.mure.manager.state.store.ClusterState;
@@ -17,6 +18,7 @@ import dev.mure.v1.Task;
 import dev.mure.v1.TaskView;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /** Lists the tasks that match a request's filters, ordered by service, then slot, newest first. */
@@ -29,19 +31,19 @@ record TaskQuery(ListTasksRequest request) {
                 .stream()
                 .filter(task -> matches(state, task))
                 .map(task -> new PositionedTask(service.forTask(task), task))), PositionedTask::cursor,
-                positioned -> withSpec(state, views.task(positioned.task, cells.of(positioned.task))),
+                positioned -> withRevision(state, views.task(positioned.task, cells.of(positioned.task))),
                 new ResultPage.PageRequest(request.getPageSize(), request.getPageToken()));
     }
 
     private record PositionedTask(PageCursor cursor, Task task) {}
 
-    private TaskView withSpec(ClusterState state, TaskView view) {
-        Task task = view.getTask();
-        return request.getWithSpec()
-                ? state.revision(task.getServiceId(), task.getRevision())
-                        .map(revision -> withSpec(view, revision))
-                        .orElse(view)
-                : view;
+    private TaskView withRevision(ClusterState state, TaskView view) {
+        Optional<Revision> revision = state.revision(view.getTask().getServiceId(), view.getTask().getRevision());
+        if (revision.isEmpty()) {
+            return view;
+        }
+        TaskView withRelease = view.toBuilder().setRelease(Releases.of(state, revision.get())).build();
+        return request.getWithSpec() ? withSpec(withRelease, revision.get()) : withRelease;
     }
 
     private TaskView withSpec(TaskView view, Revision revision) {

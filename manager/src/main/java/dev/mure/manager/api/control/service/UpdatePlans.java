@@ -3,12 +3,14 @@ package dev.mure.manager.api.control.service;
 import com.google.protobuf.util.Durations;
 import dev.mure.manager.api.control.Forecaster;
 import dev.mure.manager.api.control.Forecaster.DryRun;
+import dev.mure.manager.operations.NextState;
 import dev.mure.manager.operations.service.ControlRollout;
 import dev.mure.manager.operations.service.ResolvedSpec;
 import dev.mure.manager.operations.service.RollbackService;
 import dev.mure.manager.operations.service.UpdateDifferences;
 import dev.mure.manager.operations.service.UpdateService;
 import dev.mure.manager.planning.forecast.Forecast;
+import dev.mure.manager.planning.images.Releases;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.NotLeadingException;
 import dev.mure.manager.replication.leader.OutcomeUnknownException;
@@ -112,6 +114,8 @@ final class UpdatePlans {
                 .setSlotsLeftOut(forecast.slotsOmitted())
                 .setSlotsStaying(forecast.slotsAfterPause())
                 .setIndex(state.index());
+        Releases.change(state, NextState.of(state, dryRun.result().mutations(), dryRun.nowMillis()),
+                state.service(serviceId).orElseThrow().getName()).ifPresent(plan::setRelease);
         forecast.waves().forEach(wave -> plan.addWaves(toPlannedWave(state, wave)));
         if (forecast.shutdownDelayMillis() > 0) {
             plan.setShutdownDelay(Durations.fromMillis(forecast.shutdownDelayMillis()));

@@ -8,14 +8,11 @@ import dev.mure.manager.api.common.ResultPage;
 import dev.mure.manager.api.control.ControlMethods;
 import dev.mure.manager.api.control.service.ImageResolver;
 import dev.mure.manager.api.forwarding.LeaderForwarding;
-import dev.mure.manager.operations.NextState;
-import dev.mure.manager.operations.service.PinnedImage;
 import dev.mure.manager.operations.service.ResolvedImage;
 import dev.mure.manager.operations.stack.DeployStack;
 import dev.mure.manager.operations.stack.RemoveStack;
 import dev.mure.manager.operations.stack.RollBackStack;
 import dev.mure.manager.planning.IdSource;
-import dev.mure.manager.planning.images.PushedImages;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decisions;
 import dev.mure.manager.replication.leader.NotLeadingException;
@@ -25,12 +22,10 @@ import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.ControlGrpc;
 import dev.mure.v1.DeployStackRequest;
 import dev.mure.v1.DeployStackResponse;
-import dev.mure.v1.ImageContent;
 import dev.mure.v1.ListStacksRequest;
-import dev.mure.v1.Mutation;
 import dev.mure.v1.PlanStackResponse;
+import dev.mure.v1.PutImageRequest;
 import dev.mure.v1.StackView;
-import dev.mure.v1.TaskSpec;
 import java.util.List;
 import java.util.Map;
 import java.util.function.LongSupplier;
@@ -69,7 +64,8 @@ public final class StackCalls implements ControlMethods.MethodGroup {
             DeployStackRequest request = images.pin(received);
             return new DeployStack(request, resolveImages(request), ids, Caller.current().describe());
         });
-        methods.unary(ControlGrpc.getPlanStackMethod(), request -> plan(images.pin(request.getDeployment())));
+        methods.unary(ControlGrpc.getPlanStackMethod(),
+                request -> plan(images.pin(request.getDeployment()), request.getPushesList()));
         methods.unary(ControlGrpc.getCheckHostPathsMethod(),
                 request -> new HostPathQuery(agents, reads.stale()).run(request.getChecksList()));
         methods.write(ControlGrpc.getRollBackStackMethod(),
@@ -91,32 +87,20 @@ public final class StackCalls implements ControlMethods.MethodGroup {
     }
 
     /** Plans outside the leader thread, which only supplies the state. */
-    private PlanStackResponse plan(DeployStackRequest request)
+    private PlanStackResponse plan(DeployStackRequest request, List<PutImageRequest> pushes)
             throws RejectedException, NotLeadingException, OutcomeUnknownException, InterruptedException {
         // First, because it confirms the leadership, and resolving may reject the request from the local state.
         ClusterState state =
                 decisions.commit((pending, _) -> DecisionResult.unchanged(pending), LeaderForwarding.timeLeft());
         Map<String, ResolvedImage> resolved = resolveImages(request);
         long now = stateClock.getAsLong();
-        ClusterState afterPush = NextState.of(state, assumedPushes(state, request), now);
+        ClusterState afterPush = AssumedPushes.apply(state, request.getStack(), pushes, now);
         DeployStackResponse planned = new DeployStack(request, resolved, ids, "").decide(afterPush, now).response();
         return PlanStackResponse.newBuilder()
                 .addAllChanges(planned.getChangesList())
                 .addAllWarnings(planned.getWarningsList())
                 .setIndex(state.index())
                 .build();
-    }
-
-    /** Returns placeholders for the images that the client has built, but will push only if it deploys. */
-    private static List<Mutation> assumedPushes(ClusterState state, DeployStackRequest request) {
-        return request.getStack().getServicesList().stream()
-                .map(service -> service.getSpec().getTask())
-                .filter(task -> PinnedImage.isPinned(task) && PushedImages.pinnedBy(state, task).isEmpty())
-                .map(TaskSpec::getContainer)
-                .map(container -> PushedImages.newVersion(container.getImage(),
-                        ImageContent.newBuilder().setDigest(container.getPushedImage()).build(), List.of()))
-                .map(image -> Mutation.newBuilder().setPutObject(image).build())
-                .toList();
     }
 
     private ResultPage<StackView> list(ClusterState state, ListStacksRequest request) throws RejectedException {

@@ -76,7 +76,8 @@ public final class StackViews {
         StackView.Builder view = summary(rollout).setName(name)
                 .setCanRollBack(StackStates.rollbackTarget(stack).isPresent())
                 .addAllWarnings(JobWarnings.of(state, rollout, nowMillis));
-        StackStates.rollbackTarget(stack).map(StackRollbackPlan::describeTargets).ifPresent(view::addAllRollbackTargets);
+        StackStates.rollbackTarget(stack).map(target -> StackRollbackPlan.describeTargets(state, target))
+                .ifPresent(view::addAllRollbackTargets);
         SortedMap<String, StepStatus> statuses = StepEvaluator.evaluate(state, rollout, nowMillis);
         JobWaits jobs = new JobWaits(state, rollout, nowMillis);
         ReadySteps readySteps = new ReadySteps(state, rollout, jobs);

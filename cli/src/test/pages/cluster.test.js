@@ -5,11 +5,12 @@ import { LogBuffer } from '../../main/resources/dev/mure/cli/command/ui/pages/cl
 import { applyClusterUpdate, applyServiceUpdate } from '../../main/resources/dev/mure/cli/command/ui/pages/cluster/snapshots.js';
 import {
   clusterHeading,
+  formatBuild,
   formatBytesOfTotal,
   formatCommand,
   formatDuration,
   formatEstimate,
-  imageTag,
+  imageVersion,
   serviceHeading,
 } from '../../main/resources/dev/mure/cli/command/ui/pages/format.js';
 
@@ -67,7 +68,7 @@ test('formats headings, durations, sizes, tags and commands', () => {
     ['about 80 s', 'about 2 min', '1m 11s', '0s'],
   );
   assert.equal(formatBytesOfTotal(8.6 * 2 ** 30, 24 * 2 ** 30), '8.6 of 24 GiB');
-  assert.deepEqual([imageTag('r.lan:5000/shop/web'), imageTag('web:1.2@sha256:ab')], ['latest', '1.2']);
+  assert.deepEqual([imageVersion({ image: 'r.lan:5000/shop/web' }), imageVersion({ image: 'web:1.2@sha256:ab' })], ['latest', '1.2']);
   assert.equal(formatCommand(['mure', "it's; $(odd)", '']), "mure 'it'\\''s; $(odd)' ''");
 });
 
@@ -75,4 +76,13 @@ test('names the next run of an idle job, unless its last run failed', () => {
   const job = { name: 'backup', job: true, desired: 1, nextRun: 'next run 2027-01-01 03:00 UTC' };
   assert.equal(serviceHeading(job), 'backup is idle: next run 2027-01-01 03:00 UTC');
   assert.equal(serviceHeading({ ...job, group: 'GROUP_BROKEN' }), 'backup is broken: 0 of 1 completed');
+});
+
+test('tells the builds of a pushed image apart', () => {
+  const digest = `sha256:${'ab'.repeat(32)}`;
+  const service = { name: 'web', image: 'shop_web', pushedImage: digest, desired: 1, running: 1 };
+  assert.equal(serviceHeading(service), 'web runs shop_web abababababab');
+  assert.equal(imageVersion(service), 'abababababab');
+  assert.equal(formatBuild({ digest }), 'abababababab');
+  assert.equal(formatBuild({ digest, commit: { id: '1'.repeat(40), dirty: true } }), 'abababababab git:1111111-dirty');
 });

@@ -5,6 +5,7 @@ import type { Control } from '../../../target/schema/mure/v1/control_pb.js';
 export type * from '../../../target/schema/mure/v1/control_pb.js';
 export type * from '../../../target/schema/mure/v1/domains_pb.js';
 export type * from '../../../target/schema/mure/v1/explain_pb.js';
+export type * from '../../../target/schema/mure/v1/images_pb.js';
 export type * from '../../../target/schema/mure/v1/objects_pb.js';
 export type * from '../../../target/schema/mure/v1/overview_pb.js';
 export type * from '../../../target/schema/mure/v1/spec_pb.js';

@@ -89,10 +89,20 @@ export function formatTimeUntil(timestamp, now) {
 export const formatTime = (timestamp) => new Date(timestamp ?? 0).toTimeString().slice(0, 8);
 
 /** Strips the registry, path and digest. @param {string | undefined} image */
-export const shortImage = (image = '') => image.replace(/@.*/, '').replace(/.*\//, '');
+const shortImage = (image = '') => image.replace(/@.*/, '').replace(/.*\//, '');
 
-/** @param {string | undefined} image */
-export const imageTag = (image) => shortImage(image).split(':')[1] ?? 'latest';
+/** @param {string | undefined} digest */
+export const shortDigest = (digest = '') => digest.replace(/.*:/, '').slice(0, 12);
+
+/** Names a service's image. The builds of a pushed image share one name, so it gets its digest. @param {v1.ServiceSummaryJson} service */
+export const serviceImage = ({ image, pushedImage }) => joinNonEmpty([shortImage(image), shortDigest(pushedImage)], ' ');
+
+/** Returns the tag of a service's image, or the digest of a pushed one. @param {v1.ServiceSummaryJson} service */
+export const imageVersion = ({ image, pushedImage }) => shortDigest(pushedImage) || (shortImage(image).split(':')[1] ?? 'latest');
+
+/** Formats the digest and the commit of a release, as the command line does. @param {v1.ReleaseJson} release */
+export const formatBuild = ({ digest, commit }) =>
+  joinNonEmpty([shortDigest(digest), commit?.id && `git:${commit.id.slice(0, 7)}${commit.dirty ? '-dirty' : ''}`], ' ');
 
 /** Turns `TASK_STATE_RUNNING` into "running". @param {string | undefined} constant @param {string} prefix */
 export const enumLabel = (constant = '', prefix = '') => constant.slice(prefix.length).toLowerCase().replaceAll('_', '-');
@@ -152,8 +162,9 @@ const PAUSE_LABELS = {
 };
 
 /** @param {v1.ServiceSummaryJson} summary */
-export function serviceHeading({ name, rollout, group, desired, running, cells, job, nextRun, removed, image: fullImage }) {
-  const image = shortImage(fullImage);
+export function serviceHeading(summary) {
+  const { name, rollout, group, desired, running, cells, job, nextRun, removed } = summary;
+  const image = serviceImage(summary);
   if (removed) return `${name} is being removed`;
   if (rollout) {
     const done = `${formatNumber(rollout.done)} of ${formatNumber(rollout.slots)}`;

@@ -1,6 +1,6 @@
 // Renders the leader's dry-run plans in a dialog.
 /** @import * as v1 from 'mure/v1' */
-import { Changes, DetailList } from '../components/panels.js';
+import { Changes, DetailList, Release } from '../components/panels.js';
 import { formatEstimate, formatNumber, joinNonEmpty, parseDuration, pluralize } from '../format.js';
 import { html } from '../preact.js';
 
@@ -14,6 +14,7 @@ const describeSlots = ({ slots = [] }) =>
 export function RolloutPlan({ plan }) {
   if (plan.effect === 'UNCHANGED') return html`<p class="muted">Nothing would change.</p>`;
   const waves = plan.waves ?? [];
+  const release = plan.release?.after;
   const hiddenSlots = waves.slice(MAX_SHOWN).reduce((sum, wave) => sum + (wave.slots?.length ?? 0), plan.slotsLeftOut ?? 0);
   const pauseNote = waves.some((wave) => wave.pause && wave.pause !== 'step') && 'plus the time spent waiting for you';
   const details = [
@@ -22,6 +23,7 @@ export function RolloutPlan({ plan }) {
     ['Deferred', plan.slotsStaying && pluralize(plan.slotsStaying, 'slot')],
   ];
   return html`
+    ${(release?.pushed || release?.message) && html`<div><${Release} release=${release} /></div>`}
     <${Changes} changes=${plan.changes} />
     ${
       waves.length > 0 &&

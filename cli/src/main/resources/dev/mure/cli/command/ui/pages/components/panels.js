@@ -3,7 +3,7 @@
 /** @import { ComponentChildren } from 'preact' */
 import { stateNow, useTick, wallNow } from '../cluster/clock.js';
 import { useTitle } from '../cluster/hooks.js';
-import { formatAge, formatDuration, joinNonEmpty } from '../format.js';
+import { formatAge, formatBuild, formatDuration, joinNonEmpty, shortDigest } from '../format.js';
 import { html } from '../preact.js';
 import { routeTo } from '../routes.js';
 
@@ -67,6 +67,9 @@ function Change({ field = '', before, after }) {
       ${before !== undefined && html`<li>${name} <del>- ${key}=${before}</del></li>`}
       ${after !== undefined && html`<li>${name} <ins>+ ${key}=${after}</ins></li>`}`;
   }
+  if (name === 'pushed_image' || name === 'image_digest') {
+    return html`<li>${name} <del>${shortDigest(before) || 'none'}</del> → <ins>${shortDigest(after) || 'none'}</ins></li>`;
+  }
   // If only the image's tag changed, show just the tags.
   const commonPrefix = name === 'image' ? (/^[^@]*:/.exec(before ?? '')?.[0] ?? '') : '';
   const from = after?.startsWith(commonPrefix) ? commonPrefix.length : 0;
@@ -76,6 +79,11 @@ function Change({ field = '', before, after }) {
 /** @param {{changes?: v1.DifferenceJson[]}} props */
 export const Changes = ({ changes = [] }) =>
   changes.length > 0 && html`<ul class="changes">${changes.map((change) => html`<${Change} ...${change} />`)}</ul>`;
+
+/** Shows the message, digest and commit of a revision. @param {{release?: v1.ReleaseJson}} props */
+export const Release = ({ release = {} }) => html`
+  ${release.message && html`<q class="release" dir="auto">${release.message}</q>`}
+  ${release.digest && html`<code class="release muted" title=${joinNonEmpty([release.digest, release.commit?.id], '\n')}>${formatBuild(release)}</code>`}`;
 
 /** Shows the condition that a rollout waits for, counting down between updates. @param {{wait: v1.RolloutWaitJson}} props */
 export function Wait({ wait }) {

@@ -1,7 +1,7 @@
 // List rows for services and nodes: name, status and at most one action.
 /** @import * as v1 from 'mure/v1' */
 import { ActionButton } from '../actions/button.js';
-import { formatEstimate, formatNumber, joinNonEmpty, parseDuration, shortImage } from '../format.js';
+import { formatEstimate, formatNumber, joinNonEmpty, parseDuration, serviceImage } from '../format.js';
 import { html } from '../preact.js';
 import { routeTo } from '../routes.js';
 import { Cells, describeCells } from './cells.js';
@@ -22,10 +22,12 @@ function Explanation({ explanation: { summary, lastOutput, step }, moreCount }) 
 }
 
 /** @param {{service: v1.ServiceSummaryJson}} props */
-function Progress({ service: { rollout, image, group, nextRun, cells = {} } }) {
-  if (nextRun) return html`<p>${nextRun} <code class="muted">${shortImage(image)}</code></p>`;
-  if (!rollout) return html`<p>${group !== 'GROUP_RUNS' && `${describeCells(cells)} `}<code class="muted">${shortImage(image)}</code></p>`;
-  const done = `${formatNumber(rollout.done)} of ${formatNumber(rollout.slots)} slots run ${shortImage(image)}`;
+function Progress({ service }) {
+  const { rollout, group, nextRun, cells = {} } = service;
+  const image = serviceImage(service);
+  if (nextRun) return html`<p>${nextRun} <code class="muted">${image}</code></p>`;
+  if (!rollout) return html`<p>${group !== 'GROUP_RUNS' && `${describeCells(cells)} `}<code class="muted">${image}</code></p>`;
+  const done = `${formatNumber(rollout.done)} of ${formatNumber(rollout.slots)} slots run ${image}`;
   return html`
     <p>${joinNonEmpty([done, rollout.estimate && `${formatEstimate(parseDuration(rollout.estimate))} left`])}</p>
     <p class="next countdown">${rollout.waits?.slice(0, 2).map((wait, index) => html`${index ? ' · ' : ''}<${Wait} wait=${wait} />`)}</p>`;

@@ -5,7 +5,7 @@ import { useCluster, useUsage } from '../cluster/hooks.js';
 import { Cells, Legend } from '../components/cells.js';
 import { Loading, PageHeader, Section } from '../components/panels.js';
 import { onRowClick, ProblemRow, replicaCount, ServiceRow } from '../components/rows.js';
-import { clusterHeading, formatNumber, formatRunningTasks, formatUsage, imageTag, joinNonEmpty, pluralize } from '../format.js';
+import { clusterHeading, formatNumber, formatRunningTasks, formatUsage, imageVersion, joinNonEmpty, pluralize } from '../format.js';
 import { html } from '../preact.js';
 import { routeTo } from '../routes.js';
 import { INDICATORS, Nodes } from './nodes.js';
@@ -19,7 +19,7 @@ const GROUPS = /** @type {const} */ ([
 /** A healthy service, shown without status text. @param {{service: v1.ServiceSummaryJson}} props */
 const RunningService = ({ service }) => html`
   <li data-service=${service.name} data-count=${replicaCount(service)} onClick=${onRowClick}>
-    <span class="name"><a data-row href=${routeTo('services', service.name)}>${service.name}</a> <code>${imageTag(service.image)}</code></span>
+    <span class="name"><a data-row href=${routeTo('services', service.name)}>${service.name}</a> <code>${imageVersion(service)}</code></span>
     ${
       service.desired && !service.nextRun
         ? html`<${Cells} cells=${service.cells} limit=${12} showCount />`

@@ -3,8 +3,17 @@
 import { call, STALE } from '../cluster/api.js';
 import { wallNow } from '../cluster/clock.js';
 import { AppContext, useQuery } from '../cluster/hooks.js';
-import { Changes, DetailList, Section } from '../components/panels.js';
-import { enumLabel, formatAge, formatLabels, formatResources, formatUpdatePolicy, joinNonEmpty, pluralize } from '../format.js';
+import { Changes, DetailList, Release, Section } from '../components/panels.js';
+import {
+  enumLabel,
+  formatAge,
+  formatLabels,
+  formatResources,
+  formatUpdatePolicy,
+  joinNonEmpty,
+  pluralize,
+  shortDigest,
+} from '../format.js';
 import { html, useContext } from '../preact.js';
 
 /** @param {{service: v1.ServiceViewJson, summary: v1.ServiceSummaryJson}} props */
@@ -17,7 +26,7 @@ export function Revisions({ service, summary }) {
   return html`
     <${Section} title="Revisions" note="newest first">
       <ol class="sheet revisions">
-        ${data?.revisions?.map(({ revision = {}, current, rollbackTarget, runningTasks, changes }) => {
+        ${data?.revisions?.map(({ revision = {}, current, rollbackTarget, runningTasks, changes, release }) => {
           const rollBack = () => openDialog({ kind: 'ROLL_BACK', target: service.id, targetName: summary.name, revision: revision.number });
           const marks = [current && 'current', revision.stable && 'stable', revision.rejected && 'rejected'];
           return html`
@@ -26,6 +35,7 @@ export function Revisions({ service, summary }) {
                 <b>${revision.number}</b> <span class="muted">${joinNonEmpty([...marks, rollbackTarget && 'rollback target'])}</span>
                 <small>${joinNonEmpty([runningTasks && pluralize(runningTasks, 'task'), formatAge(revision.meta?.createdAt, wallNow())], ' · ')}</small>
               </p>
+              <${Release} release=${release} />
               <div>
                 ${changes ? html`<${Changes} changes=${changes} />` : html`<code class="muted">${revision.task?.container?.image}</code>`}
                 ${
@@ -55,7 +65,7 @@ export function Settings({ spec = {}, summary }) {
   const formatPort = (port) => `port ${port.publishedPort ?? 'auto-assigned'} → ${port.targetPort}${port.protocol === 'UDP' ? '/udp' : ''}`;
   const ports = [...(summary.ports ?? []).map(formatPort), ...(summary.hostPorts ?? []).map((port) => `${formatPort(port)}, on its nodes`)];
   const details = [
-    ['Image', html`<code>${container.image}</code>`],
+    ['Image', html`<code>${joinNonEmpty([container.image, shortDigest(container.pushedImage)], ' ')}</code>`],
     ['Ports', ports.join('\n')],
     ['Networks', networks?.join(', ') ?? 'none'],
     ['Reservations', formatResources(resources?.reservations)],

@@ -43,7 +43,7 @@ function subtitleOf({ summary, rollout }) {
 function ServiceActions({ snapshot: { summary, service } }) {
   const offered = summary.offered ?? [];
   const suggested = summary.explanation?.action;
-  /** A suggested rollback may name its revision. @param {v1.Action_KindJson} kind */
+  /** A suggested rollback may name its revision. @param {string} kind */
   const actionOf = (kind) =>
     suggested?.kind === kind && suggested.target === summary.id ? suggested : { kind, target: summary.id, targetName: summary.name };
   const kinds = [

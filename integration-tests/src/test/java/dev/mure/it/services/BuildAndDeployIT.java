@@ -140,12 +140,15 @@ class BuildAndDeployIT {
         Map<String, Long> receivedBefore =
                 FIRST_NODES.stream().collect(Collectors.toMap(Function.identity(), BuildAndDeployIT::transferredBytes));
 
-        assertThat(deploy())
+        assertThat(deploy("--message", "Second release"))
                 .contains("shop_web:latest: sending 1 of 3 layers", "shop_api:latest: the cluster has all layers")
                 .contains("Updating service shop_web").doesNotContain("Updating service shop_api");
 
         FIRST_NODES.forEach(node -> awaitPage(node, 8080, "release 2"));
         assertThat(tasks("shop_api") + tasks("shop_db")).isEqualTo(otherTasks);
+        assertThat(mure.run("service", "history", "--format", "{{.ShortDigest}} {{.Message}}", "shop_web").succeeded())
+                .matches("([0-9a-f]{12}) Second release\n(?!\\1)[0-9a-f]{12} \n");
+        assertThat(mure.run("service", "ps", "shop_web").succeeded()).contains("RELEASE", "\"Second release\"");
         assertThat(sentBefore).as("bytes of the first deployment").isGreaterThan(LIBRARY_BYTES);
         assertThat(transferredBytes(LAPTOP) - sentBefore).as("bytes at the laptop").isLessThan(LIBRARY_BYTES / 4);
         receivedBefore.forEach((node, before) -> assertThat(transferredBytes(node) - before).as("bytes at " + node)
@@ -195,8 +198,10 @@ class BuildAndDeployIT {
                 () -> assertThat(mure.run("exec", "app.1", "cat", "/www/index.html").out()).isEqualTo("release 3"));
     }
 
-    private String deploy() {
-        return laptop().start("stack", "deploy", "--build", "-c", project.resolve("compose.yml").toString(), "shop")
+    private String deploy(String... flags) {
+        Stream<String> command =
+                Stream.of("stack", "deploy", "--build", "-c", project.resolve("compose.yml").toString(), "shop");
+        return laptop().start(Stream.concat(command, Stream.of(flags)).toArray(String[]::new))
                 .await(DEPLOYMENT_TIMEOUT).succeeded();
     }
 

@@ -12,7 +12,9 @@ import dev.mure.cli.format.Listing;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.docker.DockerText;
 import dev.mure.docker.text.ByteSize;
+import dev.mure.spec.ReleaseText;
 import dev.mure.v1.ImageContent;
+import dev.mure.v1.ImageOrigin;
 import dev.mure.v1.ImageView;
 import dev.mure.v1.ListImagesRequest;
 import dev.mure.v1.ListImagesResponse;
@@ -71,20 +73,24 @@ final class ImageList implements Command {
     }
 
     private static Listing listing(List<ImageView> images, boolean fullDigests, Instant now) {
+        boolean built = images.stream().anyMatch(view -> view.getImage().getImage().hasOrigin());
         Listing listing = new Listing(List.of(new Listing.Column("Name", "NAME"),
                 new Listing.Column("Digest", "DIGEST"), new Listing.Column("Platform", "PLATFORM"),
                 new Listing.Column("Size", "SIZE"), new Listing.Column("Pushed", "PUSHED"),
                 new Listing.Column("Copies", "COPIES"), new Listing.Column("Services", "USED BY"),
-                new Listing.Column("Nodes", "NODES", false)));
+                new Listing.Column("Nodes", "NODES", false), new Listing.Column("Commit", "COMMIT", built),
+                new Listing.Column("Stacks", "BUILT FOR", built)));
         for (ImageView view : images) {
             NamedObject image = view.getImage();
             ImageContent content = image.getImage().getContent();
+            ImageOrigin origin = image.getImage().getOrigin();
             listing.add(image.getName(),
-                    fullDigests ? content.getDigest() : ImageSender.shortDigest(content.getDigest()),
+                    fullDigests ? content.getDigest() : ReleaseText.shortDigest(content.getDigest()),
                     NodePlatforms.format(content.getPlatform()), ByteSize.format(content.getSizeBytes()),
                     HumanDuration.print(DockerText.since(image.getMeta().getCreatedAt(), now)) + " ago",
                     view.getNodeNamesCount() + "/" + view.getDesiredCopies(),
-                    String.join(", ", view.getServiceNamesList()), String.join(", ", view.getNodeNamesList()));
+                    String.join(", ", view.getServiceNamesList()), String.join(", ", view.getNodeNamesList()),
+                    ReleaseText.shortCommit(origin.getCommit()), String.join(", ", origin.getStacksList()));
         }
         return listing;
     }

@@ -4,6 +4,7 @@ import dev.mure.cli.command.Invocation;
 import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.node.registry.ImageName;
+import dev.mure.spec.ReleaseText;
 import dev.mure.spec.placement.Platforms;
 import dev.mure.v1.ImagePlatform;
 import dev.mure.v1.PutImageRequest;
@@ -16,16 +17,10 @@ import org.jspecify.annotations.Nullable;
  * can see, and the commit gives the content its name.
  */
 record ImageSender(Invocation invocation, LocalDocker docker) {
-    private static final int SHORT_DIGEST_LENGTH = 12;
 
     /** Returns the name with its tag, which defaults to {@code latest}. */
     static String withTag(String name) {
         return ImageName.parse(name).tag().isPresent() ? name : name + ":latest";
-    }
-
-    static String shortDigest(String digest) {
-        String hex = digest.substring(digest.indexOf(':') + 1);
-        return hex.substring(0, Math.min(SHORT_DIGEST_LENGTH, hex.length()));
     }
 
     /**
@@ -56,10 +51,16 @@ record ImageSender(Invocation invocation, LocalDocker docker) {
         String name = image.description().getName();
         PushProgress progress = new PushProgress(invocation, name);
         List<String> nodeIds = new ImageUpload(invocation.client(), image, progress).run();
-        progress.step(shortDigest(image.description().getContent().getDigest()) + " is stored on " + nodeIds.size()
+        progress.step(ReleaseText.shortDigest(image.description().getContent().getDigest()) + " is stored on "
+                + nodeIds.size()
                 + (nodeIds.size() == 1 ? " node" : " nodes"));
-        return PutImageRequest.newBuilder().setName(name).setContent(image.description().getContent())
-                .addAllNodeIds(nodeIds).build();
+        return describe(image).toBuilder().addAllNodeIds(nodeIds).build();
+    }
+
+    /** Returns the request that would commit the image, without the nodes that an upload adds. */
+    static PutImageRequest describe(SavedImage image) {
+        return PutImageRequest.newBuilder().setName(image.description().getName())
+                .setContent(image.description().getContent()).build();
     }
 
     PutImageResponse commit(PutImageRequest request) {

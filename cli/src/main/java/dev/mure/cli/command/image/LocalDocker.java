@@ -5,7 +5,6 @@ import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.process.InterruptHooks;
 import dev.mure.docker.ImageBuild;
-import java.io.File;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.lang.ProcessBuilder.Redirect;
@@ -17,7 +16,6 @@ import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Objects;
 import java.util.stream.Stream;
 
 /**
@@ -38,11 +36,7 @@ final class LocalDocker {
     }
 
     static LocalDocker find(CliEnvironment environment) {
-        String path = Objects.requireNonNullElse(environment.variable("PATH"), "");
-        return Stream.of(path.split(File.pathSeparator)).filter(directory -> !directory.isEmpty())
-                .map(directory -> Path.of(directory, "docker"))
-                .filter(file -> Files.isRegularFile(file) && Files.isExecutable(file))
-                .findFirst().map(file -> new LocalDocker(environment, file))
+        return LocalPrograms.find(environment, "docker").map(file -> new LocalDocker(environment, file))
                 .orElseThrow(() -> failure("docker is not in the PATH: install it on this host, where images are"
                         + " built and read"));
     }

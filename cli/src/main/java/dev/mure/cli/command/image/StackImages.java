@@ -7,6 +7,7 @@ import dev.mure.docker.ImageBuild;
 import dev.mure.node.registry.ImageName;
 import dev.mure.spec.placement.Platforms;
 import dev.mure.v1.ContainerSpec;
+import dev.mure.v1.ImageOrigin;
 import dev.mure.v1.ImagePlatform;
 import dev.mure.v1.PutImageRequest;
 import dev.mure.v1.StackService;
@@ -16,14 +17,17 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Consumer;
+import java.util.function.Function;
 
 /** Builds the images of a stack with the user's {@code docker}, pushes them, and pins the services to them. */
 public final class StackImages {
     private static final String PLACEHOLDER_DIGEST = "sha256:" + "0".repeat(64);
 
-    /** A build, and its platform as {@code docker build} takes it. */
-    private record Target(ImageBuild build, String platform) {}
+    /** A stack whose services are pinned to their images, and the requests that give those images their names. */
+    public record BuiltStack(StackSpec stack, List<PutImageRequest> pushes) {}
+
+    /** A build, its platform as {@code docker build} takes it, and its origin from before the build started. */
+    private record Target(ImageBuild build, String platform, ImageOrigin origin) {}
 
     private final Invocation invocation;
     private final StackSpec stack;
@@ -44,35 +48,43 @@ public final class StackImages {
         return pinnedTo(digests);
     }
 
-    /** Builds the images without sending them, and returns the stack that runs them. */
-    public StackSpec build() {
-        return buildAnd(_ -> {});
+    /** Builds the images without sending them. */
+    public BuiltStack build() {
+        return buildAnd(ImageSender::describe);
     }
 
-    /** Builds and pushes the images, and returns the stack that runs them. No name moves unless all have arrived. */
-    public StackSpec buildAndPush() {
-        List<PutImageRequest> uploads = new ArrayList<>();
-        StackSpec pinned = buildAnd(image -> uploads.add(sender.upload(image)));
+    /** Builds and pushes the images. No name moves unless all have arrived. */
+    public BuiltStack buildAndPush() {
+        BuiltStack built = buildAnd(sender::upload);
         // The warnings of a push are about services that keep their image, whereas this deployment moves them.
-        uploads.forEach(sender::commit);
-        return pinned;
+        built.pushes().forEach(sender::commit);
+        return built;
     }
 
     /** Runs all builds, then passes each image to the action. */
-    private StackSpec buildAnd(Consumer<SavedImage> action) {
+    private BuiltStack buildAnd(Function<SavedImage, PutImageRequest> action) {
         NodePlatforms nodes = NodePlatforms.fetch(invocation.client());
-        List<Target> targets = builds.stream().map(build -> new Target(build, platform(build, nodes))).toList();
+        List<Target> targets =
+                builds.stream().map(build -> new Target(build, platform(build, nodes), origin(build))).toList();
         targets.forEach(this::runBuild);
         Map<String, String> digests = new HashMap<>();
+        List<PutImageRequest> pushes = new ArrayList<>();
         for (Target target : targets) {
             String name = target.build().image();
             try (SavedImage image =
                     sender.save(ImageSender.withTag(name), nodes, NodePlatforms.parse(target.platform()))) {
-                action.accept(image);
+                pushes.add(action.apply(image).toBuilder().setOrigin(target.origin()).build());
                 digests.put(key(name), image.description().getContent().getDigest());
             }
         }
-        return pinnedTo(digests);
+        return new BuiltStack(pinnedTo(digests), pushes);
+    }
+
+    /** The origin is not a label of the image, because every commit would then change the digest. */
+    private ImageOrigin origin(ImageBuild build) {
+        ImageOrigin.Builder origin = ImageOrigin.newBuilder().addStacks(stack.getName());
+        LocalGit.commitOf(invocation.environment(), build.context()).ifPresent(origin::setCommit);
+        return origin.build();
     }
 
     private void runBuild(Target target) {

@@ -4,6 +4,7 @@ import dev.mure.cli.format.HumanDuration;
 import dev.mure.cli.format.Table;
 import dev.mure.docker.DockerText;
 import dev.mure.node.template.GoDuration;
+import dev.mure.spec.ReleaseText;
 import dev.mure.v1.PlanUpdateResponse;
 import dev.mure.v1.PlannedSlot;
 import dev.mure.v1.PlannedWave;
@@ -41,6 +42,7 @@ public final class UpdatePlanText {
     /** Formats the plan without its first line. */
     static String details(String service, PlanUpdateResponse plan) {
         StringBuilder text = new StringBuilder();
+        appendLines(text, "Release:", ReleaseText.format(plan.getRelease()).stream().toList());
         appendLines(text, "Differences:", plan.getDifferencesList());
         if (plan.getWavesCount() > 0) {
             text.append("\nWaves:\n").append(waveTable(service, plan.getWavesList()).print());

@@ -8,6 +8,7 @@ import dev.mure.cli.format.VerdictText;
 import dev.mure.docker.DockerText;
 import dev.mure.docker.text.ShareText;
 import dev.mure.node.template.GoDuration;
+import dev.mure.spec.ReleaseText;
 import dev.mure.v1.FailureKind;
 import dev.mure.v1.RevisionView;
 import dev.mure.v1.Rollout;
@@ -90,7 +91,9 @@ final class PrettyRollout {
     private String image(long revision) {
         for (RevisionView candidate : revisions) {
             if (candidate.getRevision().getNumber() == revision) {
-                return DockerText.withoutDigest(candidate.getRevision().getTask().getContainer().getImage());
+                return ReleaseText.withImage(
+                        DockerText.withoutDigest(candidate.getRevision().getTask().getContainer().getImage()),
+                        candidate.getRelease());
             }
         }
         return "(pruned)";

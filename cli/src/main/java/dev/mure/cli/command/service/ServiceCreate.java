@@ -6,6 +6,7 @@ import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.follow.ChangeFollower;
 import dev.mure.cli.command.service.flags.ImageFlags;
+import dev.mure.cli.command.service.flags.MessageFlag;
 import dev.mure.cli.command.service.flags.SpecFlags;
 import dev.mure.cli.command.service.flags.SpecTable;
 import dev.mure.cli.connect.ControlApiException;
@@ -41,7 +42,7 @@ final class ServiceCreate implements Command {
                 .list("--env-file", "FILE",
                         "File of KEY=VALUE lines, read literally: quotes are part of the value. May be repeated.");
         SpecTable.LISTS.forEach(list -> list.declareForCreate(specs.group(SpecTable.group(list))));
-        return SpecFlags.declare(ImageFlags.declare(specs.group("")))
+        return SpecFlags.declare(ImageFlags.declare(MessageFlag.declare(specs.group(""))))
                 .footer("", "Example:",
                         "  mure service create --name web --replicas 3 --publish 8080:80 --update-delay 10s nginx:1.27")
                 .stopAtFirstArgument().build();
@@ -62,7 +63,8 @@ final class ServiceCreate implements Command {
 
     private static CreateServiceResponse create(Invocation invocation, @Nullable String name) {
         CreateServiceRequest.Builder request =
-                CreateServiceRequest.newBuilder().setImageChoice(ImageFlags.choice(invocation.flags()));
+                CreateServiceRequest.newBuilder().setImageChoice(ImageFlags.choice(invocation.flags()))
+                        .setMessage(MessageFlag.value(invocation.flags()));
         ImageFlags.login(invocation.flags(), invocation.environment(), invocation.flags().arguments().getFirst())
                 .ifPresent(request::setRegistryLogin);
         for (int attempt = 1;; attempt++) {

@@ -7,11 +7,14 @@ import dev.mure.cli.command.FormatFlags;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.StaleReads;
 import dev.mure.cli.format.HumanDuration;
+import dev.mure.cli.format.ImageNames;
 import dev.mure.cli.format.Listing;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.docker.DockerText;
+import dev.mure.spec.ReleaseText;
 import dev.mure.v1.ListRevisionsRequest;
 import dev.mure.v1.ListRevisionsResponse;
+import dev.mure.v1.Release;
 import dev.mure.v1.Revision;
 import dev.mure.v1.RevisionView;
 import java.util.ArrayList;
@@ -25,7 +28,7 @@ final class ServiceHistory implements Command {
         return StaleReads.declare(FormatFlags.declareForTables(FlagSpecs.command("[OPTIONS] SERVICE",
                 "List the revisions of a service.", "",
                 "STATE marks the current revision, stable revisions (all tasks ran them), rejected ones (rolled back"
-                        + " from, or judged bad) and the target of 'service rollback'."),
+                        + " from, or judged bad) and the target of 'service rollback'. DIGEST, COMMIT and MESSAGE appear where they tell releases apart."),
                 "Print only revision numbers.")).build();
     }
 
@@ -44,20 +47,32 @@ final class ServiceHistory implements Command {
             }
             return ExitCode.OK;
         }
+        List<Release> releases = revisions.stream().map(RevisionView::getRelease).toList();
+        boolean needsDigests = releases.stream().anyMatch(Release::getPushed)
+                || ImageNames.areAmbiguous(revisions, ServiceHistory::image, view -> view.getRelease().getDigest());
         Listing listing = new Listing(List.of(new Listing.Column("Revision", "REVISION"),
                 new Listing.Column("CreatedSince", "CREATED"), new Listing.Column("Image", "IMAGE"),
                 new Listing.Column("State", "STATE"), new Listing.Column("Tasks", "TASKS"),
-                new Listing.Column("CreatedAt", "CREATED AT", false), new Listing.Column("Digest", "DIGEST", false)));
+                new Listing.Column("CreatedAt", "CREATED AT", false), new Listing.Column("Digest", "DIGEST", false),
+                new Listing.Column("ShortDigest", "DIGEST", needsDigests),
+                new Listing.Column("Commit", "COMMIT", releases.stream().anyMatch(Release::hasCommit)),
+                new Listing.Column("Message", "MESSAGE",
+                        releases.stream().anyMatch(release -> !release.getMessage().isEmpty()))));
         for (RevisionView view : revisions) {
             Revision revision = view.getRevision();
             listing.add(Long.toString(revision.getNumber()),
                     HumanDuration.ago(DockerText.since(revision.getMeta().getCreatedAt(),
                             invocation.environment().time().now())),
-                    DockerText.withoutDigest(revision.getTask().getContainer().getImage()), state(view),
+                    image(view), state(view),
                     Integer.toString(view.getRunningTasks()), DockerText.of(revision.getMeta().getCreatedAt()),
-                    digest(revision));
+                    digest(revision), ReleaseText.shortDigest(view.getRelease().getDigest()),
+                    ReleaseText.shortCommit(view.getRelease().getCommit()), view.getRelease().getMessage());
         }
         return FormatFlags.print(listing, invocation);
+    }
+
+    private static String image(RevisionView view) {
+        return DockerText.withoutDigest(view.getRevision().getTask().getContainer().getImage());
     }
 
     private static String digest(Revision revision) {

@@ -9,6 +9,7 @@ import dev.mure.cli.command.plan.RolloutPlan;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.progress.ConvergenceGoal;
 import dev.mure.docker.DockerText;
+import dev.mure.spec.ReleaseText;
 import dev.mure.v1.PlanRolloutRequest;
 import dev.mure.v1.RollbackServiceRequest;
 import dev.mure.v1.RollbackServiceResponse;
@@ -58,7 +59,10 @@ final class ServiceRollback implements Command {
         }
         if (!invocation.flags().isSet("--quiet") || response.getUndoesRollback()) {
             invocation.out().append("rolling back to revision " + response.getRevision()
-                    + (response.getImage().isEmpty() ? "" : " (" + DockerText.withoutDigest(response.getImage()) + ")")
+                    + (response.getImage().isEmpty()
+                            ? ""
+                            : " (" + ReleaseText.withImage(DockerText.withoutDigest(response.getImage()),
+                                    response.getRelease()) + ")")
                     + (response.getUndoesRollback() ? RolloutPlan.UNDOES_ROLLBACK : "") + "\n");
         }
         return ChangeFollower.follow(invocation, service, response.getId(), response.getIndex(),

@@ -9,6 +9,7 @@ import dev.mure.cli.command.follow.ChangeFollower;
 import dev.mure.cli.command.plan.UpdatePlanText;
 import dev.mure.cli.command.service.flags.ImageFlags;
 import dev.mure.cli.command.service.flags.KnownNetworks;
+import dev.mure.cli.command.service.flags.MessageFlag;
 import dev.mure.cli.command.service.flags.SpecFlags;
 import dev.mure.cli.command.service.flags.SpecTable;
 import dev.mure.cli.connect.ControlClient;
@@ -47,7 +48,7 @@ final class ServiceUpdate implements Command {
                                 + " block it. Exits with 1 if there are blockers.")
                 .value("--if-revision", "N", "Update only if N is the service's current revision.");
         SpecTable.LISTS.forEach(list -> list.declareForUpdate(specs.group(SpecTable.group(list))));
-        return SpecFlags.declare(ImageFlags.declare(specs.group(""))).build();
+        return SpecFlags.declare(ImageFlags.declare(MessageFlag.declare(specs.group("")))).build();
     }
 
     @Override
@@ -61,6 +62,7 @@ final class ServiceUpdate implements Command {
             return ServiceRollback.rollBack(invocation, service, 0);
         }
         long ifRevision = flags.has("--if-revision") ? flags.positiveNumber("--if-revision") : 0;
+        String message = MessageFlag.value(flags);
         // Parse the flags once before sending anything, so that usage errors are reported even if no manager is
         // reachable.
         SpecFlags.forUpdate(flags, ServiceSpec.getDefaultInstance(), invocation.environment());
@@ -74,7 +76,7 @@ final class ServiceUpdate implements Command {
 
             @Override
             public void complete(UpdateServiceRequest.Builder request) {
-                request.setImageChoice(
+                request.setMessage(message).setImageChoice(
                         flags.has("--image") ? ImageFlags.choice(flags) : ImageChoice.IMAGE_CHOICE_KEEP);
                 ImageFlags.login(flags, invocation.environment(),
                         request.getSpec().getTask().getContainer().getImage()).ifPresent(request::setRegistryLogin);
@@ -89,6 +91,8 @@ final class ServiceUpdate implements Command {
                 : ServiceUpdater.update(invocation, service, change, ifRevision);
         SpecFlags.removalWarnings(invocation, result.before().getSpec()).print(invocation);
         invocation.warn(result.response().getWarningsList());
+        MessageFlag.warnIfUnused(invocation,
+                result.response().getEffect() == UpdateServiceResponse.Effect.NEW_REVISION);
         invocation.out().append(service).append('\n');
         boolean unchanged = result.response().getEffect() == UpdateServiceResponse.Effect.UNCHANGED;
         if (unchanged && Convergence.isPaused(result.before())) {
@@ -106,6 +110,7 @@ final class ServiceUpdate implements Command {
                         PlanUpdateResponse.getDefaultInstance(),
                         ControlClient.imageLookupTime(planned.request().getImageChoice()));
         invocation.warn(plan.getWarningsList());
+        MessageFlag.warnIfUnused(invocation, plan.getEffect() == UpdateServiceResponse.Effect.NEW_REVISION);
         invocation.out().append(planned.request().getSpec().hasSchedule()
                 ? UpdatePlanText.printForScheduledJob(service, plan, invocation.flags().isSet("--force"))
                 : UpdatePlanText.print(service, plan));

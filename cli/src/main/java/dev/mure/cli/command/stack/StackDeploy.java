@@ -5,7 +5,9 @@ import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.image.StackImages;
+import dev.mure.cli.command.image.StackImages.BuiltStack;
 import dev.mure.cli.command.service.flags.ImageFlags;
+import dev.mure.cli.command.service.flags.MessageFlag;
 import dev.mure.cli.connect.ControlApiException;
 import dev.mure.cli.connect.ControlClient;
 import dev.mure.cli.process.CommandException;
@@ -83,7 +85,7 @@ final class StackDeploy implements Command {
                         "Remove services that are no longer in any file. Services of inactive profiles are kept.")
                 .value(RESOLVE_IMAGE, "WHEN",
                         "Query the registry to resolve image digests: always (default), changed or never.");
-        return ImageFlags.declare(StackFollower.declare(ComposeFlags.declare(specs)))
+        return ImageFlags.declare(StackFollower.declare(ComposeFlags.declare(MessageFlag.declare(specs))))
                 .footer("", "Example:", "  mure stack deploy -c compose.yml -c production.yml shop")
                 .build();
     }
@@ -92,6 +94,7 @@ final class StackDeploy implements Command {
     public ExitCode run(Invocation invocation) {
         Flags flags = invocation.flags();
         ImageChoice choice = imageChoice(flags);
+        String message = MessageFlag.value(flags);
         Application application = ComposeFlags.read(invocation, true, project -> Application.of(project, flags));
         DeployStackRequest.Builder request = DeployStackRequest.newBuilder()
                 .setStack(flags.isSet("--with-registry-auth")
@@ -99,22 +102,24 @@ final class StackDeploy implements Command {
                         : application.stack())
                 .addAllInactiveServices(application.project().inactiveServices(application.stack().getName()))
                 .setPrune(flags.isSet("--prune"))
-                .setImageChoice(choice);
+                .setImageChoice(choice)
+                .setMessage(message);
         RelativeMountCheck.run(invocation, application.project().relativeMounts(application.stack()));
         try {
-            if (!application.builds().isEmpty()) {
-                request.setStack(buildImages(invocation, application.builds(), request.build()));
-            }
+            BuiltStack built = application.builds().isEmpty()
+                    ? new BuiltStack(request.getStack(), List.of())
+                    : buildImages(invocation, application.builds(), request.build());
+            request.setStack(built.stack());
             return flags.isSet("--plan")
-                    ? plan(invocation, application, request)
+                    ? plan(invocation, application,
+                            PlanStackRequest.newBuilder().setDeployment(request).addAllPushes(built.pushes()).build())
                     : deploy(invocation, application, request);
         } catch (ControlApiException e) {
             throw new CommandException(e.exitCode(), application.withLocation(e.getMessage()));
         }
     }
 
-    /** Returns the stack with its services pinned to the built images. */
-    private static StackSpec buildImages(Invocation invocation, List<ImageBuild> builds, DeployStackRequest request) {
+    private static BuiltStack buildImages(Invocation invocation, List<ImageBuild> builds, DeployStackRequest request) {
         StackImages images = new StackImages(invocation, request.getStack(), builds);
         // A dry run reports what the managers would reject, such as a port in use, before the builds take their time.
         DeployStackRequest dryRun = request.toBuilder().setStack(images.withPlaceholders())
@@ -149,11 +154,11 @@ final class StackDeploy implements Command {
         return builder.build();
     }
 
-    private static ExitCode plan(Invocation invocation, Application application, DeployStackRequest.Builder request) {
-        PlanStackResponse plan = invocation.client().call(PlanStackRequest.newBuilder().setDeployment(request).build(),
-                PlanStackResponse.getDefaultInstance(),
+    private static ExitCode plan(Invocation invocation, Application application, PlanStackRequest request) {
+        PlanStackResponse plan = invocation.client().call(request, PlanStackResponse.getDefaultInstance(),
                 ControlClient.imageLookupTime(ImageChoice.IMAGE_CHOICE_LOOK_UP));
         invocation.warn(application.unprintedWarnings(plan.getWarningsList()));
+        MessageFlag.warnIfUnused(invocation, plan.getChangesList().stream().anyMatch(StackChange::hasRelease));
         plan.getChangesList().stream().flatMap(change -> StackText.describePlan(change).stream())
                 .forEach(line -> invocation.out().append(line).append('\n'));
         return ExitCode.OK;
@@ -164,6 +169,7 @@ final class StackDeploy implements Command {
                 DeployStackResponse.getDefaultInstance(),
                 ControlClient.imageLookupTime(ImageChoice.IMAGE_CHOICE_LOOK_UP));
         invocation.warn(application.unprintedWarnings(response.getWarningsList()));
+        MessageFlag.warnIfUnused(invocation, response.getChangesList().stream().anyMatch(StackChange::hasRelease));
         for (StackChange change : response.getChangesList()) {
             if (change.getEffect() != StackChange.Effect.UNCHANGED) {
                 invocation.out().append(StackText.describeAction(change))

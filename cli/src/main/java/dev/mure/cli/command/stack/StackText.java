@@ -4,6 +4,7 @@ import dev.mure.cli.command.Invocation;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.docker.DockerText;
 import dev.mure.node.template.GoDuration;
+import dev.mure.spec.ReleaseText;
 import dev.mure.v1.StackChange;
 import dev.mure.v1.StackServiceView;
 import dev.mure.v1.StackView;
@@ -78,6 +79,7 @@ final class StackText {
         List<String> lines = new ArrayList<>();
         lines.add("%-9s  %-7s  %s%s".formatted(effect, change.getKind(), change.getName(),
                 remark(change, " (stays without --prune)")));
+        ReleaseText.format(change.getRelease()).ifPresent(release -> lines.add("             release: " + release));
         change.getDifferencesList().forEach(difference -> lines.add("             " + difference));
         if (change.hasShutdownDelay()) {
             lines.add("             shutdown delay: old tasks keep serving for "

@@ -7,15 +7,18 @@ import dev.mure.cli.command.FormatFlags;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.StaleReads;
 import dev.mure.cli.format.HumanDuration;
+import dev.mure.cli.format.ImageNames;
 import dev.mure.cli.format.Listing;
 import dev.mure.cli.format.NaturalOrder;
 import dev.mure.cli.format.PortListText;
 import dev.mure.cli.format.TaskProblemText;
 import dev.mure.docker.DockerText;
+import dev.mure.spec.ReleaseText;
 import dev.mure.v1.ListNodesRequest;
 import dev.mure.v1.ListNodesResponse;
 import dev.mure.v1.ListTasksRequest;
 import dev.mure.v1.NodeView;
+import dev.mure.v1.Release;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
 import dev.mure.v1.TaskView;
@@ -25,7 +28,7 @@ import java.util.Locale;
 
 /** Prints tasks as a table: the current task of each slot, followed by the tasks that it replaced. */
 public final class TaskList {
-    private static final int MAX_ERROR_LENGTH = 30;
+    private static final int MAX_TEXT_LENGTH = 30;
 
     private TaskList() {}
 
@@ -33,7 +36,7 @@ public final class TaskList {
     public static FlagSpecs declare(FlagSpecs specs) {
         return StaleReads.declare(FormatFlags.declareForLists(specs, "desired-state, id, name, node"))
                 .flag("--no-resolve", "Do not map IDs to names.")
-                .flag("--no-trunc", "Do not truncate IDs, images and, on a terminal, errors.");
+                .flag("--no-trunc", "Do not truncate IDs, images, messages and, on a terminal, errors.");
     }
 
     /** Builds the request from the {@code --filter} flags. */
@@ -89,10 +92,14 @@ public final class TaskList {
                 new Listing.Column("Image", "IMAGE"), new Listing.Column("Node", "NODE"),
                 new Listing.Column("DesiredState", "DESIRED STATE"),
                 new Listing.Column("CurrentState", "CURRENT STATE"),
-                new Listing.Column("Error", "ERROR"), new Listing.Column("Ports", "PORTS")));
+                new Listing.Column("Error", "ERROR"), new Listing.Column("Ports", "PORTS"),
+                new Listing.Column("Release", "RELEASE", needsReleases(tasks)),
+                new Listing.Column("ShortDigest", "DIGEST", false), new Listing.Column("Commit", "COMMIT", false),
+                new Listing.Column("Message", "MESSAGE", false)));
         String previous = "";
         for (TaskView view : tasks) {
             Task task = view.getTask();
+            Release release = view.getRelease();
             String name = name(view, showIds);
             boolean replaced = name.equals(previous) && Listing.isTable(format);
             listing.add(noTrunc ? task.getId() : DockerText.shortId(task.getId()), replaced ? " \\_ " + name : name,
@@ -100,10 +107,21 @@ public final class TaskList {
                     showIds ? task.getNodeId() : view.getNodeName(),
                     DockerText.capitalize(DockerText.of(task.getDesired().getState())), currentState(task, invocation),
                     error(view, noTrunc, invocation),
-                    PortListText.print(task.getStatus().getContainer().getPortsList()));
+                    PortListText.print(task.getStatus().getContainer().getPortsList()),
+                    ReleaseText.format(noTrunc
+                            ? release
+                            : release.toBuilder().setMessage(truncate(release.getMessage())).build()),
+                    ReleaseText.shortDigest(release.getDigest()), ReleaseText.shortCommit(release.getCommit()),
+                    release.getMessage());
             previous = name;
         }
         FormatFlags.print(listing, invocation);
+    }
+
+    /** The table has only Docker's columns while those tell the releases apart. */
+    private static boolean needsReleases(List<TaskView> tasks) {
+        return tasks.stream().map(TaskView::getRelease).anyMatch(ReleaseText::isNamed)
+                || ImageNames.areAmbiguous(tasks, TaskView::getImage, view -> view.getRelease().getDigest());
     }
 
     private static String name(TaskView view, boolean showIds) {
@@ -128,10 +146,14 @@ public final class TaskList {
             String problem = TaskProblemText.describe(view, invocation.environment().time().now()).replace('\n', ' ');
             return problem.isEmpty() ? "" : "\"" + problem + "\"";
         }
-        boolean truncate = !noTrunc && invocation.environment().screen().isTerminal()
-                && error.codePointCount(0, error.length()) > MAX_ERROR_LENGTH;
-        String text = truncate ? error.substring(0, error.offsetByCodePoints(0, MAX_ERROR_LENGTH - 1)) + "…" : error;
+        String text = !noTrunc && invocation.environment().screen().isTerminal() ? truncate(error) : error;
         return "\"" + text.replace('\n', ' ') + "\"";
+    }
+
+    private static String truncate(String text) {
+        return text.codePointCount(0, text.length()) > MAX_TEXT_LENGTH
+                ? text.substring(0, text.offsetByCodePoints(0, MAX_TEXT_LENGTH - 1)) + "…"
+                : text;
     }
 
     private record ByNameNewestFirst(boolean showIds) implements Comparator<TaskView> {

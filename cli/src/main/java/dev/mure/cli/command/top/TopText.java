@@ -2,6 +2,7 @@ package dev.mure.cli.command.top;
 
 import dev.mure.cli.command.top.StyledLine.Style;
 import dev.mure.node.template.GoDuration;
+import dev.mure.spec.ReleaseText;
 import dev.mure.v1.ClusterSummary;
 import dev.mure.v1.GetUsageResponse;
 import dev.mure.v1.Group;
@@ -124,9 +125,12 @@ final class TopText {
                 + service.getDesired();
     }
 
-    /** Returns the image without registry, path and digest. */
+    /** Returns the image without registry and path. Only a pushed image has its digest, because its builds share a name. */
     static String shortImage(ServiceSummary service) {
-        return service.getImage().replaceFirst("@.*", "").replaceFirst(".*/", "");
+        String name = service.getImage().replaceFirst("@.*", "").replaceFirst(".*/", "");
+        return service.getPushedImage().isEmpty()
+                ? name
+                : name + " " + ReleaseText.shortDigest(service.getPushedImage());
     }
 
     /** Summarizes a rollout, for example {@code 6 of 12 slots run web:1.10.0, about 2 min left}. */

@@ -4,6 +4,7 @@ import static dev.mure.cli.command.image.SampleArchive.config;
 import static dev.mure.cli.command.image.SampleArchive.digest;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.protobuf.ByteString;
 import dev.mure.cli.process.ExitCode;
@@ -16,6 +17,7 @@ import dev.mure.v1.BlobChunk;
 import dev.mure.v1.DeployStackRequest;
 import dev.mure.v1.DeployStackResponse;
 import dev.mure.v1.GetSwarmStatusResponse;
+import dev.mure.v1.ImageOrigin;
 import dev.mure.v1.ImageView;
 import dev.mure.v1.Label;
 import dev.mure.v1.ListImagesResponse;
@@ -27,6 +29,7 @@ import dev.mure.v1.PlanStackResponse;
 import dev.mure.v1.PutImageRequest;
 import dev.mure.v1.PutImageResponse;
 import dev.mure.v1.RemoveImageResponse;
+import dev.mure.v1.StackChange;
 import dev.mure.v1.StackSpec;
 import dev.mure.v1.UploadImageRequest;
 import dev.mure.v1.UploadImageResponse;
@@ -35,6 +38,7 @@ import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.lang.ProcessBuilder.Redirect;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -241,6 +245,75 @@ class ImageCommandsTest extends TestWithManager {
         assertNothingWasSent();
     }
 
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            true                                      | clean
+            git checkout -q --detach                  | clean
+            echo 2 >web/Dockerfile                    | dirty
+            echo 2 >web/new                           | dirty
+            echo 2 >web/new; echo new >.gitignore     | clean
+            echo 2 >outside                           | clean
+            rm -rf .git                               | none
+            rm -rf .git; git init -q                  | none
+            echo text >.git/index                     | none
+            """)
+    void recordsTheCommitOfTheBuildContext(String change, String expected) throws IOException {
+        assumeTrue(shell("command -v git || true").contains("git"), "needs git");
+        String head = shell("mkdir web; echo 1 >web/Dockerfile; git init -q; git add web;"
+                + " git -c user.name=Test -c user.email=test@example.com commit -qm First; git rev-parse HEAD");
+        shell(change);
+        stubNodes("x86_64");
+        manager.respond("PlanStack", PlanStackResponse.getDefaultInstance()).respond("UploadImage", accepting());
+
+        deploy("web: {build: web}", "--plan");
+        deploy("web: {build: web}");
+
+        ImageOrigin.Builder origin = ImageOrigin.newBuilder().addStacks("shop");
+        if (!expected.equals("none")) {
+            origin.getCommitBuilder().setId(head).setDirty(expected.equals("dirty"));
+        }
+        assertThat(PutImageRequest.parseFrom(manager.bodies("PutImage").getFirst()).getOrigin())
+                .isEqualTo(origin.build());
+        assertThat(PlanStackRequest.parseFrom(manager.bodies("PlanStack").get(1)).getPushes(0).getOrigin())
+                .isEqualTo(origin.build());
+        assertThat(dockerCalls().getFirst()).as("the commit is no input of the build")
+                .isEqualTo("build --tag=shop_web --platform=linux/amd64 --file=%1$s/Dockerfile %1$s",
+                        directory.resolve("web"));
+    }
+
+    @Test
+    void aBuildNeedsNoGit() throws IOException {
+        stubNodes("x86_64");
+        manager.respond("PlanStack", PlanStackResponse.getDefaultInstance()).respond("UploadImage", accepting());
+        Files.writeString(directory.resolve("docker"),
+                DOCKER_SCRIPT.replace("#!/bin/sh\n", "#!/bin/sh\nPATH='" + System.getenv("PATH") + "'\n"));
+        Path file = Files.writeString(directory.resolve("compose.yml"), "services: {web: {build: .}}");
+
+        CliRun run = CliRun.of(Map.of("MURE_HOST", manager.address(), "PATH", directory.toString()), new FakeTime(),
+                "stack", "deploy", "--build", "--quiet", "-c", file.toString(), "shop");
+
+        assertThat(run).isEqualTo(new CliRun(ExitCode.OK, "Stack shop is up to date\n", ""));
+        assertThat(PutImageRequest.parseFrom(manager.bodies("PutImage").getFirst()).getOrigin())
+                .isEqualTo(ImageOrigin.newBuilder().addStacks("shop").build());
+    }
+
+    @Test
+    void aPlanShowsTheReleaseOfEachServiceThatGetsOne() throws IOException {
+        stubNodes("x86_64");
+        PlanStackResponse.Builder plan = PlanStackResponse.newBuilder();
+        plan.addChangesBuilder().setKind("service").setName("shop_web").setEffect(StackChange.Effect.CREATED)
+                .getReleaseBuilder().getAfterBuilder().setDigest("sha256:ab").setMessage("First");
+        manager.respond("PlanStack", plan.build());
+
+        assertThat(deploy("web: {build: .}", "--plan", "--quiet", "--message", "First"))
+                .isEqualTo(new CliRun(ExitCode.OK, """
+                        new        service  shop_web
+                                     release: ab "First"
+                        """, ""));
+        assertThat(PlanStackRequest.parseFrom(manager.bodies("PlanStack").getLast()).getDeployment().getMessage())
+                .isEqualTo("First");
+    }
+
     @Test
     void aFailedBuildChangesNothing() throws IOException {
         stubNodes("x86_64");
@@ -289,6 +362,17 @@ class ImageCommandsTest extends TestWithManager {
         Path file = Files.writeString(directory.resolve("compose.yml"), "name: shop\nservices:\n" + services.indent(2));
         return run(Stream.concat(Stream.of("stack", "deploy", "--build", "-c", file.toString()), Stream.of(flags))
                 .toArray(String[]::new));
+    }
+
+    /** Runs a script in the project, without the user's Git settings, and returns its output. */
+    private String shell(String script) throws IOException {
+        ProcessBuilder command = new ProcessBuilder("/bin/sh", "-ec", script).directory(directory.toFile())
+                .redirectError(Redirect.INHERIT);
+        command.environment().keySet().retainAll(List.of("PATH"));
+        Process process = command.start();
+        String output = new String(process.getInputStream().readAllBytes(), US_ASCII);
+        assertThat(process.onExit().join().exitValue()).as(script).isZero();
+        return output.strip();
     }
 
     private List<String> dockerCalls() throws IOException {

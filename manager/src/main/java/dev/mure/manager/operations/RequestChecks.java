@@ -2,6 +2,8 @@ package dev.mure.manager.operations;
 
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.spec.InvalidSpecException;
+import dev.mure.spec.release.ReleaseMessage;
+import java.util.Optional;
 
 /** Validation helpers that reject invalid requests. */
 public final class RequestChecks {
@@ -18,6 +20,11 @@ public final class RequestChecks {
         if (!condition) {
             throw new RejectedException(RejectedException.Kind.INVALID, message);
         }
+    }
+
+    public static void requireValidMessage(String message) throws RejectedException {
+        Optional<String> problem = ReleaseMessage.findProblem(message);
+        require(problem.isEmpty(), problem.orElse(""));
     }
 
     public static void requireValid(SpecCheck check) throws RejectedException {

@@ -11,7 +11,7 @@ import dev.mure.cli.format.ImageNames;
 import dev.mure.cli.format.Listing;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.docker.DockerText;
-import dev.mure.spec.ReleaseText;
+import dev.mure.spec.release.ReleaseText;
 import dev.mure.v1.ListRevisionsRequest;
 import dev.mure.v1.ListRevisionsResponse;
 import dev.mure.v1.Release;
@@ -28,7 +28,8 @@ final class ServiceHistory implements Command {
         return StaleReads.declare(FormatFlags.declareForTables(FlagSpecs.command("[OPTIONS] SERVICE",
                 "List the revisions of a service.", "",
                 "STATE marks the current revision, stable revisions (all tasks ran them), rejected ones (rolled back"
-                        + " from, or judged bad) and the target of 'service rollback'. DIGEST, COMMIT and MESSAGE appear where they tell releases apart."),
+                        + " from, or judged bad) and the target of 'service rollback'. DIGEST, COMMIT and MESSAGE"
+                        + " appear where they tell releases apart."),
                 "Print only revision numbers.")).build();
     }
 

@@ -2,7 +2,7 @@ package dev.mure.cli.command.top;
 
 import dev.mure.cli.command.top.StyledLine.Style;
 import dev.mure.node.template.GoDuration;
-import dev.mure.spec.ReleaseText;
+import dev.mure.spec.release.ReleaseText;
 import dev.mure.v1.ClusterSummary;
 import dev.mure.v1.GetUsageResponse;
 import dev.mure.v1.Group;
@@ -125,7 +125,7 @@ final class TopText {
                 + service.getDesired();
     }
 
-    /** Returns the image without registry and path. Only a pushed image has its digest, because its builds share a name. */
+    /** Returns the image without registry and path, and with a digest only if it is a pushed one. */
     static String shortImage(ServiceSummary service) {
         String name = service.getImage().replaceFirst("@.*", "").replaceFirst(".*/", "");
         return service.getPushedImage().isEmpty()

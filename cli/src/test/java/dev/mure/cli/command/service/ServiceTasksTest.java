@@ -86,7 +86,8 @@ class ServiceTasksTest extends TestWithManager {
                 .isEqualTo("redis.1\nredis.3\nredis.3\nredis.3\nredis.10\n");
         assertThat(mure("service", "ps", "--format", "json", "redis").out())
                 .startsWith("{\"Commit\":\"\",\"CurrentState\":\"Running 10 seconds ago\","
-                        + "\"DesiredState\":\"Running\",\"Error\":\"\",\"ID\":\"ubnmmxaog4p8\",\"Image\":\"redis:3.0.7\",\"Message\":\"\",\"Name\":\"redis.1\","
+                        + "\"DesiredState\":\"Running\",\"Error\":\"\",\"ID\":\"ubnmmxaog4p8\","
+                        + "\"Image\":\"redis:3.0.7\",\"Message\":\"\",\"Name\":\"redis.1\","
                         + "\"Node\":\"h1\",\"Ports\":\"\",\"Release\":\"\",\"ShortDigest\":\"\"}\n");
         assertThat(mure("service", "ps", "-q", "redis").out()).startsWith("ubnmmxaog4p8\n334pu0puem00\n");
         assertThat(mure("service", "ps", "-q", "--no-trunc", "redis").out()).startsWith("ubnmmxaog4p8aaaaaaaaaaaaa\n");

@@ -11,7 +11,6 @@ import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.spec.ExpandedSpec;
 import dev.mure.manager.state.spec.TargetPorts;
 import dev.mure.manager.state.store.ClusterState;
-import dev.mure.spec.ReleaseMessage;
 import dev.mure.spec.SpecDefaults;
 import dev.mure.spec.SpecValidation;
 import dev.mure.v1.CreateServiceResponse;
@@ -47,7 +46,7 @@ public record CreateService(String id, ServiceSpec spec, RequestLogin login, Res
     @Override
     public DecisionResult<CreateServiceResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
         RequestChecks.requireValid(() -> SpecValidation.check(spec));
-        RequestChecks.requireValid(() -> ReleaseMessage.check(message));
+        RequestChecks.requireValidMessage(message);
         ScheduleChange.requireValid(spec);
         login.validateFor(spec.getTask());
         if (pending.cluster().isEmpty()) {

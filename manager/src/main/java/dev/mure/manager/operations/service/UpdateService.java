@@ -21,7 +21,6 @@ import dev.mure.manager.state.spec.ExpandedSpec;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.node.registry.ImageName;
-import dev.mure.spec.ReleaseMessage;
 import dev.mure.spec.SpecDefaults;
 import dev.mure.spec.SpecValidation;
 import dev.mure.v1.ImageChoice;
@@ -73,7 +72,7 @@ public record UpdateService(UpdateServiceRequest request, ResolvedImage image,
                     + " is being imported from Docker Swarm: let 'mure import' finish, or run it again");
         }
         RequestChecks.requireValid(() -> SpecValidation.check(request.getSpec()));
-        RequestChecks.requireValid(() -> ReleaseMessage.check(request.getMessage()));
+        RequestChecks.requireValidMessage(request.getMessage());
         ScheduleChange.requireValid(request.getSpec());
         ServiceSpec before = SpecDefaults.complete(new ServiceViews(pending).spec(service));
         ServiceSpec after = SpecDefaults.complete(

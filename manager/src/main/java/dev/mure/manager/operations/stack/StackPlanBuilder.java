@@ -24,7 +24,6 @@ import dev.mure.manager.state.spec.HostAccessPolicy;
 import dev.mure.manager.state.spec.TaskNetworks;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.registry.ImageName;
-import dev.mure.spec.ReleaseMessage;
 import dev.mure.spec.StackValidation;
 import dev.mure.spec.host.HostAccess;
 import dev.mure.v1.DeployStackRequest;
@@ -96,7 +95,7 @@ final class StackPlanBuilder {
             throws RejectedException {
         Set<String> inactive = Set.copyOf(request.getInactiveServicesList());
         String stack = request.getStack().getName();
-        RequestChecks.requireValid(() -> ReleaseMessage.check(request.getMessage()));
+        RequestChecks.requireValidMessage(request.getMessage());
         requireWithinSizeLimit(request.getStack(), unfinished);
         Map<String, StackStep.Builder> steps = new LinkedHashMap<>();
         Function<String, StackStep.Builder> step =

@@ -4,10 +4,10 @@ import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.process.CliUsageException;
-import dev.mure.spec.InvalidSpecException;
-import dev.mure.spec.ReleaseMessage;
+import dev.mure.spec.release.ReleaseMessage;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 
 /** The {@code --message} flag of the commands that create revisions. */
 public final class MessageFlag {
@@ -23,10 +23,9 @@ public final class MessageFlag {
     /** Returns the validated message; empty if there is none. */
     public static String value(Flags flags) {
         String message = Objects.requireNonNullElse(flags.value(NAME), "");
-        try {
-            ReleaseMessage.check(message);
-        } catch (InvalidSpecException e) {
-            throw new CliUsageException("--" + e.getMessage());
+        Optional<String> problem = ReleaseMessage.findProblem(message);
+        if (problem.isPresent()) {
+            throw new CliUsageException("--" + problem.get());
         }
         return message;
     }

@@ -1,8 +1,9 @@
-package dev.mure.spec;
+package dev.mure.spec.release;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.TextFormat;
+import dev.mure.spec.SpecDifference;
 import dev.mure.v1.Difference;
 import dev.mure.v1.Release;
 import dev.mure.v1.ReleaseChange;

@@ -1,4 +1,6 @@
-package dev.mure.spec;
+package dev.mure.spec.release;
+
+import java.util.Optional;
 
 /** Validates the message that a user gives a revision. A valid message is safe to print on a terminal as it is. */
 public final class ReleaseMessage {
@@ -8,17 +10,19 @@ public final class ReleaseMessage {
 
     private ReleaseMessage() {}
 
-    public static void check(String message) throws InvalidSpecException {
+    /** Returns the reason why a message is invalid, in one line; empty if it is valid. */
+    public static Optional<String> findProblem(String message) {
         int length = message.codePointCount(0, message.length());
         if (length > MAX_LENGTH) {
-            throw new InvalidSpecException("message: has " + length + " characters, and the limit is " + MAX_LENGTH);
+            return Optional.of("message: has " + length + " characters, and the limit is " + MAX_LENGTH);
         }
         for (int character : message.codePoints().toArray()) {
             if (isControl(character)) {
-                throw new InvalidSpecException(
+                return Optional.of(
                         "message: must be one line without control characters, but has U+%04X".formatted(character));
             }
         }
+        return Optional.empty();
     }
 
     /** Includes the bidirectional embeddings, overrides and isolates, which would reorder the rest of the line. */

@@ -1,4 +1,4 @@
-package dev.mure.spec;
+package dev.mure.spec.release;
 
 import dev.mure.v1.GitCommit;
 import dev.mure.v1.Release;

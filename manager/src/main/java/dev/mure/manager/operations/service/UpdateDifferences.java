@@ -4,6 +4,7 @@ import dev.mure.manager.state.spec.TargetPorts;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.spec.SpecDefaults;
 import dev.mure.spec.SpecDifference;
+import dev.mure.spec.release.ReleaseText;
 import dev.mure.v1.Difference;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.Revision;
@@ -29,7 +30,8 @@ public final class UpdateDifferences {
         return Stream.concat(specDifferences(state, service, requested).map(SpecDifference::format),
                 withMovedTag(mutations).map(revision -> "task.container.image: "
                         + revision.getTask().getContainer().getImage() + " was pushed again: "
-                        + (before.isEmpty() ? "(no digest)" : before) + " -> " + revision.getImageDigest()))
+                        + (before.isEmpty() ? "(no digest)" : ReleaseText.shortDigest(before)) + " -> "
+                        + ReleaseText.shortDigest(revision.getImageDigest())))
                 .toList();
     }
 

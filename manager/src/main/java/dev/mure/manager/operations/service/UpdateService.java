@@ -8,6 +8,7 @@ import dev.mure.manager.operations.domain.DomainChecks;
 import dev.mure.manager.planning.CurrentSpec;
 import dev.mure.manager.planning.ImportPhases;
 import dev.mure.manager.planning.RolloutStates;
+import dev.mure.manager.planning.images.ImageOrigins;
 import dev.mure.manager.planning.images.PushedImages;
 import dev.mure.manager.planning.judging.TrafficWatches;
 import dev.mure.manager.planning.rollout.RolloutControl;
@@ -71,6 +72,7 @@ public record UpdateService(UpdateServiceRequest request, ResolvedImage image,
                     + " is being imported from Docker Swarm: let 'mure import' finish, or run it again");
         }
         RequestChecks.requireValid(() -> SpecValidation.check(request.getSpec()));
+        RequestChecks.requireValidMessage(request.getMessage());
         ScheduleChange.requireValid(request.getSpec());
         ServiceSpec before = SpecDefaults.complete(new ServiceViews(pending).spec(service));
         ServiceSpec after = SpecDefaults.complete(
@@ -85,6 +87,7 @@ public record UpdateService(UpdateServiceRequest request, ResolvedImage image,
         if (!sameImage || !TaskPolicies.equalIgnoringPolicies(before.getTask(), after.getTask())) {
             List<String> warnings = new ArrayList<>(LostNodes.check(pending, before.getTask(), after));
             warnings.addAll(new ScheduleChange(pending, service, after).warnings());
+            ImageOrigins.otherStackWarning(pending, before.getTask(), after).ifPresent(warnings::add);
             CurrentSpec current = new CurrentSpec(pending, service);
             boolean continuesRun = keepsRun || (sameImage
                     && current.continuesRun(TaskPolicies.withPolicies(after.getTask(), before.getTask())));
@@ -153,6 +156,7 @@ public record UpdateService(UpdateServiceRequest request, ResolvedImage image,
         Revision revision = sent.storeIn(Revision.newBuilder())
                 .setServiceId(service.getId())
                 .setNumber(number)
+                .setMessage(request.getMessage())
                 .setTask(after.getTask())
                 .setImageDigest(digest)
                 .addAllTargetPorts(targets.of(after.getEndpoint()))

@@ -91,7 +91,8 @@ record ImageRollback(TransactionBuilder transaction) {
         spec.clearLabels().addAllLabels(before.getSpec().getLabelsList());
         spec.getTaskBuilder().setContainer(before.getSpec().getTask().getContainer());
         transaction.add(
-                new UpdateService(StepApplier.request(job, spec.build()).build(), StepApplier.image(before), true));
+                new UpdateService(StepApplier.request(job, spec.build()).setMessage(before.getMessage()).build(),
+                        StepApplier.image(before), true));
     }
 
     /** Makes the earlier revision current if that starts nothing: its completed tasks must still be retained. */

@@ -142,8 +142,8 @@ public final class TaskProblem {
     }
 
     /**
-     * Explains why a running task receives no traffic: it does not listen, or it was placed on an older agent before its
-     * service published the ports.
+     * Explains why a running task receives no traffic: it does not listen, or it was placed on an older agent before
+     * its service published the ports.
      */
     private String noTrafficReason(Task task) {
         Optional<Cause.NotListening> refused = RefusedDomains.of(state, task);

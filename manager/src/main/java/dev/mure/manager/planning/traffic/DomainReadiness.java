@@ -38,8 +38,8 @@ public final class DomainReadiness {
     }
 
     /**
-     * Returns the ports that must accept a connection before the task counts as running, sorted. Only rollouts wait, and
-     * only for domains that the service has served, so that a domain that never worked blocks no update.
+     * Returns the ports that must accept a connection before the task counts as running, sorted. Only rollouts wait,
+     * and only for domains that the service has served, so that a domain that never worked blocks no update.
      */
     public List<Integer> awaitedPorts(Task task) {
         if (service.getEndpoint().getDomainsCount() == 0

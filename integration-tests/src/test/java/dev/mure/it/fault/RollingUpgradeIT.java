@@ -122,7 +122,8 @@ class RollingUpgradeIT {
     }
 
     /** Changes a domain's port and rolls that back with each mix of releases, none of which raises the level. */
-    private static void upgradeAndDowngradeWithADomain(ClusterHarness cluster, FaultRounds rounds, Distribution previous,
+    private static void upgradeAndDowngradeWithADomain(ClusterHarness cluster, FaultRounds rounds,
+            Distribution previous,
             Distribution current) {
         MureCli mure = cluster.cli(current);
         mure.run("service", "create", "--name", "site", "--domain", "site.test:80,tls=off", "--update-monitor", "1s",

@@ -56,7 +56,8 @@ class JudgedRolloutIT {
             assertThat(flaky.failed()).isBetween(1L, flaky.sent() / 10);
             new ObservedService(cluster, "flaky").awaitRunning(1, 1);
 
-            assertThat(goodUpdate.await(TIMEOUT).succeeded()).containsPattern("verdict: (passed|too few requests|not judged yet)");
+            assertThat(goodUpdate.await(TIMEOUT).succeeded())
+                    .containsPattern("verdict: (passed|too few requests|not judged yet)");
             assertThat(good.failed()).isZero();
             assertOutageBlamesNobody();
         }

@@ -19,7 +19,8 @@ public final class Deployments {
     /** Returns the stack whose latest deployment gave the service its current revision, and can be rolled back. */
     public static Optional<NamedObject> stackThatDeployed(ClusterState state, Service service) {
         return state.objects(KindCase.STACK).stream()
-                .filter(stack -> !stack.getStack().getRemoved() && !StackStates.isRollback(stack.getStack().getRollout())
+                .filter(stack -> !stack.getStack().getRemoved()
+                        && !StackStates.isRollback(stack.getStack().getRollout())
                         && StackStates.rollbackTarget(stack.getStack())
                                 .filter(deployment -> hasDeployed(deployment, service)).isPresent())
                 .findFirst();

@@ -49,8 +49,9 @@ final class EvidenceInvariant {
 
     void check(ClusterState state) {
         failing.forEach((serviceId, number) -> {
-            boolean getsRequests = state.tasksOfService(serviceId).stream().anyMatch(task -> task.getRevision() == number
-                    && TaskStates.isRunning(task) && EffectiveTaskState.holdsSlot(state, task));
+            boolean getsRequests =
+                    state.tasksOfService(serviceId).stream().anyMatch(task -> task.getRevision() == number
+                            && TaskStates.isRunning(task) && EffectiveTaskState.holdsSlot(state, task));
             assertThat(state.revision(serviceId, number)
                     .filter(revision -> getsRequests && revision.getStable() && !revision.getRejected()))
                     .as("stable revision that fails every request").isEmpty();

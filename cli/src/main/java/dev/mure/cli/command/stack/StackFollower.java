@@ -156,7 +156,8 @@ final class StackFollower {
         for (StackServiceView service : stack.getServicesList()) {
             if (service.hasVerdict() && !invocation.flags().isSet("--quiet")) {
                 invocation.out()
-                        .append(service.getName() + ": verdict: " + VerdictText.withCounts(service.getVerdict()) + "\n");
+                        .append(service.getName() + ": verdict: " + VerdictText.withCounts(service.getVerdict())
+                                + "\n");
             }
         }
     }

@@ -24,7 +24,8 @@ final class FailingDomains {
     /** Reports the newest failing revision, unless a verdict against it is reported and says the same. */
     static Optional<Cause> of(ClusterState state, Service service) {
         long judged = state.rollout(service.getId())
-                .filter(rollout -> RolloutControl.isPausedByVerdict(rollout) || TrafficWatches.hasLateVerdict(service, rollout))
+                .filter(rollout -> RolloutControl.isPausedByVerdict(rollout)
+                        || TrafficWatches.hasLateVerdict(service, rollout))
                 .map(Rollout::getToRevision).orElse(0L);
         return FailingRevisions.of(state, service).reversed().stream()
                 .filter(revision -> revision.getNumber() != judged)

@@ -103,7 +103,8 @@ public final class RolloutViews {
                     .build())));
         }
         if (RolloutStates.isInProgress(rollout)) {
-            Stream.of(canary(rollout).or(() -> nextSlotBlocker(service, rollout, slots)), monitoring(service, rollout, slots),
+            Stream.of(canary(rollout).or(() -> nextSlotBlocker(service, rollout, slots)),
+                    monitoring(service, rollout, slots),
                     progressDeadline(rollout)).flatMap(Optional::stream).map(WaitEntry::new).forEach(entries::add);
         }
         FailingDomains.hotfixHint(state, service)

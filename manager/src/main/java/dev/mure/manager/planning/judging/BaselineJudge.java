@@ -82,7 +82,8 @@ final class BaselineJudge {
                     : new IntervalCounter(rollout.getServiceId(), rollout.getToRevision());
             continued.put(key, counter);
             Optional<IntervalCounter.Interval> interval = counter.next(responses);
-            rulings.add(new Sample(key, baseline(rollout, responses), isDisturbed(state, rollout) ? Optional.empty() : interval,
+            rulings.add(new Sample(key, baseline(rollout, responses),
+                    isDisturbed(state, rollout) ? Optional.empty() : interval,
                     counter.pending().ofNew(), nowMillis));
         }
         counters = continued;

@@ -96,7 +96,9 @@ final class BaselineRule {
 
     private static double pValue(TrafficWatch watch) {
         long oldRequests =
-                watch.getOldErrors() == 0 ? Math.max(ASSUMED_SUCCESSES, watch.getOldRequests()) : watch.getOldRequests();
+                watch.getOldErrors() == 0
+                        ? Math.max(ASSUMED_SUCCESSES, watch.getOldRequests())
+                        : watch.getOldRequests();
         return FisherExact.pValue(Tally.of(watch.getRequests(), oldRequests),
                 Tally.of(watch.getErrors(), watch.getOldErrors()));
     }

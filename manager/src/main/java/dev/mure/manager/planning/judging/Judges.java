@@ -34,7 +34,8 @@ public final class Judges {
 
     /** Returns the ids of the services whose rollouts are being judged. */
     public static List<String> serviceIds(ClusterState state) {
-        return Stream.concat(RolloutJudge.watchedRollouts(state).stream(), BaselineJudge.watchedRollouts(state).stream())
+        return Stream
+                .concat(RolloutJudge.watchedRollouts(state).stream(), BaselineJudge.watchedRollouts(state).stream())
                 .map(Rollout::getServiceId).distinct().toList();
     }
 

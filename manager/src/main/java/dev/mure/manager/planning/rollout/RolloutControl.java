@@ -85,7 +85,8 @@ public final class RolloutControl {
      */
     public static Outcome promote(ClusterState state, Service service, long nowMillis) {
         Optional<Rollout> completed = state.rollout(service.getId()).filter(
-                rollout -> TrafficWatches.continuesAfterCompletion(rollout) || TrafficWatches.hasLateVerdict(service, rollout));
+                rollout -> TrafficWatches.continuesAfterCompletion(rollout)
+                        || TrafficWatches.hasLateVerdict(service, rollout));
         if (completed.isPresent()) {
             return accept(state, service, completed.get());
         }

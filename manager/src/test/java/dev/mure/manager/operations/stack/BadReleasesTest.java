@@ -115,7 +115,8 @@ class BadReleasesTest {
         double seconds = setup.update(site, Release.WORKS, true);
 
         // A share stage ends with the interval in which its wait is over.
-        assertThat(seconds).isLessThanOrEqualTo(setup.update(setup.start(), Release.WORKS, false) + (setup.shares ? 5 : 0));
+        assertThat(seconds)
+                .isLessThanOrEqualTo(setup.update(setup.start(), Release.WORKS, false) + (setup.shares ? 5 : 0));
         site.runUntil(() -> !site.rollout().hasWatch());
         assertThat(site.rollout().getState()).isEqualTo(RolloutState.ROLLOUT_STATE_COMPLETED);
         assertThat(site.rollout().getVerdict().getOutcome()).isEqualTo(TrafficVerdict.Outcome.PASSED);

@@ -217,6 +217,7 @@ final class TrafficScenario {
     }
 
     private Release release(long revision) {
-        return Release.of(shop.state().revision(web().getId(), revision).orElseThrow().getTask().getContainer().getImage());
+        return Release
+                .of(shop.state().revision(web().getId(), revision).orElseThrow().getTask().getContainer().getImage());
     }
 }

@@ -37,7 +37,8 @@ class TrafficWatchTest {
         create(FailureAction.PAUSE);
         update(BAD);
         assertThat(site.rollout().getMessage())
-                .matches("update paused because revision 2 failed (\\d+) of \\1 requests, against 0 of 120 before the update");
+                .matches(
+                        "update paused because revision 2 failed (\\d+) of \\1 requests, against 0 of 120 before the update");
 
         control(ControlRolloutRequest.newBuilder().setResume(ResumeRollout.getDefaultInstance()));
 
@@ -176,8 +177,10 @@ class TrafficWatchTest {
     @Test
     void aLateVerdictIsOnlyReportedAfterTheNextDeployment() throws RejectedException {
         site.requestsPerSecond(0);
-        for (List<String> images : List.of(List.of(GOOD, "worker:1"), List.of(BAD, "worker:1"), List.of(BAD, "worker:2"))) {
-            shop.service("web", images.getFirst(), web(FailureAction.ROLLBACK)).service("worker", images.getLast()).deploy();
+        for (List<String> images : List.of(List.of(GOOD, "worker:1"), List.of(BAD, "worker:1"),
+                List.of(BAD, "worker:2"))) {
+            shop.service("web", images.getFirst(), web(FailureAction.ROLLBACK)).service("worker", images.getLast())
+                    .deploy();
             site.runUntil(() -> !shop.isInProgress());
         }
 

@@ -75,7 +75,8 @@ class BaselineRuleSimulationTest {
     private int secondsToVerdict(double rate, DoubleUnaryOperator errorRate) {
         RequestCounts lastMinute = requests(-60, 0, rate, errorRate);
         RequestCounts baseline =
-                BaselineRule.baseline(RequestArithmetic.sum(requests(-600, -60, rate, errorRate), lastMinute), lastMinute);
+                BaselineRule.baseline(RequestArithmetic.sum(requests(-600, -60, rate, errorRate), lastMinute),
+                        lastMinute);
         Rollout rollout = Rollout.newBuilder().setState(RolloutState.ROLLOUT_STATE_COMPLETED)
                 .setWatch(TrafficWatch.newBuilder().setHasBaseline(true).setOldRequests(baseline.getRequests())
                         .setOldErrors(baseline.getErrors()).setCompletedClockMillis(5_000))
@@ -85,7 +86,8 @@ class BaselineRuleSimulationTest {
         for (double to = random.nextDouble(5); rollout.hasWatch(); to += 5) {
             long nowMillis = (long) (to * 1_000) + 1;
             IntervalCounter.Interval interval =
-                    new IntervalCounter.Interval(requests(from, to, rate, errorRate), RequestCounts.getDefaultInstance());
+                    new IntervalCounter.Interval(requests(from, to, rate, errorRate),
+                            RequestCounts.getDefaultInstance());
             rollout = TrafficWatches.judged(rollout, BaselineRule.after(rollout.getWatch(), interval, 0, nowMillis),
                     nowMillis);
             if (Verdicts.isFailing(rollout.getVerdict())) {

@@ -30,13 +30,16 @@ import dev.mure.trust.ServerCredentials;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.DomainProblem;
 import dev.mure.v1.Event;
+import dev.mure.v1.ImageOrigin;
 import dev.mure.v1.Label;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.NamedObject.KindCase;
 import dev.mure.v1.Network;
 import dev.mure.v1.Node;
+import dev.mure.v1.Revision;
 import dev.mure.v1.Service;
 import dev.mure.v1.Share;
+import dev.mure.v1.SnapshotRecord;
 import dev.mure.v1.Stack;
 import dev.mure.v1.StackStep;
 import java.io.IOException;
@@ -208,6 +211,30 @@ class ManagerStoredFormatsTest {
         assertThat(CertificateObjects.record(saved, "shop.example.test").getProblem().getKind())
                 .isEqualTo(DomainProblem.Kind.FAILED);
         assertThat(CertificateObjects.account(saved, CertificateSource.settings(saved).getAcmeDirectory())).isPresent();
+        assertThat(saved.records().toList()).allSatisfy(
+                object -> assertThat(UnknownFields.findFirst("it", object)).isEmpty());
+    }
+
+    @Test
+    void readsABackupOfLevel13() throws Exception {
+        ClusterState saved = readBackup("level-13.mure");
+
+        Service web = saved.serviceByName("shop_web").orElseThrow();
+        assertThat(saved.revisionsOf(web.getId()))
+                .extracting(Revision::getMessage, Revision::getRejected, Revision::getRestoredAfter,
+                        revision -> revision.getTargetPorts(0).getTarget())
+                .containsExactly(tuple("first", false, 2L, 8080), tuple("second", true, 0L, 9090));
+        assertThat(saved.rollout(web.getId()).orElseThrow().getUndoable()).isTrue();
+        ImageOrigin origin = PushedImages.newest(saved, "app:latest").orElseThrow().getImage().getOrigin();
+        assertThat(origin.getStacksList()).containsExactly("shop");
+        assertThat(origin.getCommit().getId()).hasSize(40);
+        Service next = saved.serviceByName("next").orElseThrow();
+        assertThat(next.getPendingDomainsList()).containsExactly("shop.internal");
+        assertThat(saved.rollout(next.getId()).orElseThrow().getWatch().getHasBaseline()).isTrue();
+        assertThat(saved.tasksOfService(next.getId()))
+                .flatExtracting(task -> task.getStatus().getContainer().getClosedPortsList()).contains(8080);
+        assertThat(saved.records().toList()).flatExtracting(SnapshotRecord::getNoOpsList)
+                .extracting(noOp -> noOp.getRejection().getMessage()).contains("service missing not found");
         assertThat(saved.records().toList()).allSatisfy(
                 object -> assertThat(UnknownFields.findFirst("it", object)).isEmpty());
     }

@@ -470,8 +470,15 @@ class HttpProxyTest {
     @EnumSource
     void endsTheEventStreamsOfATaskThatBlocksItsSuccessor(Version version) throws Exception {
         CompletableFuture<String> taskSide = new CompletableFuture<>();
-        shop.serve(streamingTask("HTTP/1.1 200 OK\r\nContent-Type: text/event-stream; charset=utf-8\r\n"
-                + "Transfer-Encoding: chunked\r\n\r\n8\r\ndata: 1\n\r\n", taskSide));
+        shop.serve(streamingTask("""
+                HTTP/1.1 200 OK\r
+                Content-Type: text/event-stream; charset=utf-8\r
+                Transfer-Encoding: chunked\r
+                \r
+                8\r
+                data: 1
+                \r
+                """, taskSide));
         HttpClient client = client(version);
         InputStream events = client.send(shop.request("/").build(), BodyHandlers.ofInputStream()).body();
         assertThat(new String(events.readNBytes(8), UTF_8)).isEqualTo("data: 1\n");

@@ -1,9 +1,9 @@
 package dev.mure.manager.operations.stack;
 
 import dev.mure.manager.operations.object.RemoveNetwork;
-import dev.mure.manager.planning.Deployments;
 import dev.mure.manager.planning.IdSource;
 import dev.mure.manager.planning.StackStates;
+import dev.mure.manager.planning.judging.Deployments;
 import dev.mure.manager.planning.judging.Verdicts;
 import dev.mure.manager.planning.rollout.LateVerdicts;
 import dev.mure.manager.replication.leader.Decision;

@@ -1,7 +1,6 @@
 package dev.mure.manager.planning.explain;
 
 import dev.mure.docker.StackLabel;
-import dev.mure.manager.planning.StackStates;
 import dev.mure.manager.planning.explain.Remediation.Advice;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.NamedObject;

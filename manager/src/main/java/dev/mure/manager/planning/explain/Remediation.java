@@ -1,8 +1,8 @@
 package dev.mure.manager.planning.explain;
 
-import dev.mure.manager.planning.Deployments;
 import dev.mure.manager.planning.NodeUnavailability;
 import dev.mure.manager.planning.PlacementFailure;
+import dev.mure.manager.planning.judging.Deployments;
 import dev.mure.manager.planning.rollout.Rollback;
 import dev.mure.manager.planning.scheduler.ClusterCapacity;
 import dev.mure.manager.planning.scheduler.RejectedNode;

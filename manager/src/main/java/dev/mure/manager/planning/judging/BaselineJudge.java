@@ -1,6 +1,5 @@
 package dev.mure.manager.planning.judging;
 
-import dev.mure.manager.planning.Deployments;
 import dev.mure.manager.planning.RolloutStates;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Mutation;

@@ -1,6 +1,6 @@
 package dev.mure.manager.planning.rollout;
 
-import dev.mure.manager.planning.Deployments;
+import dev.mure.manager.planning.judging.Deployments;
 import dev.mure.manager.planning.judging.TrafficWatches;
 import dev.mure.manager.planning.judging.Verdicts;
 import dev.mure.manager.state.store.ClusterState;

@@ -15,6 +15,7 @@ import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.ControlGrpc;
 import dev.mure.v1.FileKind;
 import dev.mure.v1.GetServiceRequest;
+import dev.mure.v1.IngressPort;
 import dev.mure.v1.ListRevisionsRequest;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.Revision;
@@ -395,6 +396,19 @@ class DockerSpecsTest extends HttpServerFixture {
         assertThat(updateState()).hasValue("rollback_started");
         setRolloutState(RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED);
         assertThat(updateState()).hasValue("rollback_completed");
+    }
+
+    @Test
+    void restoresTheTargetPortsInAManualRollback() throws IOException {
+        post("/services/create", FULL);
+        markStable();
+        String moved = FULL.replace("web:1", "web:2").replace("\"TargetPort\":80", "\"TargetPort\":81");
+        update(moved);
+
+        post("/services/web/update?rollback=previous&version=" + version(), moved);
+
+        assertThat(service().getEndpoint().getPortsList()).extracting(IngressPort::getTargetPort).containsExactly(80);
+        assertThat(inspect().get("Spec").toString()).contains("\"TargetPort\":80").doesNotContain("\"TargetPort\":81");
     }
 
     @Test

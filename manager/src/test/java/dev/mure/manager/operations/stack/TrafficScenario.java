@@ -23,6 +23,7 @@ import dev.mure.v1.TaskState;
 import dev.mure.v1.TaskStatus;
 import java.util.ArrayDeque;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Queue;
 import java.util.Random;
@@ -52,11 +53,11 @@ final class TrafficScenario {
 
         /** The tasks of a {@code hang…} image stay STARTING until the probe has let them run. */
         String image(int version) {
-            return (this == CRASHES ? "crash" : "hang") + ordinal() + ":" + version;
+            return (this == CRASHES ? "crash-" : "hang-") + name().toLowerCase(Locale.ROOT) + ":" + version;
         }
 
         static Release of(String image) {
-            return values()[Integer.parseInt(image.replaceAll("^[a-z]+|:.*", ""))];
+            return valueOf(image.substring(image.indexOf('-') + 1, image.indexOf(':')).toUpperCase(Locale.ROOT));
         }
     }
 

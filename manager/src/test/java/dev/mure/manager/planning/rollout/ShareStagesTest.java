@@ -201,13 +201,14 @@ class ShareStagesTest {
     }
 
     @Test
-    void anUpdateWhoseOnlyOldTaskFailsCompletesUnjudged() {
+    void anUpdateWhoseOnlyOldTaskFailsCompletesAndIsStillWatched() {
         Scenario web = updating(1, ShareStagesTest::waiting).settleFor(10_000);
 
         web.observe(web.oldest(1), TaskState.TASK_STATE_FAILED).settle();
 
         assertThat(web.update()).isEqualTo(COMPLETED);
-        assertThat(web.rollout().getVerdict().getSummary()).startsWith("not judged").endsWith("cut short");
+        assertThat(web.rollout().getVerdict().getSummary()).startsWith("not judged yet");
+        assertThat(web.rollout().hasWatch()).isTrue();
     }
 
     @Test

@@ -33,6 +33,7 @@ import dev.mure.v1.SetNodeState;
 import dev.mure.v1.SetVirtualIps;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskSpec;
+import dev.mure.v1.TrafficVerdict;
 import dev.mure.v1.Transaction;
 import dev.mure.v1.VolumeData;
 import java.util.List;
@@ -114,6 +115,18 @@ class TransactionWithEventsTest {
         assertThat(events(failing.build())).isEmpty();
         assertThat(events(revision(1, "web:1"))).containsExactly(
                 "service update s1 (name=web, problem.new=none, problem.old=domain-failing, revision=1)");
+    }
+
+    @Test
+    void reportsAVerdictAgainstACompletedUpdateOnce() {
+        Mutation.Builder completed = rollout(RolloutState.ROLLOUT_STATE_COMPLETED, "", "").toBuilder();
+        events(revision(2, "web:2"), service(2, 2, false), completed.build());
+        completed.getPutRolloutBuilder().setToRevision(2).getVerdictBuilder()
+                .setOutcome(TrafficVerdict.Outcome.ERRORS).setSummary("revision 2 failed");
+
+        assertThat(events(completed.build())).containsExactly("service update s1 (name=web,"
+                + " problem.message=revision 2 failed, problem.new=update-judged-bad, problem.old=none, revision=2)");
+        assertThat(events(completed.build())).isEmpty();
     }
 
     @Test

@@ -37,10 +37,18 @@ final class EvidenceInvariant {
             if (started.isPresent() && RolloutStates.isJudged(service, started.get())
                     && after.currentRevision(service).filter(Revision::getStable).isEmpty()
                     && SimulatedShares.errorRate(service.getId(), service.getRevision()) == 1
-                    && SimulatedShares.errorRate(service.getId(), started.get().getFromRevision()) < 1) {
+                    && oldTasksWork(after, started.get())) {
                 failing.put(service.getId(), service.getRevision());
             }
         }
+    }
+
+    /** Old tasks that fail more than the revision which gives the baseline are taken for a shared outage. */
+    private static boolean oldTasksWork(ClusterState state, Rollout update) {
+        double baseline = SimulatedShares.errorRate(update.getServiceId(), update.getFromRevision());
+        return baseline < 1 && state.tasksOfService(update.getServiceId()).stream()
+                .filter(task -> task.getRevision() != update.getToRevision() && TaskStates.isLive(task))
+                .allMatch(task -> SimulatedShares.errorRate(task.getServiceId(), task.getRevision()) <= baseline);
     }
 
     boolean hasFailingRevisions() {

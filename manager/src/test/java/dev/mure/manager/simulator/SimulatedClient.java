@@ -6,6 +6,7 @@ import dev.mure.manager.planning.CurrentSpec;
 import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.IdSource;
 import dev.mure.manager.planning.RolloutStates;
+import dev.mure.manager.planning.judging.FailingRevisions;
 import dev.mure.manager.planning.rollout.Rollback;
 import dev.mure.manager.planning.rollout.RolloutControl;
 import dev.mure.manager.state.spec.FileReference;
@@ -41,6 +42,8 @@ final class SimulatedClient {
 
     private static final int MAX_SERVICES = 2;
     private static final int MAX_REPLICAS = 6;
+    /** Above the tags of random updates. */
+    private static final int FINAL_TAG = 1_000;
 
     private final Simulation simulation;
     private final IdSource ids;
@@ -54,6 +57,26 @@ final class SimulatedClient {
 
     void performRandomAction() {
         simulation.withLeader(leader -> leader.decideForUser(this::decide));
+    }
+
+    /** Updates each service that has a domain to a revision whose tasks run, and fail every request. */
+    void releaseFailingRevisions() {
+        simulation.withLeader(leader -> leader.decideForUser((state, _) -> {
+            List<Mutation> mutations = new ArrayList<>();
+            for (Service service : state.services()) {
+                if (FailingRevisions.servesRequests(service)) {
+                    long next = nextRevision(state, service);
+                    while (SimulatedShares.errorRate(service.getId(), next) < 1) {
+                        next++;
+                    }
+                    TaskSpec.Builder spec = state.currentRevision(service).orElseThrow().getTask().toBuilder();
+                    spec.getContainerBuilder().setImage(SimulatedImage.GOOD.tagged(FINAL_TAG));
+                    Mutation revision = revision(service.getId(), next, spec.build());
+                    mutations.addAll(updateMutations(state, service, revision, next));
+                }
+            }
+            return mutations;
+        }));
     }
 
     private List<Mutation> decide(ClusterState state, long nowMillis) {

@@ -2,6 +2,7 @@ package dev.mure.manager.simulator;
 
 import com.google.protobuf.util.Durations;
 import dev.mure.manager.planning.IdSource;
+import dev.mure.manager.planning.judging.FailingRevisions;
 import dev.mure.manager.simulator.support.Timeline;
 import dev.mure.manager.simulator.support.Trace;
 import dev.mure.manager.state.events.EventReplay;
@@ -27,6 +28,7 @@ final class Simulation {
      * may follow it.
      */
     private static final long CONVERGENCE_TIMEOUT_MILLIS = 60 * 60 * 1000L;
+    private static final long CHECK_INTERVAL_MILLIS = 5_000;
 
     private final Timeline timeline = new Timeline();
     private final Random random;
@@ -106,22 +108,37 @@ final class Simulation {
             runPeriodicChecks();
         }
         stopFaults();
-        Quiescence quiescence = new Quiescence(this);
-        long deadline = timeline.now() + CONVERGENCE_TIMEOUT_MILLIS;
-        while (timeline.now() < deadline && !quiescence.isReached()) {
-            long nextCheck = timeline.now() + 5_000;
-            timeline.runUntil(nextCheck);
-        }
-        quiescence.check();
-        if (invariants.evidence().hasFailingRevisions()) {
-            timeline.runUntil(timeline.now() + EvidenceInvariant.JUDGING_MILLIS);
-            invariants.evidence().check(log.state());
+        converge();
+        checkEvidence();
+        if (log.state().services().stream().anyMatch(FailingRevisions::servesRequests)) {
+            // During the faults, users rarely leave an update alone until its end.
+            client.releaseFailingRevisions();
+            timeline.runUntil(timeline.now() + CHECK_INTERVAL_MILLIS);
+            converge();
+            checkEvidence();
         }
         events.check(log.state());
         if (random.nextInt(4) == 0) {
             log.checkReplicas();
         }
         withLeader(SimulatedLeader::checkNothingMissed);
+    }
+
+    private void converge() {
+        Quiescence quiescence = new Quiescence(this);
+        long deadline = timeline.now() + CONVERGENCE_TIMEOUT_MILLIS;
+        while (timeline.now() < deadline && !quiescence.isReached()) {
+            timeline.runUntil(timeline.now() + CHECK_INTERVAL_MILLIS);
+        }
+        quiescence.check();
+    }
+
+    private void checkEvidence() {
+        if (invariants.evidence().hasFailingRevisions()) {
+            timeline.runUntil(timeline.now() + EvidenceInvariant.JUDGING_MILLIS);
+            invariants.evidence().check(log.state());
+            converge();
+        }
     }
 
     private void scheduleFaults(long until) {

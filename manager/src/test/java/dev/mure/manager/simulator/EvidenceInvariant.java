@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.RolloutStates;
+import dev.mure.manager.planning.judging.TrafficWatches;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Revision;
@@ -18,9 +19,6 @@ import java.util.TreeMap;
  * intervenes takes over the responsibility.
  */
 final class EvidenceInvariant {
-
-    /** Enough for a verdict, although some intervals are not measured. */
-    static final long JUDGING_MILLIS = 90_000;
 
     /** The revisions that fail every request, by the id of the service that is updated to them. */
     private final Map<String, Long> failing = new TreeMap<>();
@@ -51,8 +49,10 @@ final class EvidenceInvariant {
                 .allMatch(task -> SimulatedShares.errorRate(task.getServiceId(), task.getRevision()) <= baseline);
     }
 
-    boolean hasFailingRevisions() {
-        return !failing.isEmpty();
+    /** True while a failing revision may still get a late verdict, or the action for one. */
+    boolean awaitsVerdict(ClusterState state) {
+        return failing.keySet().stream().flatMap(id -> state.rollout(id).stream())
+                .anyMatch(TrafficWatches::continuesAfterCompletion);
     }
 
     void check(ClusterState state) {

@@ -109,13 +109,11 @@ final class Simulation {
         }
         stopFaults();
         converge();
-        checkEvidence();
         if (log.state().services().stream().anyMatch(FailingRevisions::servesRequests)) {
             // During the faults, users rarely leave an update alone until its end.
             client.releaseFailingRevisions();
             timeline.runUntil(timeline.now() + CHECK_INTERVAL_MILLIS);
             converge();
-            checkEvidence();
         }
         events.check(log.state());
         if (random.nextInt(4) == 0) {
@@ -127,18 +125,12 @@ final class Simulation {
     private void converge() {
         Quiescence quiescence = new Quiescence(this);
         long deadline = timeline.now() + CONVERGENCE_TIMEOUT_MILLIS;
-        while (timeline.now() < deadline && !quiescence.isReached()) {
+        while (timeline.now() < deadline
+                && (!quiescence.isReached() || invariants.evidence().awaitsVerdict(log.state()))) {
             timeline.runUntil(timeline.now() + CHECK_INTERVAL_MILLIS);
         }
         quiescence.check();
-    }
-
-    private void checkEvidence() {
-        if (invariants.evidence().hasFailingRevisions()) {
-            timeline.runUntil(timeline.now() + EvidenceInvariant.JUDGING_MILLIS);
-            invariants.evidence().check(log.state());
-            converge();
-        }
+        invariants.evidence().check(log.state());
     }
 
     private void scheduleFaults(long until) {

@@ -228,7 +228,7 @@ a_service_has_too_few_tasks() {
 }
 
 # Simulates all machines being off for 100 days. The clocks of Mure's processes stay ahead afterwards.
-certificates_are_over() {
+certificates_have_expired() {
     local NAME=ann certificate='cksum /var/lib/mure/certificates/node.pem' before=()
     for node in 1 2 3; do
         before[node]=$(on "$node" "$stop_all; $certificate")

@@ -46,10 +46,10 @@ import dev.mure.trust.grpc.LeaveCall;
 import dev.mure.trust.grpc.ManagerConnection;
 import dev.mure.trust.grpc.ReissueCall;
 import dev.mure.trust.grpc.RenewalCall;
+import dev.mure.v1.DesiredNodeState;
 import dev.mure.v1.GenericResource;
 import dev.mure.v1.LeaveClusterResponse;
 import dev.mure.v1.NodeDescription;
-import dev.mure.v1.NodeStanding;
 import io.grpc.Channel;
 import io.grpc.ManagedChannel;
 import io.netty.handler.ssl.SslContext;
@@ -187,7 +187,7 @@ final class Agent {
                     images, pushedImages,
                     new RouteAssembler(ingress, networks, overlays),
                     address -> dial(sslContext, address), settings, new Random(),
-                    standing -> onNodeStanding(standing, renewal, leaver), engine::problem, networks::containers);
+                    desired -> onDesiredState(desired, renewal, leaver), engine::problem, networks::containers);
             Thread renewalThread = Thread.ofVirtual().name("certificate-renewal").start(() -> runRenewalLoop(renewal));
             Optional<Thread> starterThread =
                     managerStarter.map(starter -> Thread.ofVirtual().name("manager-starter").start(starter::run));
@@ -263,11 +263,11 @@ final class Agent {
     }
 
     /** Acts on the node's desired role and credentials, and on requests to report devices or to leave. */
-    private void onNodeStanding(NodeStanding standing, CredentialRenewal renewal, SwarmLeaver leaver) {
-        devices.setRequested(standing.getReportDevices());
-        DesiredCredentialsCall.parse(standing).ifPresent(renewal::setDesired);
-        managerStarter.ifPresent(starter -> starter.onNodeStanding(standing));
-        if (standing.getLeaving()) {
+    private void onDesiredState(DesiredNodeState desired, CredentialRenewal renewal, SwarmLeaver leaver) {
+        devices.setRequested(desired.getReportDevices());
+        DesiredCredentialsCall.parse(desired).ifPresent(renewal::setDesired);
+        managerStarter.ifPresent(starter -> starter.onDesiredState(desired));
+        if (desired.getLeaving()) {
             leaver.startLeaving();
         }
     }

@@ -59,7 +59,7 @@ record AgentEnrolment(DataDirectory directory, String nodeId, String nodeName, L
         } catch (UnknownKeyException e) {
             log.warn("The cluster does not recognize this node's key: {}", e.getMessage());
             return joinWithToken(token.orElseThrow(() -> new EnrolmentRejectedException(
-                    "the certificate of this node is not good now, and it gets no other one: " + e.getMessage())));
+                    "the certificate of this node is not valid, and could not be renewed: " + e.getMessage())));
         }
     }
 

@@ -5,7 +5,7 @@ import dev.mure.node.DataDirectory;
 import dev.mure.node.standby.ManagerUnit;
 import dev.mure.node.standby.StandbyFile;
 import dev.mure.v1.CertificateRole;
-import dev.mure.v1.NodeStanding;
+import dev.mure.v1.DesiredNodeState;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
@@ -47,8 +47,8 @@ final class ManagerStarter {
     }
 
     /** Records the node's desired role. Does not block. */
-    void onNodeStanding(NodeStanding standing) {
-        promoted = standing.getRole() == CertificateRole.CERTIFICATE_ROLE_MANAGER && !standing.getLeaving();
+    void onDesiredState(DesiredNodeState desired) {
+        promoted = desired.getRole() == CertificateRole.CERTIFICATE_ROLE_MANAGER && !desired.getLeaving();
         changes.release();
     }
 

@@ -275,7 +275,7 @@ class AgentMainTest {
             Process process = launch("process", manager);
             assertThat(process.waitFor()).isEqualTo(1);
             assertThat(Files.readAllLines(directory.resolve("process.err"))).last().asString()
-                    .isEqualTo("mure agent: the certificate of this node is not good now, and it gets no other one:"
+                    .isEqualTo("mure agent: the certificate of this node is not valid, and could not be renewed:"
                             + " a valid join token is necessary");
         }
     }

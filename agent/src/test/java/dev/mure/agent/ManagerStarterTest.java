@@ -7,7 +7,7 @@ import dev.mure.node.DataDirectory;
 import dev.mure.node.standby.ManagerUnit;
 import dev.mure.node.standby.StandbyFile;
 import dev.mure.v1.CertificateRole;
-import dev.mure.v1.NodeStanding;
+import dev.mure.v1.DesiredNodeState;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -49,7 +49,7 @@ class ManagerStarterTest {
     private ManagerStarter starter(CertificateRole role, boolean leaving) throws IOException {
         ManagerStarter starter = new ManagerStarter(new ManagerUnit("mure-manager.service"),
                 DataDirectory.open(directory), () -> MANAGERS, new FailingRunner());
-        starter.onNodeStanding(NodeStanding.newBuilder().setRole(role).setLeaving(leaving).build());
+        starter.onDesiredState(DesiredNodeState.newBuilder().setRole(role).setLeaving(leaving).build());
         return starter;
     }
 

@@ -128,7 +128,7 @@ final class LeaderTasks implements LeadershipListener {
 
     @Override
     public void onTermClosed(LeaderTerm term) {
-        log.info("Lost leadership; term {} is over", term.number());
+        log.info("Lost leadership; term {} has ended", term.number());
         leadership.endTerm();
         tasks.forEach(LeaderTask::close);
         tasks = List.of();

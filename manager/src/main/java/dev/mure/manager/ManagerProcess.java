@@ -247,7 +247,7 @@ final class ManagerProcess {
 
     private static StartupException keyRejectedError(ManagerServer manager) {
         return new StartupException(
-                "the certificate of this manager is not good now, and it gets no other one: "
+                "the certificate of this manager is not valid, and could not be renewed: "
                         + manager.keyRejected().join());
     }
 
@@ -419,7 +419,7 @@ final class ManagerProcess {
     private static NodeStatus nodeStatus(ManagerChannels channels, List<String> others) {
         try {
             return StandbyManager.queryMembership(channels, others)
-                    .filter(response -> !response.getStanding().getLeaving())
+                    .filter(response -> !response.getDesired().getLeaving())
                     .map(ManagerProcess::nodeStatus)
                     .orElse(NodeStatus.UNKNOWN);
         } catch (StartupException e) {
@@ -429,7 +429,7 @@ final class ManagerProcess {
     }
 
     private static NodeStatus nodeStatus(GetStandingResponse response) {
-        if (response.getStanding().getRole() == CertificateRole.CERTIFICATE_ROLE_WORKER) {
+        if (response.getDesired().getRole() == CertificateRole.CERTIFICATE_ROLE_WORKER) {
             return NodeStatus.WORKER;
         }
         return response.getManagerAwaited() ? NodeStatus.PROMOTED : NodeStatus.UNKNOWN;

@@ -194,7 +194,9 @@ record PortFirewall(SortedMap<Port, List<String>> open, SortedMap<Port, Forward>
             boolean mesh,
             PortLocator locator) throws InterruptedException {
         Optional<Forward> forward = findForward(routes, route.getTargetsList(), port, nodeId, mesh, locator);
-        return forward.isPresent() ? forward : findForward(routes, route.getAwayList(), port, nodeId, mesh, locator);
+        return forward.isPresent()
+                ? forward
+                : findForward(routes, route.getDisconnectedList(), port, nodeId, mesh, locator);
     }
 
     /**

@@ -6,8 +6,8 @@ import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.RegistryLogins;
 import dev.mure.agent.streams.TaskStreams;
 import dev.mure.agent.task.TaskRegistry;
-import dev.mure.v1.AgentAnswer;
-import dev.mure.v1.AgentQuestion;
+import dev.mure.v1.AgentQuery;
+import dev.mure.v1.AgentResponse;
 import dev.mure.v1.CountRequests;
 import dev.mure.v1.DescribeImage;
 import dev.mure.v1.FailureKind;
@@ -44,10 +44,10 @@ public final class QueryHandler {
     }
 
     /** Handles a query. May block for as long as the query's timeout. */
-    AgentAnswer handle(AgentQuestion query) throws InterruptedException {
-        AgentAnswer.Builder response = AgentAnswer.newBuilder().setId(query.getId());
+    AgentResponse handle(AgentQuery query) throws InterruptedException {
+        AgentResponse.Builder response = AgentResponse.newBuilder().setId(query.getId());
         // Use 90 % of the timeout, so that an error reaches the caller before it gives up.
-        Duration timeout = Duration.ofSeconds(query.getPatience().getSeconds(), query.getPatience().getNanos())
+        Duration timeout = Duration.ofSeconds(query.getTimeout().getSeconds(), query.getTimeout().getNanos())
                 .dividedBy(10).multipliedBy(9);
         try {
             return switch (query.getKindCase()) {

@@ -8,17 +8,17 @@ import dev.mure.agent.storage.ClusterFile;
 import dev.mure.agent.storage.ClusterRecord;
 import dev.mure.agent.task.TaskRegistry;
 import dev.mure.v1.AgentMessage;
-import dev.mure.v1.AgentQuestion;
+import dev.mure.v1.AgentQuery;
 import dev.mure.v1.Assignments;
 import dev.mure.v1.AttachedContainers;
+import dev.mure.v1.DesiredNodeState;
 import dev.mure.v1.Heartbeat;
 import dev.mure.v1.Hello;
 import dev.mure.v1.ImageInventory;
 import dev.mure.v1.ManagerMessage;
 import dev.mure.v1.NodeDescription;
-import dev.mure.v1.NodeStanding;
 import dev.mure.v1.Routes;
-import dev.mure.v1.RoutesTaken;
+import dev.mure.v1.RoutesAck;
 import dev.mure.v1.StatusReport;
 import dev.mure.v1.Welcome;
 import io.grpc.ManagedChannel;
@@ -71,7 +71,7 @@ public final class SessionClient {
     private final Function<String, ManagedChannel> dial;
     private final SessionSettings settings;
     private final Random random;
-    private final Consumer<NodeStanding> onStanding;
+    private final Consumer<DesiredNodeState> onDesiredState;
     private final Supplier<String> nodeProblem;
     private final Supplier<Optional<AttachedContainers>> containers;
     private final ManagerSelector managerSelector;
@@ -86,7 +86,7 @@ public final class SessionClient {
      * @param description the node description for managers; a change starts a new session
      * @param joinAddresses the manager addresses given at startup, in addition to those in the cluster record
      * @param dial opens a channel to an address; this client closes the channel
-     * @param onStanding receives the cluster's desired state for this node; must not block
+     * @param onDesiredState receives the cluster's desired state for this node; must not block
      * @param nodeProblem the reason why the node cannot run tasks; empty if it can
      * @param containers the standalone containers in attachable networks; empty while they are unknown
      */
@@ -96,7 +96,7 @@ public final class SessionClient {
             TaskRegistry tasks, StatusOutbox outbox, QueryHandler answers, ImageCleanup images,
             PushedImageStore pushedImages, RouteAssembler routes, Function<String, ManagedChannel> dial,
             SessionSettings settings,
-            Random random, Consumer<NodeStanding> onStanding, Supplier<String> nodeProblem,
+            Random random, Consumer<DesiredNodeState> onDesiredState, Supplier<String> nodeProblem,
             Supplier<Optional<AttachedContainers>> containers) {
         this.nodeId = nodeId;
         this.nodeName = nodeName;
@@ -111,7 +111,7 @@ public final class SessionClient {
         this.dial = dial;
         this.settings = settings;
         this.random = random;
-        this.onStanding = onStanding;
+        this.onDesiredState = onDesiredState;
         this.nodeProblem = nodeProblem;
         this.containers = containers;
         this.managerSelector = new ManagerSelector(joinAddresses, cluster.record().managers(), random);
@@ -203,7 +203,7 @@ public final class SessionClient {
                 .setAppliedIndex(stored.index())
                 .setDescription(description.get())
                 .addAllHeldTaskIds(tasks.taskIdsWithContainer())
-                .setTrouble(nodeProblem.get())
+                .setProblem(nodeProblem.get())
                 .addAllNeighbours(tasks.predecessors().neighbours())
                 .addAllVolumes(tasks.predecessors().volumes())
                 .build();
@@ -255,8 +255,8 @@ public final class SessionClient {
         try {
             while (true) {
                 Optional<ManagerMessage> message = stream.receive(RECEIVE_TIMEOUT);
-                if (message.isPresent() && message.get().hasQuestion()) {
-                    executor.execute(() -> respond(message.get().getQuestion(), stream));
+                if (message.isPresent() && message.get().hasQuery()) {
+                    executor.execute(() -> respond(message.get().getQuery(), stream));
                 } else if (message.isPresent() && message.get().hasRoutes()) {
                     applyRoutes(message.get().getRoutes(), stream, executor);
                 } else if (message.isPresent()) {
@@ -281,11 +281,11 @@ public final class SessionClient {
                 managerSelector.update(managers);
                 cluster.update(record -> record.withManagers(managers));
             }
-            case STANDING -> onStanding.accept(message.getStanding());
+            case DESIRED -> onDesiredState.accept(message.getDesired());
             case WELCOME -> throw new SessionEndedException("a second welcome");
-            case SPARE_IMAGES -> images.onUnusedImages(message.getSpareImages().getImagesList());
-            case KEPT_IMAGES -> pushedImages.onKeptImages(message.getKeptImages());
-            case QUESTION, ROUTES, KIND_NOT_SET -> log.debug("Ignoring a message type from a newer version");
+            case UNUSED_IMAGES -> images.onUnusedImages(message.getUnusedImages().getImagesList());
+            case RETAINED_IMAGES -> pushedImages.onRetainedImages(message.getRetainedImages());
+            case QUERY, ROUTES, KIND_NOT_SET -> log.debug("Ignoring a message type from a newer version");
         }
     }
 
@@ -302,9 +302,9 @@ public final class SessionClient {
         cluster.update(record -> record.withAppliedIndex(epoch, index));
     }
 
-    private void respond(AgentQuestion query, ManagerStream stream) {
+    private void respond(AgentQuery query, ManagerStream stream) {
         try {
-            respond(AgentMessage.newBuilder().setAnswer(answers.handle(query)).build(), stream);
+            respond(AgentMessage.newBuilder().setResponse(answers.handle(query)).build(), stream);
         } catch (InterruptedException e) {
             log.debug("Dropping a response: the session has ended");
         }
@@ -321,7 +321,7 @@ public final class SessionClient {
     /** Applies the routes and acknowledges them. A task's stop may be held until this acknowledgement. */
     private void applyRoutes(Routes changed, ManagerStream stream, Executor executor) {
         AgentMessage ack = AgentMessage.newBuilder()
-                .setRoutesTaken(RoutesTaken.newBuilder().setIndex(changed.getIndex()))
+                .setRoutesAck(RoutesAck.newBuilder().setIndex(changed.getIndex()))
                 .build();
         routes.accept(changed).ifPresent(applied -> {
             var _ = applied.thenRunAsync(() -> respond(ack, stream), executor);
@@ -343,8 +343,8 @@ public final class SessionClient {
                 Optional<ImageInventory> inventory = pushedImages.takeInventoryChange();
                 if (report.isEmpty() || changed || inventory.isPresent()) {
                     Heartbeat.Builder heartbeatMessage =
-                            Heartbeat.newBuilder().setTrouble(nodeProblem.get())
-                                    .addAllSpareImages(images.takeCandidates());
+                            Heartbeat.newBuilder().setProblem(nodeProblem.get())
+                                    .addAllUnusedImages(images.takeCandidates());
                     attached.filter(_ -> changed).ifPresent(heartbeatMessage::setContainers);
                     inventory.ifPresent(heartbeatMessage::setImages);
                     sent = attached;

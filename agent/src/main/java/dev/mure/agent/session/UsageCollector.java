@@ -68,7 +68,7 @@ final class UsageCollector {
     TasksMeasured measure(Duration timeout) throws InterruptedException {
         Deadline deadline = Deadline.after(timeout, nanoTime);
         if (!lock.tryLock(timeout.toNanos(), TimeUnit.NANOSECONDS)) {
-            return TasksMeasured.newBuilder().setTrouble("its agent is still measuring for another request").build();
+            return TasksMeasured.newBuilder().setProblem("its agent is still measuring for another request").build();
         }
         try {
             if (cacheExpiry.isExpired()) {
@@ -90,8 +90,8 @@ final class UsageCollector {
             if (deadline.remaining().compareTo(MIN_SAMPLE_INTERVAL) > 0) {
                 sleeper.sleep(MIN_SAMPLE_INTERVAL);
                 var _ = read(firstSeen, deadline, measured);
-            } else if (measured.getTrouble().isEmpty()) {
-                measured.setTrouble("there was no time for a second sample: try again");
+            } else if (measured.getProblem().isEmpty()) {
+                measured.setProblem("there was no time for a second sample: try again");
             }
         }
         return measured.build();
@@ -105,7 +105,7 @@ final class UsageCollector {
             throws InterruptedException {
         UsageSample sample = counters.read(containers, deadline.remaining());
         if (!sample.problem().isEmpty()) {
-            measured.setTrouble(sample.problem());
+            measured.setProblem(sample.problem());
         }
         List<ContainerRef> firstSeen = new ArrayList<>();
         sample.readings().forEach((container, current) -> {

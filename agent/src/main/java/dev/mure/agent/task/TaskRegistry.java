@@ -134,7 +134,7 @@ public final class TaskRegistry implements AutoCloseable {
         boolean initial = assignments.getComplete() || initialListContinues;
         initialListContinues = assignments.getMore();
         assignments.getChangedList().forEach(changed -> deliver(changed, initial));
-        for (String deletedTaskId : assignments.getForgottenTaskIdsList()) {
+        for (String deletedTaskId : assignments.getDeletedTaskIdsList()) {
             listedTaskIds.add(deletedTaskId);
             Optional.ofNullable(tasks.get(deletedTaskId)).ifPresent(TaskController::markDeleted);
         }

@@ -97,7 +97,8 @@ class PortFirewallTest {
     @Test
     void nodesWithoutAnAgentAreTheLastResort() throws InterruptedException {
         RouteTarget.Builder task = RouteTarget.newBuilder().setTaskId("task0");
-        Route.Builder route = Route.newBuilder().setServiceId("web").addPorts(WEB).addAway(task.setNodeId("node2"));
+        Route.Builder route =
+                Route.newBuilder().setServiceId("web").addPorts(WEB).addDisconnected(task.setNodeId("node2"));
         assertThat(of(true, route.build()).forwards()).isEqualTo(Map.of(TCP, forward(8080, false, "10.127.240.2")));
         assertThat(of(true, route.addTargets(task.setNodeId("node3")).build()).forwards())
                 .isEqualTo(Map.of(TCP, forward(8080, false, "10.127.240.3")));

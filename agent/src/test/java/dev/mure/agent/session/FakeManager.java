@@ -8,9 +8,9 @@ import dev.mure.trust.NodeIdentity;
 import dev.mure.trust.NodeRole;
 import dev.mure.trust.NodeTls;
 import dev.mure.trust.grpc.GrpcTls;
-import dev.mure.v1.AgentAnswer;
 import dev.mure.v1.AgentMessage;
-import dev.mure.v1.AgentQuestion;
+import dev.mure.v1.AgentQuery;
+import dev.mure.v1.AgentResponse;
 import dev.mure.v1.Assignments;
 import dev.mure.v1.DispatchGrpc;
 import dev.mure.v1.EnrolmentGrpc;
@@ -155,7 +155,7 @@ public final class FakeManager implements AutoCloseable {
         private final StreamObserver<ManagerMessage> agent;
         private final Hello hello;
         private final BlockingQueue<StatusReport> reports = new LinkedBlockingQueue<>();
-        private final BlockingQueue<AgentAnswer> responses = new LinkedBlockingQueue<>();
+        private final BlockingQueue<AgentResponse> responses = new LinkedBlockingQueue<>();
         private final BlockingQueue<Long> routeAcks = new LinkedBlockingQueue<>();
         private final BlockingQueue<ImageInventory> inventories = new LinkedBlockingQueue<>();
         private final CountDownLatch heartbeat = new CountDownLatch(1);
@@ -215,9 +215,9 @@ public final class FakeManager implements AutoCloseable {
             return inventory;
         }
 
-        AgentAnswer query(AgentQuestion query) throws InterruptedException {
-            send(ManagerMessage.newBuilder().setQuestion(query).build());
-            AgentAnswer response = responses.poll(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+        AgentResponse query(AgentQuery query) throws InterruptedException {
+            send(ManagerMessage.newBuilder().setQuery(query).build());
+            AgentResponse response = responses.poll(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
             if (response == null) {
                 throw new AssertionError("no response");
             }
@@ -275,8 +275,8 @@ public final class FakeManager implements AutoCloseable {
                         case HELLO -> onHello(message.getHello());
                         case STATUSES -> session.orElseThrow().reports.add(message.getStatuses());
                         case HEARTBEAT -> session.orElseThrow().onHeartbeat(message.getHeartbeat());
-                        case ANSWER -> session.orElseThrow().responses.add(message.getAnswer());
-                        case ROUTES_TAKEN -> session.orElseThrow().routeAcks.add(message.getRoutesTaken().getIndex());
+                        case RESPONSE -> session.orElseThrow().responses.add(message.getResponse());
+                        case ROUTES_ACK -> session.orElseThrow().routeAcks.add(message.getRoutesAck().getIndex());
                         case KIND_NOT_SET -> throw new AssertionError(message);
                     }
                 }

@@ -19,8 +19,8 @@ import dev.mure.agent.streams.TaskStreams;
 import dev.mure.agent.task.ReportPriority;
 import dev.mure.agent.task.SupervisionSettings;
 import dev.mure.agent.task.TaskRegistry;
-import dev.mure.v1.AgentAnswer;
-import dev.mure.v1.AgentQuestion;
+import dev.mure.v1.AgentQuery;
+import dev.mure.v1.AgentResponse;
 import dev.mure.v1.Assignment;
 import dev.mure.v1.Assignments;
 import dev.mure.v1.DesiredState;
@@ -126,8 +126,8 @@ class SessionClientTest {
         startAgent(addressOne);
         SendBlobs blobs = SendBlobs.newBuilder().addDigests("sha256:" + "a".repeat(64)).build();
 
-        AgentAnswer response = manager.awaitSession()
-                .query(AgentQuestion.newBuilder().setOpenStream(OpenStream.newBuilder().setSendBlobs(blobs)).build());
+        AgentResponse response = manager.awaitSession()
+                .query(AgentQuery.newBuilder().setOpenStream(OpenStream.newBuilder().setSendBlobs(blobs)).build());
 
         assertThat(response.getError()).endsWith("is not in this node's image store");
     }
@@ -139,21 +139,21 @@ class SessionClientTest {
                 new ContainerRuntimeException(ContainerRuntimeException.Kind.IMAGE, "No such image: web:2"));
         startAgent(addressOne);
         FakeSession session = manager.awaitSession();
-        assertThat(session.query(imageQuery(7, "web:1"))).isEqualTo(AgentAnswer.newBuilder()
+        assertThat(session.query(imageQuery(7, "web:1"))).isEqualTo(AgentResponse.newBuilder()
                 .setId(7)
                 .setImageFound(ImageFound.newBuilder().setDigest("sha256:a"))
                 .build());
-        assertThat(session.query(imageQuery(8, "web:2"))).isEqualTo(AgentAnswer.newBuilder()
+        assertThat(session.query(imageQuery(8, "web:2"))).isEqualTo(AgentResponse.newBuilder()
                 .setId(8)
                 .setError("No such image: web:2")
                 .setFailure(FailureKind.FAILURE_KIND_IMAGE)
                 .build());
-        assertThat(session.query(AgentQuestion.newBuilder().setId(9).build()).getError())
+        assertThat(session.query(AgentQuery.newBuilder().setId(9).build()).getError())
                 .isEqualTo("this agent is too old for the query");
     }
 
-    private static AgentQuestion imageQuery(long id, String image) {
-        return AgentQuestion.newBuilder().setId(id).setLookUpImage(LookUpImage.newBuilder().setImage(image)).build();
+    private static AgentQuery imageQuery(long id, String image) {
+        return AgentQuery.newBuilder().setId(id).setLookUpImage(LookUpImage.newBuilder().setImage(image)).build();
     }
 
     /** Other nodes delay stopping a task until no connection to it is in flight. */

@@ -104,7 +104,7 @@ class UsageCollectorTest {
     @Test
     void aSlowEngineIsMeasuredByTheSecondQuery() throws InterruptedException {
         sampleDuration = Duration.ofMillis(2_600);
-        assertThat(collector.measure(TIMEOUT).getTrouble())
+        assertThat(collector.measure(TIMEOUT).getProblem())
                 .isEqualTo("there was no time for a second sample: try again");
         busyFor(Duration.ofSeconds(5));
 
@@ -119,6 +119,6 @@ class UsageCollectorTest {
         TasksMeasured measured = collector.measure(TIMEOUT);
 
         assertThat(measured.getTasksList()).extracting(TaskMeasure::getTaskId).containsExactly("a");
-        assertThat(measured.getTrouble()).isEqualTo("too late");
+        assertThat(measured.getProblem()).isEqualTo("too late");
     }
 }

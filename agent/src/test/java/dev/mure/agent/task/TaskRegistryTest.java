@@ -385,7 +385,7 @@ class TaskRegistryTest extends SupervisionTestBase {
     void removesTheContainerOfADeletedTaskWithoutAReport() throws Exception {
         runtime.addContainer(SCOPE, "a", new ContainerState.Exited(0, ""));
         registry.adopt("cluster");
-        registry.apply(Assignments.newBuilder().addForgottenTaskIds("a").addForgottenTaskIds("never heard of").build());
+        registry.apply(Assignments.newBuilder().addDeletedTaskIds("a").addDeletedTaskIds("never heard of").build());
         await().atMost(TIMEOUT).until(() -> registry.taskIdsWithContainer().isEmpty());
         assertThat(runtime.calls()).containsExactly("remove a");
         assertThat(reports).isEmpty();
@@ -397,7 +397,7 @@ class TaskRegistryTest extends SupervisionTestBase {
         run("a");
         assign("a", TaskState.TASK_STATE_REMOVE);
         await().atMost(TIMEOUT).until(() -> runtime.calls().contains("remove a"));
-        registry.apply(Assignments.newBuilder().addForgottenTaskIds("a").build());
+        registry.apply(Assignments.newBuilder().addDeletedTaskIds("a").build());
         reports.clear();
         assign("a", TaskState.TASK_STATE_REMOVE);
         await().atMost(TIMEOUT).until(() -> reports.containsKey("a") || !registry.taskIdsWithContainer().contains("a"));

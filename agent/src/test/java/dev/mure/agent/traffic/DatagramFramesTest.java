@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import dev.mure.agent.traffic.datagrams.Datagram;
 import dev.mure.agent.traffic.datagrams.TunnelFrameDecoder;
 import dev.mure.agent.traffic.datagrams.TunnelFrameEncoder;
-import dev.mure.v1.PassageAnswer;
+import dev.mure.v1.TunnelResponse;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.embedded.EmbeddedChannel;
@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class DatagramFramesTest {
 
     private final EmbeddedChannel writer = new EmbeddedChannel(new TunnelFrameEncoder());
-    private final TunnelFrameDecoder decoder = new TunnelFrameDecoder(PassageAnswer.parser());
+    private final TunnelFrameDecoder decoder = new TunnelFrameDecoder(TunnelResponse.parser());
     private final EmbeddedChannel reader = new EmbeddedChannel(decoder);
 
     @BeforeEach

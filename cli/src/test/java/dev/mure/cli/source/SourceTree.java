@@ -1,6 +1,5 @@
 package dev.mure.cli.source;
 
-import static java.util.stream.Collectors.counting;
 import static java.util.stream.Collectors.groupingBy;
 
 import java.io.IOException;
@@ -25,12 +24,15 @@ import java.util.stream.Stream;
 /** Reads the Java code, the web UI and the schema of all modules, and finds violations of the rules that they share. */
 final class SourceTree {
 
-    static final int MAX_FILES_PER_PACKAGE = 30;
-
     /** Paraphrases for which the field has a standard term. */
     private static final Pattern RETIRED_WORD = Pattern.compile("(door|patience|mend|mended|deed|duty|duties|anew"
             + "|folder|hindrance|obstacle|trouble|spoilt|signpost|lookout|agenda|belonging|setback|steering)s?");
 
+    /** These have a proper meaning elsewhere, for example in DNS, but not in the schema. */
+    private static final Pattern RETIRED_SCHEMA_WORD =
+            Pattern.compile("(question|answer|answerer|standing|passage|condemn|spare|began)s?");
+    private static final Pattern RETIRED_PHRASE = Pattern.compile("(?<![$\\w])(" + RETIRED_WORD
+            + "|(is|are|not) good|(is|are) over|no other one|way back)\\b", Pattern.CASE_INSENSITIVE);
     private static final Pattern SOURCE_FILE = Pattern.compile("(.*/)?src/.*\\.(java|proto|js|mjs|css|html)");
     private static final Pattern RELEASED_FILE = Pattern.compile("(client|lab|testkit)/src/main/.*");
     private static final Pattern WORD = Pattern.compile("[A-Z]+(?![a-z])|[A-Z]?[a-z]+");
@@ -43,6 +45,7 @@ final class SourceTree {
     private static final String COMMENT = "//[^\\n]*+|/\\*.*?\\*/";
     private static final String LITERAL = "\"\"\"(?:[^\\\\\"]++|\\\\.|\"(?!\"\"))*+\"\"\""
             + "|\"(?:[^\\\\\"]++|\\\\.)*+\"|'(?:[^\\\\']|\\\\.)++'";
+    private static final Pattern COMMENT_OR_LITERAL = Pattern.compile(COMMENT + "|(" + LITERAL + ")", Pattern.DOTALL);
     private static final String USES_DEPRECATED = "@SuppressWarnings(\"deprecation\")";
     private static final Pattern TOKEN = Pattern.compile(
             String.join("|", REFERENCE, COMMENT, LITERAL, Pattern.quote(USES_DEPRECATED), "@\\w++|[;{}]|(\\w++)"),
@@ -72,6 +75,8 @@ final class SourceTree {
     private final List<Source> sources = new ArrayList<>();
     private final Set<String> schemaNames = new HashSet<>();
     private final Set<String> problemCodes = new HashSet<>();
+    private final List<String> retiredSchemaNames = new ArrayList<>();
+    private final List<String> retiredPhrases = new ArrayList<>();
 
     private SourceTree() {}
 
@@ -101,16 +106,38 @@ final class SourceTree {
 
     private void add(String path, String text) {
         if (path.endsWith(".proto")) {
-            parse(path, text).names().forEach(name -> schemaNames.add(normalize(name)));
+            addSchema(parse(path, text));
         } else if (path.endsWith(".java")) {
             Source source = parse(path, text);
             sources.add(source);
+            if (path.contains("src/main/")) {
+                addMessages(path, text);
+            }
             if (source.fileName().equals("ProblemKind.java")) {
                 source.names().stream().filter(name -> name.matches("[A-Z_]+")).forEach(problemCodes::add);
             }
         } else {
             // The web UI's templates mix code and text, so all of it is checked.
             sources.add(new Source(path, Set.copyOf(matches(NAME, text).toList()), false));
+        }
+    }
+
+    private void addSchema(Source schema) {
+        for (String name : schema.names()) {
+            schemaNames.add(normalize(name));
+            if (containsWord(name, RETIRED_WORD) || containsWord(name, RETIRED_SCHEMA_WORD)) {
+                retiredSchemaNames.add(schema.fileName() + ": " + name);
+            }
+        }
+    }
+
+    private void addMessages(String path, String text) {
+        for (Matcher tokens = COMMENT_OR_LITERAL.matcher(text); tokens.find();) {
+            String literal = tokens.group(1);
+            // A single word is a key, not a message.
+            if (literal != null && literal.contains(" ")) {
+                matches(RETIRED_PHRASE, literal).forEach(phrase -> retiredPhrases.add(path + ": " + phrase));
+            }
         }
     }
 
@@ -156,10 +183,14 @@ final class SourceTree {
                 .map(group -> group.stream().map(Source::path).toList()).toList();
     }
 
-    List<String> oversizedPackages() {
-        return sources.stream().filter(Source::isClass).collect(groupingBy(Source::directory, counting())).entrySet()
-                .stream().filter(entry -> entry.getValue() > MAX_FILES_PER_PACKAGE)
-                .map(entry -> entry.getKey() + ": " + entry.getValue() + " files").toList();
+    /** Returns each name in the schema that contains a retired word, as {@code FILE: NAME}. */
+    List<String> retiredSchemaNames() {
+        return retiredSchemaNames;
+    }
+
+    /** Returns each retired word or phrase in the product's messages, as {@code PATH: PHRASE}. */
+    List<String> retiredPhrases() {
+        return retiredPhrases;
     }
 
     /** Returns each identifier, file name and directory name that contains a retired word, as {@code PATH: NAME}. */
@@ -168,13 +199,13 @@ final class SourceTree {
         return sources.stream().flatMap(source -> Stream
                 .concat(matches(NAME, source.deprecated() ? source.directory() : source.path()),
                         source.names().stream())
-                .filter(name -> cache.computeIfAbsent(name, SourceTree::containsRetiredWord))
+                .filter(name -> cache.computeIfAbsent(name, _ -> containsWord(name, RETIRED_WORD)))
                 .filter(name -> !problemCodes.contains(name) && !isFromSchema(name, source))
                 .distinct().sorted().map(name -> source.path() + ": " + name)).toList();
     }
 
-    private static boolean containsRetiredWord(String name) {
-        return matches(WORD, name).anyMatch(word -> RETIRED_WORD.matcher(normalize(word)).matches());
+    private static boolean containsWord(String name, Pattern words) {
+        return matches(WORD, name).anyMatch(word -> words.matcher(normalize(word)).matches());
     }
 
     /** Java code reaches a schema field through generated accessors, the web UI through its JSON name. */

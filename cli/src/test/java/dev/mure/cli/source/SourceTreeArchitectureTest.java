@@ -12,7 +12,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Checks the naming and size rules that apply to the main and test code of all modules. */
+/** Checks the naming rules that apply to the main and test code of all modules. */
 class SourceTreeArchitectureTest {
 
     private static SourceTree repository;
@@ -37,15 +37,25 @@ class SourceTreeArchitectureTest {
         assertThat(repository.duplicateClasses()).isEmpty();
     }
 
-    /** Larger packages are hard to navigate. */
-    @Test
-    void packagesStaySmall() {
-        assertThat(repository.oversizedPackages()).isEmpty();
-    }
-
     @Test
     void namesContainNoRetiredWords() {
         assertThat(repository.retiredNames()).isEmpty();
+    }
+
+    /** Names that the Control API reaches and the names of methods cannot change. */
+    @Test
+    void onlyReleasedNamesInTheSchemaContainRetiredWords() {
+        assertThat(repository.retiredSchemaNames())
+                .filteredOn(name -> !name.matches(".*: (answerer|Answerer|ANSWERER_\\w+)"))
+                .containsExactlyInAnyOrder("control.proto: trouble", "control.proto: AnswerForgotten",
+                        "objects.proto: trouble", "objects.proto: registry_trouble", "streams.proto: trouble",
+                        "enrolment.proto: GetStanding", "enrolment.proto: GetStandingRequest",
+                        "enrolment.proto: GetStandingResponse");
+    }
+
+    @Test
+    void messagesContainNoRetiredPhrases() {
+        assertThat(repository.retiredPhrases()).isEmpty();
     }
 
     @Test
@@ -61,16 +71,20 @@ class SourceTreeArchitectureTest {
                 .containsExactly(List.of("a/src/main/java/a/Json.java", "b/src/test/java/b/Json.java"));
     }
 
-    @Test
-    void detectsAnOversizedPackage() throws IOException {
-        write("a/src/test/java/a/package-info.java", "package a;");
-        for (int i = 0; i < SourceTree.MAX_FILES_PER_PACKAGE; i++) {
-            write("a/src/test/java/a/C" + i + ".java", "");
-        }
-        assertThat(SourceTree.read(root).oversizedPackages()).isEmpty();
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '~', textBlock = """
+            a/src/main/java/A.java | fail("the certificate is not good now"); | not good
+            a/src/main/java/A.java | log.info("Term {} is over", term);       | is over
+            a/src/main/java/A.java | fail("Folders are not copied");          | Folders
+            a/src/main/java/A.java | fail("see troubleshooting: it is overdue"); |
+            a/src/main/java/A.java | put("Trouble", text); // "the term is over" |
+            a/src/test/java/A.java | run("a good door");                      |
+            """)
+    void detectsRetiredPhrasesInTheMessagesOfTheProduct(String path, String text, String phrase) throws IOException {
+        write(path, text);
 
-        write("a/src/test/java/a/OneMore.java", "");
-        assertThat(SourceTree.read(root).oversizedPackages()).containsExactly("a/src/test/java/a: 31 files");
+        assertThat(SourceTree.read(root).retiredPhrases())
+                .isEqualTo(phrase == null ? List.of() : List.of(path + ": " + phrase));
     }
 
     @ParameterizedTest

@@ -17,13 +17,13 @@ import dev.mure.v1.DispatchOuterClass;
 import dev.mure.v1.EnrolmentOuterClass;
 import dev.mure.v1.Envelope;
 import dev.mure.v1.FeatureOptions;
-import dev.mure.v1.GetServiceRequest;
 import dev.mure.v1.ManagerMessage;
-import dev.mure.v1.PassageRequest;
 import dev.mure.v1.PeerOuterClass;
 import dev.mure.v1.ReportRequest;
 import dev.mure.v1.SnapshotHeader;
 import dev.mure.v1.SnapshotRecord;
+import dev.mure.v1.TunnelRequest;
+import dev.mure.v1.TunnelResponse;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.HashMap;
@@ -44,18 +44,57 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 class SchemaTest {
 
-    /**
-     * The schema of the last release at a feature level.
-     *
-     * @param messages the message types by full name
-     * @param enums the enum types by full name
-     */
-    record ReleasedSchema(int level, Map<String, Descriptor> messages, Map<String, EnumDescriptor> enums) {
+    /** The renamed internal messages that no field or method leads to. */
+    private static final Map<String, Descriptor> RENAMED_ROOTS = Map.of(
+            "mure.v1.PassageRequest", TunnelRequest.getDescriptor(),
+            "mure.v1.PassageAnswer", TunnelResponse.getDescriptor());
 
-        private void register(Descriptor type) {
-            messages.put(type.getFullName(), type);
-            type.getNestedTypes().forEach(this::register);
-            type.getEnumTypes().forEach(enumType -> enums.put(enumType.getFullName(), enumType));
+    /** The schema of the last release at a feature level. */
+    record ReleasedSchema(int level, List<FileDescriptor> files) {
+        /** Maps each released message to today's: by name, or, if it was renamed, through the fields that hold it. */
+        Map<Descriptor, Descriptor> successors() {
+            Map<String, Descriptor> current = new HashMap<>(RENAMED_ROOTS);
+            messages(currentFiles()).forEach(type -> current.put(type.getFullName(), type));
+            Map<Descriptor, Descriptor> successors = new HashMap<>();
+            for (Descriptor before : messages(files)) {
+                Descriptor after = current.get(before.getFullName());
+                if (after != null) {
+                    pair(before, after, successors);
+                }
+            }
+            return successors;
+        }
+
+        private static void pair(Descriptor before, Descriptor after, Map<Descriptor, Descriptor> successors) {
+            if (successors.putIfAbsent(before, after) != null) {
+                return;
+            }
+            for (FieldDescriptor field : before.getFields()) {
+                FieldDescriptor successor = after.findFieldByNumber(field.getNumber());
+                if (successor != null && isMessage(field) && isMessage(successor)) {
+                    pair(field.getMessageType(), successor.getMessageType(), successors);
+                }
+            }
+        }
+
+        /** Returns the messages that clients see: those of the Control API's file, and all that they contain. */
+        Set<Descriptor> publicMessages() {
+            Set<Descriptor> found = new HashSet<>();
+            for (FileDescriptor file : files) {
+                if (file.findServiceByName("Control") != null) {
+                    file.getMessageTypes().forEach(type -> collect(type, found));
+                    for (MethodDescriptor method : methods(List.of(file))) {
+                        collect(method.getInputType(), found);
+                        collect(method.getOutputType(), found);
+                    }
+                }
+            }
+            return found;
+        }
+
+        @Override
+        public String toString() {
+            return "level " + level;
         }
     }
 
@@ -64,14 +103,8 @@ class SchemaTest {
         boolean currentIsReleased =
                 SchemaTest.class.getResource("/schema/level-" + FeatureLevel.CURRENT + ".protoset") != null;
         int latest = currentIsReleased ? FeatureLevel.CURRENT : FeatureLevel.CURRENT - 1;
-        return IntStream.rangeClosed(FeatureLevel.FIRST, latest).mapToObj(level -> {
-            ReleasedSchema released = new ReleasedSchema(level, new HashMap<>(), new HashMap<>());
-            for (FileDescriptor file : loadDescriptors("level-" + level + ".protoset")) {
-                file.getMessageTypes().forEach(released::register);
-                file.getEnumTypes().forEach(enumType -> released.enums.put(enumType.getFullName(), enumType));
-            }
-            return released;
-        });
+        return IntStream.rangeClosed(FeatureLevel.FIRST, latest)
+                .mapToObj(level -> new ReleasedSchema(level, loadDescriptors("level-" + level + ".protoset")));
     }
 
     private static List<FileDescriptor> loadDescriptors(String name) {
@@ -88,77 +121,96 @@ class SchemaTest {
         }
     }
 
+    /** Nodes and stored data use the binary encoding, in which only numbers and types count. */
     @ParameterizedTest
     @MethodSource("releasedSchemas")
-    void everyReleasedFieldKeepsItsNumberNameAndType(ReleasedSchema released) {
-        Map<String, Descriptor> current = new HashMap<>();
-        messages().forEach(type -> current.put(type.getFullName(), type));
-        released.messages.values().stream().filter(type -> type.getFullName().startsWith("mure.")).forEach(before -> {
-            Descriptor after = current.get(before.getFullName());
+    void everyReleasedFieldKeepsItsNumberAndType(ReleasedSchema released) {
+        Map<Descriptor, Descriptor> successors = released.successors();
+        for (Descriptor before : messages(released.files())) {
+            Descriptor after = successors.get(before);
             assertThat(after).as(before.getFullName()).isNotNull();
             for (FieldDescriptor field : before.getFields()) {
-                assertThat(signature(after.findFieldByNumber(field.getNumber()))).as(field.getFullName())
-                        .isEqualTo(signature(field));
+                FieldDescriptor successor = after.findFieldByNumber(field.getNumber());
+                assertThat(successor).as(field.getFullName()).isNotNull();
+                assertThat(type(successor)).as(field.getFullName()).isEqualTo(type(field));
+                if (isMessage(field)) {
+                    assertThat(successor.getMessageType()).as(field.getFullName())
+                            .isEqualTo(successors.get(field.getMessageType()));
+                }
             }
-        });
+        }
     }
 
-    /** Besides the fields, the methods are part of the compatibility guarantee to clients. */
+    /** Clients also use names: in generated code, and in JSON. */
     @ParameterizedTest
     @MethodSource("releasedSchemas")
-    void everyReleasedControlMethodIsUnchanged(ReleasedSchema released) {
-        Descriptor current = GetServiceRequest.getDescriptor();
-        Descriptor before = Objects.requireNonNull(released.messages.get(current.getFullName()));
-        assertThat(controlMethods(current.getFile())).containsAll(controlMethods(before.getFile()));
+    void everyReleasedPublicMessageKeepsItsNames(ReleasedSchema released) {
+        Map<Descriptor, Descriptor> successors = released.successors();
+        assertThat(released.publicMessages()).extracting(Descriptor::getName).contains("ServiceSpec", "Node")
+                .doesNotContain("Hello", "Mutation");
+        for (Descriptor before : released.publicMessages()) {
+            Descriptor after = Objects.requireNonNull(successors.get(before), before.getFullName());
+            assertThat(after.getFullName()).isEqualTo(before.getFullName());
+            for (FieldDescriptor field : before.getFields()) {
+                assertThat(after.findFieldByNumber(field.getNumber()).getName()).as(field.getFullName())
+                        .isEqualTo(field.getName());
+            }
+        }
     }
 
-    private static List<String> controlMethods(FileDescriptor file) {
-        return file.findServiceByName("Control").getMethods().stream()
-                .map(method -> method.toProto().toBuilder().clearOptions().toString()).toList();
+    @ParameterizedTest
+    @MethodSource("releasedSchemas")
+    void everyReleasedMethodIsUnchanged(ReleasedSchema released) {
+        assertThat(signatures(currentFiles())).containsAll(signatures(released.files()));
     }
 
-    private static String signature(FieldDescriptor field) {
-        String type = switch (field.getJavaType()) {
-            case MESSAGE -> field.getMessageType().getFullName();
-            case ENUM -> field.getEnumType().getFullName();
-            default -> field.getType().name();
-        };
-        return (field.isRepeated() ? "repeated " : "") + (field.hasPresence() ? "optional " : "") + type + " "
-                + field.getName();
+    private static List<String> signatures(List<FileDescriptor> files) {
+        return methods(files).stream()
+                .map(method -> method.getService().getFullName() + " " + method.toProto().toBuilder().clearOptions())
+                .toList();
+    }
+
+    private static String type(FieldDescriptor field) {
+        String type = field.getJavaType() == FieldDescriptor.JavaType.ENUM
+                ? field.getEnumType().getFullName()
+                : field.getType().name();
+        return (field.isRepeated() ? "repeated " : "") + (field.hasPresence() ? "optional " : "") + type;
     }
 
     /** Otherwise an older leader would silently store the new field, or an older agent silently ignore it. */
     @ParameterizedTest
     @MethodSource("releasedSchemas")
     void everyNewFieldDeclaresItsLevel(ReleasedSchema released) {
+        Map<Descriptor, Descriptor> predecessors = new HashMap<>();
+        released.successors().forEach((before, after) -> predecessors.put(after, before));
         Set<Descriptor> seen = new HashSet<>();
         Stream.concat(
-                serviceMethods().map(MethodDescriptor::getInputType),
+                methods(currentFiles()).stream().map(MethodDescriptor::getInputType),
                 Stream.of(Batch.getDescriptor(), Envelope.getDescriptor(), SnapshotHeader.getDescriptor(),
                         SnapshotRecord.getDescriptor(), ManagerMessage.getDescriptor()))
-                .forEach(type -> assertNewFieldsHaveLevel(released, type, seen));
+                .forEach(type -> assertNewFieldsHaveLevel(released.level(), predecessors, type, seen));
     }
 
-    private static void assertNewFieldsHaveLevel(ReleasedSchema released, Descriptor type, Set<Descriptor> seen) {
-        Descriptor before = released.messages.get(type.getFullName());
+    private static void assertNewFieldsHaveLevel(int level, Map<Descriptor, Descriptor> predecessors, Descriptor type,
+            Set<Descriptor> seen) {
+        Descriptor before = predecessors.get(type);
         // The fields of a new message are covered by the level of the field that contains the message.
         if (before == null || !seen.add(type)) {
             return;
         }
         for (FieldDescriptor field : type.getFields()) {
-            if (before.findFieldByNumber(field.getNumber()) == null) {
+            FieldDescriptor released = before.findFieldByNumber(field.getNumber());
+            if (released == null) {
                 assertThat(field.getOptions().getExtension(FeatureOptions.sinceLevel))
                         .as("since_level of %s", field.getFullName())
                         .matches(since -> since == FeatureLevel.FIRST
-                                || (since > released.level && since <= FeatureLevel.CURRENT));
-            } else if (field.getJavaType() == FieldDescriptor.JavaType.MESSAGE) {
-                assertNewFieldsHaveLevel(released, field.getMessageType(), seen);
+                                || (since > level && since <= FeatureLevel.CURRENT));
+            } else if (isMessage(field)) {
+                assertNewFieldsHaveLevel(level, predecessors, field.getMessageType(), seen);
             } else if (field.getJavaType() == FieldDescriptor.JavaType.ENUM) {
                 assertThat(valueNames(field.getEnumType())).as(
                         "values of %s: new values have no feature level check yet", field.getEnumType().getFullName())
-                        .isEqualTo(
-                                valueNames(
-                                        Objects.requireNonNull(released.enums.get(field.getEnumType().getFullName()))));
+                        .isEqualTo(valueNames(released.getEnumType()));
             }
         }
     }
@@ -166,40 +218,52 @@ class SchemaTest {
     /** Otherwise no agent could open a session while a manager is down, and a cluster could never be downgraded. */
     @Test
     void agentReportsNeverRaiseTheFeatureLevel() {
-        assertFirstLevelOnly(ReportRequest.getDescriptor(), new HashSet<>());
-    }
-
-    private static void assertFirstLevelOnly(Descriptor type, Set<Descriptor> seen) {
-        if (seen.add(type)) {
+        Set<Descriptor> reported = new HashSet<>();
+        collect(ReportRequest.getDescriptor(), reported);
+        for (Descriptor type : reported) {
             for (FieldDescriptor field : type.getFields()) {
                 assertThat(field.getOptions().getExtension(FeatureOptions.sinceLevel))
                         .as("since_level of %s", field.getFullName())
                         .isLessThanOrEqualTo(FeatureLevel.FIRST);
-                if (field.getJavaType() == FieldDescriptor.JavaType.MESSAGE) {
-                    assertFirstLevelOnly(field.getMessageType(), seen);
+            }
+        }
+    }
+
+    /** Adds the message and all messages that it contains. */
+    private static void collect(Descriptor type, Set<Descriptor> found) {
+        if (found.add(type)) {
+            for (FieldDescriptor field : type.getFields()) {
+                if (isMessage(field)) {
+                    collect(field.getMessageType(), found);
                 }
             }
         }
+    }
+
+    private static boolean isMessage(FieldDescriptor field) {
+        return field.getJavaType() == FieldDescriptor.JavaType.MESSAGE;
     }
 
     private static List<String> valueNames(EnumDescriptor enumType) {
         return enumType.getValues().stream().map(EnumValueDescriptor::getName).toList();
     }
 
-    private static Stream<FileDescriptor> files() {
+    private static List<FileDescriptor> currentFiles() {
         return Stream.of(ControlOuterClass.getDescriptor(), DispatchOuterClass.getDescriptor(),
                 EnrolmentOuterClass.getDescriptor(), PeerOuterClass.getDescriptor(), Batch.getDescriptor().getFile(),
-                PassageRequest.getDescriptor().getFile())
+                TunnelRequest.getDescriptor().getFile())
                 .flatMap(file -> Stream.concat(Stream.of(file), file.getDependencies().stream()))
-                .distinct();
+                .distinct().toList();
     }
 
-    private static Stream<MethodDescriptor> serviceMethods() {
-        return files().flatMap(file -> file.getServices().stream()).flatMap(service -> service.getMethods().stream());
+    private static List<MethodDescriptor> methods(List<FileDescriptor> files) {
+        return files.stream().flatMap(file -> file.getServices().stream())
+                .flatMap(service -> service.getMethods().stream()).toList();
     }
 
-    private static Stream<Descriptor> messages() {
-        return files().flatMap(file -> file.getMessageTypes().stream())
-                .flatMap(type -> Stream.concat(Stream.of(type), type.getNestedTypes().stream()));
+    private static List<Descriptor> messages(List<FileDescriptor> files) {
+        return files.stream().filter(file -> file.getPackage().startsWith("mure."))
+                .flatMap(file -> file.getMessageTypes().stream())
+                .flatMap(type -> Stream.concat(Stream.of(type), type.getNestedTypes().stream())).toList();
     }
 }

@@ -71,7 +71,7 @@ class TraefikIT {
         RunningCli deployment = deploy(release, order);
         await("a task in its shutdown delay").atMost(TIMEOUT).pollInterval(Duration.ofSeconds(1))
                 .untilAsserted(() -> assertThat(mure.run("service", "ps", "--no-trunc", "site_web").succeeded())
-                        .contains("keeps serving until its shutdown delay is over"));
+                        .contains("keeps serving until its shutdown delay has ended"));
         deployment.await(TIMEOUT).succeeded();
         await("the old tasks have stopped").atMost(TIMEOUT).pollInterval(Duration.ofSeconds(2))
                 .untilAsserted(() -> assertThat(

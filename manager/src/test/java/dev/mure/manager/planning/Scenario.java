@@ -12,9 +12,9 @@ import dev.mure.manager.planning.storage.NodeRemoval;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Cluster;
-import dev.mure.v1.CondemnTask;
 import dev.mure.v1.ContainerStatus;
 import dev.mure.v1.DeviceInventory;
+import dev.mure.v1.DiscardUnknownTask;
 import dev.mure.v1.Domain;
 import dev.mure.v1.EndpointSpec;
 import dev.mure.v1.FailureKind;
@@ -329,8 +329,9 @@ public final class Scenario {
         return commit(Mutation.newBuilder().setPutObject(object));
     }
 
-    public Scenario condemn(String task, String node) {
-        return commit(Mutation.newBuilder().setCondemnTask(CondemnTask.newBuilder().setTaskId(task).setNodeId(node)));
+    public Scenario discardUnknown(String task, String node) {
+        return commit(Mutation.newBuilder()
+                .setDiscardUnknownTask(DiscardUnknownTask.newBuilder().setTaskId(task).setNodeId(node)));
     }
 
     /** Reports a state for the slot's newest desired task. */

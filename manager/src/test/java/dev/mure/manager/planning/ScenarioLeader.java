@@ -8,7 +8,7 @@ import dev.mure.manager.planning.orchestrator.Planners;
 import dev.mure.manager.state.store.Applier;
 import dev.mure.manager.state.store.ApplyResult;
 import dev.mure.manager.state.store.ClusterState;
-import dev.mure.v1.LeaderBegan;
+import dev.mure.v1.LeaderElected;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.Transaction;
 import java.time.Instant;
@@ -104,7 +104,7 @@ final class ScenarioLeader {
     void startNewTerm() {
         timers.clear();
         Changes _ = apply(
-                List.of(Mutation.newBuilder().setLeaderBegan(LeaderBegan.getDefaultInstance()).build()));
+                List.of(Mutation.newBuilder().setLeaderElected(LeaderElected.getDefaultInstance()).build()));
         plan(Changes.everything(state));
     }
 

@@ -222,7 +222,7 @@ class FailoverTest {
             case OBSERVE_TASK, OPEN_SESSION, LOSE_SESSION -> {
                 // Agent activity is test input, not a decision.
             }
-            case LEADER_BEGAN -> {
+            case LEADER_ELECTED -> {
                 // Caused by the failover itself.
             }
             default -> recordAction(actions, "cluster", mutation.getKindCase().name());

@@ -133,7 +133,7 @@ final class Invariants {
                 case OBSERVE_TASK -> ids.add(mutation.getObserveTask().getTaskId());
                 case REMOVE_TASK -> ids.add(mutation.getRemoveTask());
                 case ORPHAN_TASK -> ids.add(mutation.getOrphanTask().getTaskId());
-                case CONDEMN_TASK -> ids.add(mutation.getCondemnTask().getTaskId());
+                case DISCARD_UNKNOWN_TASK -> ids.add(mutation.getDiscardUnknownTask().getTaskId());
                 default -> {}
             }
         }

@@ -9,10 +9,10 @@ import dev.mure.manager.planning.traffic.HeldStops;
 import dev.mure.manager.simulator.support.Trace;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
-import dev.mure.v1.CondemnTask;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.ContainerStatus;
 import dev.mure.v1.DesiredState;
+import dev.mure.v1.DiscardUnknownTask;
 import dev.mure.v1.FailureKind;
 import dev.mure.v1.LoseSession;
 import dev.mure.v1.Mutation;
@@ -225,7 +225,7 @@ final class SimulatedAgent {
     }
 
     /**
-     * Reports the agent's containers, so that unknown ones are condemned. Then resynchronizes all assignments and
+     * Reports the agent's containers, so that unknown ones are discarded. Then resynchronizes all assignments and
      * statuses.
      */
     private void resync() {
@@ -240,11 +240,12 @@ final class SimulatedAgent {
                 .stream()
                 .filter(container -> state.task(container.task.getId()).isEmpty())
                 .map(container -> Mutation.newBuilder()
-                        .setCondemnTask(CondemnTask.newBuilder().setTaskId(container.task.getId()).setNodeId(nodeId))
+                        .setDiscardUnknownTask(
+                                DiscardUnknownTask.newBuilder().setTaskId(container.task.getId()).setNodeId(nodeId))
                         .build())
                 .toList()));
         if (!reachedLeader || hasUnknownContainer) {
-            // Retries until the condemnation is known to be committed.
+            // Retries until the decision to discard them is known to be committed.
             simulation.timeline().after(200, () -> {
                 if (connected && session.equals(sessionId)) {
                     resync();

@@ -24,7 +24,7 @@ import dev.mure.manager.replication.leader.RouteAcks;
 import dev.mure.manager.state.events.TransactionWithEvents;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.StateDelta;
-import dev.mure.v1.LeaderBegan;
+import dev.mure.v1.LeaderElected;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.Service;
 import dev.mure.v1.Transaction;
@@ -70,7 +70,7 @@ final class SimulatedLeader {
         simulation.trace().log(() -> "--- leader of term " + term);
         if (pending.cluster().isPresent()) {
             StateDelta _ =
-                    propose(List.of(Mutation.newBuilder().setLeaderBegan(LeaderBegan.getDefaultInstance()).build()),
+                    propose(List.of(Mutation.newBuilder().setLeaderElected(LeaderElected.getDefaultInstance()).build()),
                             false);
         }
         plan(Changes.everything(pending));

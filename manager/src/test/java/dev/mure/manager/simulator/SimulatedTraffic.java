@@ -148,7 +148,7 @@ final class SimulatedTraffic {
             leader.routeAcks().record(ReportRequest.newBuilder().addObserved(NodeObservations.newBuilder()
                     .setNodeId(agent.nodeId())
                     .setSessionId(nodeRoutes.session)
-                    .setRoutesTaken(nodeRoutes.index)).build());
+                    .setRoutesAck(nodeRoutes.index)).build());
         }
     }
 

@@ -6,8 +6,8 @@ import dev.mure.agent.runtime.images.PushedImageProvider;
 import dev.mure.agent.streams.SharedChannels;
 import dev.mure.node.Directories;
 import dev.mure.v1.ImageInventory;
-import dev.mure.v1.KeptImages;
 import dev.mure.v1.OpenStream;
+import dev.mure.v1.RetainedImages;
 import io.grpc.ManagedChannel;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -104,7 +104,7 @@ public final class PushedImageStore implements PushedImageProvider, AutoCloseabl
     }
 
     /** Receives the images of which this node must store a copy. */
-    public void onKeptImages(KeptImages images) {
+    public void onRetainedImages(RetainedImages images) {
         kept = Optional.of(Set.copyOf(images.getDigestsList()));
         if (images.getDigestsCount() > 0 || components.isPresent()) {
             reconcileSoon();

@@ -139,7 +139,7 @@ public final class LoadBalancer {
         Optional<RouteTarget> target = preferred.map(filter -> targets.stream().filter(filter).toList())
                 .flatMap(selectAmong)
                 .or(() -> selectAmong.apply(targets))
-                .or(() -> destination.route().getAwayList().stream()
+                .or(() -> destination.route().getDisconnectedList().stream()
                         .filter(away -> !tried.contains(away.getTaskId())
                                 && !destination.port().getClientAddressKept()
                                 && destination.port().getProtocol() != PortConfig.Protocol.UDP)

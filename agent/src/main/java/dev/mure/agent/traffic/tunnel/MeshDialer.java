@@ -108,6 +108,6 @@ public final class MeshDialer {
     }
 
     private static Stream<RouteTarget> tasks(Route route) {
-        return Stream.concat(route.getTargetsList().stream(), route.getAwayList().stream());
+        return Stream.concat(route.getTargetsList().stream(), route.getDisconnectedList().stream());
     }
 }

@@ -2,9 +2,8 @@ package dev.mure.agent.traffic.tunnel;
 
 import dev.mure.agent.traffic.connections.ProxyChannels;
 import dev.mure.agent.traffic.datagrams.TunnelFrameDecoder;
-
-import dev.mure.v1.PassageAnswer;
-import dev.mure.v1.PassageRequest;
+import dev.mure.v1.TunnelRequest;
+import dev.mure.v1.TunnelResponse;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -45,7 +44,7 @@ public final class TunnelConnection extends ChannelInboundHandlerAdapter {
      * Requests a connection to a task. When the future completes, the channel is connected to the task. Fails with the
      * other agent's reason for a rejection.
      */
-    CompletableFuture<Void> sendRequest(PassageRequest request) {
+    CompletableFuture<Void> sendRequest(TunnelRequest request) {
         CompletableFuture<Void> response = new CompletableFuture<>();
         if (channel.isActive()) {
             pendingRequest = Optional.of(response);
@@ -74,9 +73,9 @@ public final class TunnelConnection extends ChannelInboundHandlerAdapter {
 
     @Override
     public void channelRead(ChannelHandlerContext context, Object message) {
-        if (message instanceof PassageAnswer response && pendingRequest.isPresent()) {
+        if (message instanceof TunnelResponse response && pendingRequest.isPresent()) {
             onResponse(response, pendingRequest.get());
-        } else if (message instanceof PassageAnswer && relaying) {
+        } else if (message instanceof TunnelResponse && relaying) {
             releasedByPeer = true;
             channel.pipeline().get(TunnelFrameDecoder.class).expectMessage();
             recycleIfReleased();
@@ -88,7 +87,7 @@ public final class TunnelConnection extends ChannelInboundHandlerAdapter {
         }
     }
 
-    private void onResponse(PassageAnswer response, CompletableFuture<Void> pending) {
+    private void onResponse(TunnelResponse response, CompletableFuture<Void> pending) {
         pendingRequest = Optional.empty();
         if (response.getRefusal().isEmpty()) {
             relaying = true;

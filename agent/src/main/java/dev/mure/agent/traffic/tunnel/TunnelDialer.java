@@ -8,9 +8,9 @@ import dev.mure.agent.traffic.datagrams.TunnelFrameDecoder;
 import dev.mure.agent.traffic.datagrams.TunnelFrameEncoder;
 import dev.mure.agent.traffic.tunnel.ConnectionPool.PoolKey;
 import dev.mure.node.NodeAddress;
-import dev.mure.v1.PassageAnswer;
-import dev.mure.v1.PassageRequest;
 import dev.mure.v1.RouteTarget;
+import dev.mure.v1.TunnelRequest;
+import dev.mure.v1.TunnelResponse;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelInitializer;
@@ -55,20 +55,20 @@ public final class TunnelDialer {
 
     /** Opens a tunnelled TCP connection to a task. */
     public CompletableFuture<Channel> connect(EventLoop loop, RouteTarget target, int port) {
-        return connect(loop, target, PassageRequest.newBuilder().setTargetPort(port));
+        return connect(loop, target, TunnelRequest.newBuilder().setTargetPort(port));
     }
 
     /** Opens a tunnelled TCP connection on which the other agent announces its shutdown. */
     public CompletableFuture<Channel> connectWithNotices(EventLoop loop, RouteTarget target, int port) {
-        return connect(loop, target, PassageRequest.newBuilder().setTargetPort(port).setShutdownNotice(true));
+        return connect(loop, target, TunnelRequest.newBuilder().setTargetPort(port).setShutdownNotice(true));
     }
 
     /** Opens a tunnel for UDP flows to a task. */
     CompletableFuture<Channel> connectForDatagrams(EventLoop loop, RouteTarget target, int port) {
-        return connect(loop, target, PassageRequest.newBuilder().setDatagramPort(port));
+        return connect(loop, target, TunnelRequest.newBuilder().setDatagramPort(port));
     }
 
-    private CompletableFuture<Channel> connect(EventLoop loop, RouteTarget target, PassageRequest.Builder request) {
+    private CompletableFuture<Channel> connect(EventLoop loop, RouteTarget target, TunnelRequest.Builder request) {
         Attempt attempt = new Attempt(new PoolKey(loop, target.getNodeId(), target.getTrafficAddress()),
                 request.setTaskId(target.getTaskId()).build());
         attempt.start();
@@ -83,10 +83,10 @@ public final class TunnelDialer {
     private final class Attempt {
 
         private final PoolKey key;
-        private final PassageRequest request;
+        private final TunnelRequest request;
         private final CompletableFuture<Channel> connection;
 
-        Attempt(PoolKey key, PassageRequest request) {
+        Attempt(PoolKey key, TunnelRequest request) {
             this.key = key;
             this.request = request;
             connection = ProxyChannels.futureWithTimeout(TIMEOUT, key.loop());
@@ -134,7 +134,7 @@ public final class TunnelDialer {
                             SslHandler handshake = tls.newHandler(channel.alloc());
                             handshake.setHandshakeTimeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
                             channel.pipeline().addLast(TcpKeepAlive.INSTANCE, handshake,
-                                    new TunnelFrameDecoder(PassageAnswer.parser()),
+                                    new TunnelFrameDecoder(TunnelResponse.parser()),
                                     new TunnelFrameEncoder(), CloseOnFailure.INSTANCE);
                             var _ = handshake.handshakeFuture().addListener(done -> onHandshakeDone(channel, done));
                         }

@@ -10,8 +10,8 @@ import dev.mure.agent.traffic.connections.TunnelNotice;
 import dev.mure.agent.traffic.datagrams.FlowLimiter;
 import dev.mure.agent.traffic.datagrams.TunnelFrameDecoder;
 import dev.mure.agent.traffic.datagrams.TunnelFrameEncoder;
-import dev.mure.v1.PassageAnswer;
-import dev.mure.v1.PassageRequest;
+import dev.mure.v1.TunnelRequest;
+import dev.mure.v1.TunnelResponse;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
@@ -88,7 +88,7 @@ public final class TunnelServer {
                         SslHandler handshake = tls.newHandler(channel.alloc());
                         handshake.setHandshakeTimeout(HANDSHAKE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
                         channel.pipeline().addLast(TcpKeepAlive.INSTANCE, handshake,
-                                new TunnelFrameDecoder(PassageRequest.parser()),
+                                new TunnelFrameDecoder(TunnelRequest.parser()),
                                 new TunnelFrameEncoder(), CloseOnFailure.INSTANCE, new RequestHandler());
                     }
                 })
@@ -154,7 +154,7 @@ public final class TunnelServer {
 
         @Override
         public void channelRead(ChannelHandlerContext context, Object message) {
-            if (!(message instanceof PassageRequest request)) {
+            if (!(message instanceof TunnelRequest request)) {
                 ReferenceCountUtil.release(message);
                 ProxyChannels.close(context.channel());
                 return;
@@ -199,7 +199,7 @@ public final class TunnelServer {
                     });
         }
 
-        private void startDatagramTunnel(ChannelHandlerContext context, PassageRequest request) {
+        private void startDatagramTunnel(ChannelHandlerContext context, TunnelRequest request) {
             Channel channel = context.channel();
             if (!localDialer.acceptsDatagrams(request.getTaskId(), request.getDatagramPort())) {
                 reject(context, new IOException("no task " + request.getTaskId() + " with a published port "
@@ -210,26 +210,26 @@ public final class TunnelServer {
             channel.pipeline().get(TunnelFrameDecoder.class).expectDatagrams();
             channel.pipeline().replace(this, null, new DatagramTunnelHandler(channel, localDialer, request.getTaskId(),
                     request.getDatagramPort(), flowLimiter, () -> isRemoved.test(node)));
-            var _ = channel.writeAndFlush(PassageAnswer.getDefaultInstance());
+            var _ = channel.writeAndFlush(TunnelResponse.getDefaultInstance());
         }
 
         private void reject(ChannelHandlerContext context, Throwable cause) {
             log.debug("Refused: {}", cause.getMessage());
             context.pipeline().get(TunnelFrameDecoder.class).expectMessage();
-            var _ = context.writeAndFlush(PassageAnswer.newBuilder().setRefusal(String.valueOf(cause.getMessage()))
+            var _ = context.writeAndFlush(TunnelResponse.newBuilder().setRefusal(String.valueOf(cause.getMessage()))
                     .setRefusedByTask(TaskRefusedException.isCauseOf(cause)).build());
             startIdleTimer(context);
         }
 
         private void startRelay(Channel channel, Channel task) {
             channel.pipeline().remove(this);
-            var _ = channel.writeAndFlush(PassageAnswer.getDefaultInstance());
+            var _ = channel.writeAndFlush(TunnelResponse.getDefaultInstance());
             var _ = TcpRelay.between(channel, task).whenComplete((_, _) -> connectionLimiter.release()).thenRun(() -> {
                 ProxyChannels.close(task);
                 // Signal to the other agent that it may reuse the connection.
                 channel.pipeline().addLast(new RequestHandler());
                 channel.config().setAutoRead(true);
-                var _ = channel.writeAndFlush(PassageAnswer.getDefaultInstance());
+                var _ = channel.writeAndFlush(TunnelResponse.getDefaultInstance());
             });
         }
     }

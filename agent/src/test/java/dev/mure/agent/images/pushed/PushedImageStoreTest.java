@@ -12,10 +12,10 @@ import dev.mure.node.Directories;
 import dev.mure.v1.Blob;
 import dev.mure.v1.BlobChunk;
 import dev.mure.v1.ImageInventory;
-import dev.mure.v1.KeptImages;
 import dev.mure.v1.MissingBlobs;
 import dev.mure.v1.OpenStream;
 import dev.mure.v1.ReceiveImage;
+import dev.mure.v1.RetainedImages;
 import dev.mure.v1.SendBlobs;
 import dev.mure.v1.TaskInput;
 import io.grpc.Status;
@@ -357,7 +357,7 @@ class PushedImageStoreTest {
     }
 
     @Test
-    void fetchesAKeptImageWithoutLoadingItAndAgainIfAFileIsLost() throws Exception {
+    void fetchesARetainedImageWithoutLoadingItAndAgainIfAFileIsLost() throws Exception {
         usedByTasks = Set.of();
         keep(OLD, NEW);
         awaitTrue(() -> manager.fetches.size() > 2);
@@ -372,7 +372,7 @@ class PushedImageStoreTest {
     }
 
     @Test
-    void reportsAKeptImageThatItKeepsFailingToStore() {
+    void reportsARetainedImageThatItKeepsFailingToStore() {
         restartAgent(LONG, SHORT);
         manager.addCopy(NEW);
         freeBytes = 0;
@@ -387,7 +387,7 @@ class PushedImageStoreTest {
     }
 
     @Test
-    void reportsTheKeptImagesAsFailingIfTheStoreCannotBeOpened() throws IOException {
+    void reportsTheRetainedImagesAsFailingIfTheStoreCannotBeOpened() throws IOException {
         Files.writeString(state.resolve("pushed-images"), "not a directory");
 
         keep(NEW);
@@ -458,8 +458,8 @@ class PushedImageStoreTest {
     }
 
     private void keep(SampleImage... kept) {
-        images.onKeptImages(
-                KeptImages.newBuilder().addAllDigests(Stream.of(kept).map(SampleImage::digest).toList()).build());
+        images.onRetainedImages(
+                RetainedImages.newBuilder().addAllDigests(Stream.of(kept).map(SampleImage::digest).toList()).build());
     }
 
     private List<String> inventory() {

@@ -595,7 +595,7 @@ class HttpProxyTest {
     }
 
     @Test
-    void aStoppingAgentAnswersOneMoreRequestAndThenHasItsClientsReconnect() throws Exception {
+    void aStoppingAgentResponsesOneMoreRequestAndThenHasItsClientsReconnect() throws Exception {
         shop.serve(rawTask("a", socket -> write(socket, "HTTP/1.1 204 No Content\r\nConnection: close\r\n\r\n")));
         assertThat(send(client(Version.HTTP_2), shop.request("/")).statusCode()).isEqualTo(204);
 

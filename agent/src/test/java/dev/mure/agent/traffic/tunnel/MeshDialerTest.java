@@ -39,7 +39,8 @@ class MeshDialerTest {
         Mesh mesh = Mesh.newBuilder().setSubnet("127.90.0.0/24")
                 .addNodes(MeshNode.newBuilder().setNodeId("here").setNumber(1))
                 .addNodes(MeshNode.newBuilder().setNodeId("there").setNumber(2)).build();
-        Route route = Route.newBuilder().setServiceId("web").addPorts(port.setTargetPort(80)).addAway(TASK).build();
+        Route route =
+                Route.newBuilder().setServiceId("web").addPorts(port.setTargetPort(80)).addDisconnected(TASK).build();
         EventLoop loop = loops.next();
         MeshDialer dialer = new MeshDialer(localNodeId, () -> new RouteTable(Map.of("web", route), Set.of(), mesh));
         return CompletableFuture.runAsync(() -> {}, loop).thenCompose(_ -> dialer.connect(loop, TASK, 80));

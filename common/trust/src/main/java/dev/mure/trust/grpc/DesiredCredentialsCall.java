@@ -4,10 +4,10 @@ import com.google.protobuf.ByteString;
 import dev.mure.trust.NodeRole;
 import dev.mure.trust.enrolment.DesiredCredentials;
 import dev.mure.trust.enrolment.RootStatus;
+import dev.mure.v1.DesiredNodeState;
 import dev.mure.v1.EnrolmentGrpc;
 import dev.mure.v1.GetStandingRequest;
 import dev.mure.v1.GetStandingResponse;
-import dev.mure.v1.NodeStanding;
 import io.grpc.Channel;
 import io.grpc.StatusRuntimeException;
 import java.time.Duration;
@@ -37,7 +37,7 @@ public final class DesiredCredentialsCall {
     }
 
     /** Returns the desired credentials in a node's status; empty if the status specifies none. */
-    public static Optional<DesiredCredentials> parse(NodeStanding status) {
+    public static Optional<DesiredCredentials> parse(DesiredNodeState status) {
         Optional<NodeRole> role = switch (status.getRole()) {
             case CERTIFICATE_ROLE_WORKER -> Optional.of(NodeRole.WORKER);
             case CERTIFICATE_ROLE_MANAGER -> Optional.of(NodeRole.MANAGER);
@@ -51,8 +51,8 @@ public final class DesiredCredentialsCall {
                 status.hasRoot() ? Optional.of(parse(status.getRoot())) : Optional.empty()));
     }
 
-    private static RootStatus parse(dev.mure.v1.RootStanding root) {
-        return new RootStatus(hex(root.getDigest()), root.getExchanging(), hex(root.getKnownDigest()));
+    private static RootStatus parse(dev.mure.v1.DesiredRoot root) {
+        return new RootStatus(hex(root.getDigest()), root.getRotating(), hex(root.getKnownDigest()));
     }
 
     private static String hex(ByteString bytes) {

@@ -1,7 +1,7 @@
 package dev.mure.manager.api.common;
 
-import dev.mure.v1.AgentAnswer;
-import dev.mure.v1.AgentQuestion;
+import dev.mure.v1.AgentQuery;
+import dev.mure.v1.AgentResponse;
 import io.grpc.StatusException;
 import java.time.Duration;
 
@@ -14,6 +14,6 @@ public interface AgentQueries {
      * @param query the query; this method sets its id and timeout
      * @throws StatusException UNAVAILABLE or DEADLINE_EXCEEDED; another agent may be able to respond
      */
-    AgentAnswer query(String nodeId, AgentQuestion query, Duration timeout)
+    AgentResponse query(String nodeId, AgentQuery query, Duration timeout)
             throws StatusException, InterruptedException;
 }

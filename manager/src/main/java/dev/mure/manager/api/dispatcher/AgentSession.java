@@ -11,11 +11,12 @@ import dev.mure.manager.planning.traffic.CompatiblePorts;
 import dev.mure.manager.planning.traffic.HeldStops;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
-import dev.mure.v1.AgentAnswer;
 import dev.mure.v1.AgentMessage;
-import dev.mure.v1.AgentQuestion;
+import dev.mure.v1.AgentQuery;
+import dev.mure.v1.AgentResponse;
 import dev.mure.v1.Assignments;
 import dev.mure.v1.Cluster;
+import dev.mure.v1.DesiredNodeState;
 import dev.mure.v1.Heartbeat;
 import dev.mure.v1.Hello;
 import dev.mure.v1.ManagerList;
@@ -23,15 +24,14 @@ import dev.mure.v1.ManagerMessage;
 import dev.mure.v1.Neighbour;
 import dev.mure.v1.Node;
 import dev.mure.v1.NodeDescription;
-import dev.mure.v1.NodeStanding;
 import dev.mure.v1.Routes;
 import dev.mure.v1.Session;
 import dev.mure.v1.SessionOpened;
-import dev.mure.v1.SpareImages;
 import dev.mure.v1.StatusAck;
 import dev.mure.v1.StatusReport;
 import dev.mure.v1.TaskObservation;
 import dev.mure.v1.TaskStatus;
+import dev.mure.v1.UnusedImages;
 import dev.mure.v1.Welcome;
 import io.grpc.Status;
 import java.time.Duration;
@@ -82,7 +82,7 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
     private long ackedSequence;
     private String nodeProblem = "";
     private List<String> sentManagers = List.of();
-    private Optional<NodeStanding> sentMembership = Optional.empty();
+    private Optional<DesiredNodeState> sentMembership = Optional.empty();
     private RouteCache.Version routeVersion = RouteCache.Version.NONE;
     /** Time and state index of the last full comparison of the node's tasks. */
     private long comparedNanos;
@@ -186,8 +186,8 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
     }
 
     /** Sends a query to the agent. Thread-safe; the future may complete on any thread. */
-    CompletableFuture<AgentAnswer> query(AgentQuestion query) {
-        CompletableFuture<AgentAnswer> response = queries.add(query);
+    CompletableFuture<AgentResponse> query(AgentQuery query) {
+        CompletableFuture<AgentResponse> response = queries.add(query);
         wake();
         return response;
     }
@@ -243,7 +243,7 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
         if (!sessions.admit(this)) {
             return;
         }
-        nodeProblem = truncate(hello.getTrouble());
+        nodeProblem = truncate(hello.getProblem());
         reports.open(this, nodeProblem, SessionOpened.newBuilder()
                 .setNodeId(hello.getNodeId())
                 .setNodeName(hello.getNodeName())
@@ -331,8 +331,8 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
         comparedNanos = sessions.nanoTime();
     }
 
-    private void send(AgentQuestion query) {
-        stream.send(ManagerMessage.newBuilder().setQuestion(query).build());
+    private void send(AgentQuery query) {
+        stream.send(ManagerMessage.newBuilder().setQuery(query).build());
         wake(); // More queries may be pending.
     }
 
@@ -357,9 +357,9 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
         switch (message.getKindCase()) {
             case STATUSES -> receive(message.getStatuses());
             case HEARTBEAT -> receive(message.getHeartbeat());
-            case ANSWER -> queries.onResponse(message.getAnswer());
-            case ROUTES_TAKEN -> {
-                ackedRoutesIndex = Math.min(message.getRoutesTaken().getIndex(), sentRoutesIndex);
+            case RESPONSE -> queries.onResponse(message.getResponse());
+            case ROUTES_ACK -> {
+                ackedRoutesIndex = Math.min(message.getRoutesAck().getIndex(), sentRoutesIndex);
                 reportRoutes(applied.current());
             }
             case HELLO, KIND_NOT_SET ->
@@ -369,7 +369,7 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
     }
 
     private void receive(Heartbeat heartbeat) {
-        String problem = truncate(heartbeat.getTrouble());
+        String problem = truncate(heartbeat.getProblem());
         if (!problem.equals(nodeProblem)) {
             nodeProblem = problem;
             reports.reportProblem(this, problem);
@@ -377,10 +377,10 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
         containers.uncommitted(heartbeat, applied.current(), nodeId)
                 .ifPresent(uncommitted -> reports.observeContainers(this, uncommitted));
         reconcileImages(heartbeat, applied.current());
-        if (heartbeat.getSpareImagesCount() > 0) {
+        if (heartbeat.getUnusedImagesCount() > 0) {
             stream.send(ManagerMessage.newBuilder()
-                    .setSpareImages(SpareImages.newBuilder()
-                            .addAllImages(NeededImages.unneeded(applied.current(), heartbeat.getSpareImagesList())))
+                    .setUnusedImages(UnusedImages.newBuilder()
+                            .addAllImages(NeededImages.unneeded(applied.current(), heartbeat.getUnusedImagesList())))
                     .build());
         }
     }
@@ -404,7 +404,7 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
     private void reconcileImages(Heartbeat heartbeat, ClusterState state) {
         images.onHeartbeat(heartbeat, state, nodeId);
         images.uncommitted(state, nodeId).ifPresent(uncommitted -> reports.observeImages(this, uncommitted));
-        images.takeUnsent().ifPresent(kept -> stream.send(ManagerMessage.newBuilder().setKeptImages(kept).build()));
+        images.takeUnsent().ifPresent(kept -> stream.send(ManagerMessage.newBuilder().setRetainedImages(kept).build()));
     }
 
     private static TaskStatus truncate(TaskStatus status) {
@@ -427,11 +427,11 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
     }
 
     private void sendMembership(ClusterState state) {
-        Optional<NodeStanding> membership = DesiredMembership.of(state, nodeId);
+        Optional<DesiredNodeState> membership = DesiredMembership.of(state, nodeId);
         if (!membership.equals(sentMembership)) {
             sentMembership = membership;
             membership.ifPresent(
-                    desired -> stream.send(ManagerMessage.newBuilder().setStanding(desired).build()));
+                    desired -> stream.send(ManagerMessage.newBuilder().setDesired(desired).build()));
         }
     }
 

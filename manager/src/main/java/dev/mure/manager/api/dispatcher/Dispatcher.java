@@ -10,8 +10,8 @@ import dev.mure.manager.api.common.KnownLeader;
 import dev.mure.manager.planning.IdSource;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.StateDelta;
-import dev.mure.v1.AgentAnswer;
-import dev.mure.v1.AgentQuestion;
+import dev.mure.v1.AgentQuery;
+import dev.mure.v1.AgentResponse;
 import io.grpc.Status;
 import io.grpc.StatusException;
 import java.time.Duration;
@@ -118,14 +118,14 @@ public final class Dispatcher implements AgentQueries, AutoCloseable {
 
     /** Queries an agent whose session this manager holds. */
     @Override
-    public AgentAnswer query(String nodeId, AgentQuestion query, Duration timeout)
+    public AgentResponse query(String nodeId, AgentQuery query, Duration timeout)
             throws StatusException, InterruptedException {
         AgentSession session = sessions.find(nodeId)
                 .orElseThrow(() -> Status.UNAVAILABLE
                         .withDescription("this manager has no session with node " + nodeId)
                         .asException());
-        CompletableFuture<AgentAnswer> response = session.query(
-                query.toBuilder().setPatience(Durations.fromMillis(timeout.toMillis())).build());
+        CompletableFuture<AgentResponse> response = session.query(
+                query.toBuilder().setTimeout(Durations.fromMillis(timeout.toMillis())).build());
         try {
             return response.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
         } catch (ExecutionException e) {

@@ -134,7 +134,7 @@ final class NodeAssignments {
         List<String> deletedIds = deleted;
         for (List<Assignment> chunk : MessageChunks.of(changed, Integer.MAX_VALUE)) {
             messages.add(newMessage(state).addAllChanged(chunk)
-                    .addAllForgottenTaskIds(deletedIds)
+                    .addAllDeletedTaskIds(deletedIds)
                     .addAllVolumesToDelete(volumes)
                     .build());
             deletedIds = List.of();

@@ -1,7 +1,7 @@
 package dev.mure.manager.api.dispatcher;
 
-import dev.mure.v1.AgentAnswer;
-import dev.mure.v1.AgentQuestion;
+import dev.mure.v1.AgentQuery;
+import dev.mure.v1.AgentResponse;
 import io.grpc.Status;
 import java.util.ArrayDeque;
 import java.util.HashMap;
@@ -14,14 +14,14 @@ import java.util.concurrent.CompletableFuture;
 /** The queries of one session to which the agent has not responded yet. Thread-safe. */
 final class PendingQueries {
 
-    private final Queue<AgentQuestion> unsent = new ArrayDeque<>();
-    private final Map<Long, CompletableFuture<AgentAnswer>> pending = new HashMap<>();
+    private final Queue<AgentQuery> unsent = new ArrayDeque<>();
+    private final Map<Long, CompletableFuture<AgentResponse>> pending = new HashMap<>();
     private long lastId;
     private boolean closed;
 
     /** Queues a query. The returned future fails when the session ends. */
-    synchronized CompletableFuture<AgentAnswer> add(AgentQuestion query) {
-        CompletableFuture<AgentAnswer> response = new CompletableFuture<>();
+    synchronized CompletableFuture<AgentResponse> add(AgentQuery query) {
+        CompletableFuture<AgentResponse> response = new CompletableFuture<>();
         if (closed) {
             response.completeExceptionally(sessionEnded());
             return response;
@@ -40,16 +40,16 @@ final class PendingQueries {
     }
 
     /** Removes and returns the next query to send. */
-    synchronized Optional<AgentQuestion> pollUnsent() {
+    synchronized Optional<AgentQuery> pollUnsent() {
         return Optional.ofNullable(unsent.poll());
     }
 
     /** Completes the matching query. A response that no caller is waiting for is ignored. */
-    void onResponse(AgentAnswer response) {
+    void onResponse(AgentResponse response) {
         find(response.getId()).ifPresent(future -> future.complete(response));
     }
 
-    private synchronized Optional<CompletableFuture<AgentAnswer>> find(long id) {
+    private synchronized Optional<CompletableFuture<AgentResponse>> find(long id) {
         return Optional.ofNullable(pending.get(id));
     }
 
@@ -58,7 +58,7 @@ final class PendingQueries {
         markClosed().forEach(future -> future.completeExceptionally(sessionEnded()));
     }
 
-    private synchronized Iterable<CompletableFuture<AgentAnswer>> markClosed() {
+    private synchronized Iterable<CompletableFuture<AgentResponse>> markClosed() {
         closed = true;
         return List.copyOf(pending.values());
     }

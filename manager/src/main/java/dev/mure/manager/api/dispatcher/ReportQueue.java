@@ -302,11 +302,11 @@ final class ReportQueue {
                         .setSessionId(session.getKey().id())
                         .addAllObservations(observations)
                         .addAllDeletedVolumes(volumes);
-                problem.ifPresent(observation::setTrouble);
+                problem.ifPresent(observation::setProblem);
                 containers.ifPresent(observation::setContainers);
                 images.ifPresent(observation::setImages);
                 if (routesIndex > 0) {
-                    observation.setRoutesTaken(routesIndex);
+                    observation.setRoutesAck(routesIndex);
                 }
                 request.addObserved(observation);
             }

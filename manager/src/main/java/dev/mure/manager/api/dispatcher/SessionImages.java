@@ -4,8 +4,8 @@ import dev.mure.manager.planning.images.ImageCopies;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Heartbeat;
 import dev.mure.v1.ImageInventory;
-import dev.mure.v1.KeptImages;
 import dev.mure.v1.NodeImages;
+import dev.mure.v1.RetainedImages;
 import java.util.Optional;
 import java.util.Set;
 
@@ -16,9 +16,9 @@ import java.util.Set;
 final class SessionImages {
 
     private Optional<ImageInventory> inventory = Optional.empty();
-    private Optional<KeptImages> sentKept = Optional.empty();
+    private Optional<RetainedImages> sentKept = Optional.empty();
     private NodeImages summary = NodeImages.getDefaultInstance();
-    private KeptImages kept = KeptImages.getDefaultInstance();
+    private RetainedImages kept = RetainedImages.getDefaultInstance();
     /** The state at the latest heartbeat, for which {@code summary} and {@code kept} are valid. */
     private Optional<ClusterState> derivedFrom = Optional.empty();
 
@@ -31,7 +31,7 @@ final class SessionImages {
         if (inventory.isPresent() && (heartbeat.hasImages() || !unchanged)) {
             summary = ImageCopies.summarize(state, inventory.get());
             Set<String> stored = Set.copyOf(summary.getStoredList());
-            kept = KeptImages.newBuilder().addAllDigests(ImageCopies.keptBy(state, nodeId, stored)).build();
+            kept = RetainedImages.newBuilder().addAllDigests(ImageCopies.keptBy(state, nodeId, stored)).build();
         }
         derivedFrom = Optional.of(state);
     }
@@ -42,7 +42,7 @@ final class SessionImages {
     }
 
     /** Returns the images to keep if the agent has yet to be told. An agent without any images is told nothing. */
-    Optional<KeptImages> takeUnsent() {
+    Optional<RetainedImages> takeUnsent() {
         boolean unused = sentKept.isEmpty() && kept.getDigestsCount() == 0
                 && inventory.map(ImageInventory::getDigestsCount).orElse(0) == 0;
         if (unused || sentKept.equals(Optional.of(kept))) {

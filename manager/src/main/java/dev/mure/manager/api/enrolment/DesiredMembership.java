@@ -5,10 +5,10 @@ import dev.mure.manager.state.spec.HostAccessPolicy;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Cluster;
 import dev.mure.v1.ClusterTrust;
+import dev.mure.v1.DesiredNodeState;
+import dev.mure.v1.DesiredRoot;
 import dev.mure.v1.Node;
 import dev.mure.v1.NodeEnrolment;
-import dev.mure.v1.NodeStanding;
-import dev.mure.v1.RootStanding;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -19,9 +19,9 @@ public final class DesiredMembership {
     private DesiredMembership() {}
 
     /** Returns the node's desired membership; empty if the node is not in the state. */
-    public static Optional<NodeStanding> of(ClusterState state, String nodeId) {
+    public static Optional<DesiredNodeState> of(ClusterState state, String nodeId) {
         return state.node(nodeId).map(node -> {
-            NodeStanding.Builder membership = NodeStanding.newBuilder()
+            DesiredNodeState.Builder membership = DesiredNodeState.newBuilder()
                     .setRole(node.getEnrolment().getRole())
                     .setLeaving(node.getLeaving())
                     .setReportDevices(HostAccessPolicy.isEnabled(state))
@@ -32,10 +32,10 @@ public final class DesiredMembership {
         });
     }
 
-    private static RootStanding root(ClusterTrust trust, Node node) {
-        return RootStanding.newBuilder()
+    private static DesiredRoot root(ClusterTrust trust, Node node) {
+        return DesiredRoot.newBuilder()
                 .setDigest(RootViews.signingRootDigest(trust))
-                .setExchanging(trust.hasRotation())
+                .setRotating(trust.hasRotation())
                 .setKnownDigest(node.getEnrolment().getRootDigest())
                 .build();
     }

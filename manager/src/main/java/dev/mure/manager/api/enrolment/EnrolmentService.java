@@ -109,7 +109,7 @@ public final class EnrolmentService extends EnrolmentGrpc.EnrolmentImplBase {
         // Runs as a decision, so that a deposed leader does not respond.
         UnaryHandler.respond(out, () -> decisions.commit((pending, now) -> DecisionResult.unchanged(
                 GetStandingResponse.newBuilder()
-                        .setStanding(DesiredMembership.of(pending, nodeId).orElseThrow(() -> new RejectedException(
+                        .setDesired(DesiredMembership.of(pending, nodeId).orElseThrow(() -> new RejectedException(
                                 RejectedException.Kind.NOT_FOUND, "node " + nodeId + " is not in the cluster")))
                         .addAllManagerAddresses(DesiredMembership.managers(pending))
                         .setManagerAwaited(

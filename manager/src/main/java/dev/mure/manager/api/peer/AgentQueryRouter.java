@@ -3,8 +3,8 @@ package dev.mure.manager.api.peer;
 import dev.mure.manager.api.common.AgentQueries;
 import dev.mure.manager.api.common.AppliedState;
 import dev.mure.manager.api.forwarding.ManagerChannels;
-import dev.mure.v1.AgentAnswer;
-import dev.mure.v1.AgentQuestion;
+import dev.mure.v1.AgentQuery;
+import dev.mure.v1.AgentResponse;
 import dev.mure.v1.AskAgentRequest;
 import dev.mure.v1.Node;
 import dev.mure.v1.PeerGrpc;
@@ -21,7 +21,7 @@ public record AgentQueryRouter(String selfId, AppliedState state, AgentQueries l
             AgentQueries {
 
     @Override
-    public AgentAnswer query(String nodeId, AgentQuestion query, Duration timeout)
+    public AgentResponse query(String nodeId, AgentQuery query, Duration timeout)
             throws StatusException, InterruptedException {
         String managerId = state.current().node(nodeId).map(Node::getSession).map(Session::getManagerId).orElse("");
         if (managerId.equals(selfId)) {
@@ -34,8 +34,8 @@ public record AgentQueryRouter(String selfId, AppliedState state, AgentQueries l
         try {
             return PeerGrpc.newBlockingStub(channels.to(address))
                     .withDeadlineAfter(timeout.toMillis(), TimeUnit.MILLISECONDS)
-                    .askAgent(AskAgentRequest.newBuilder().setNodeId(nodeId).setQuestion(query).build())
-                    .getAnswer();
+                    .askAgent(AskAgentRequest.newBuilder().setNodeId(nodeId).setQuery(query).build())
+                    .getResponse();
         } catch (StatusRuntimeException e) {
             if (Thread.interrupted()) {
                 throw new InterruptedException("querying node " + nodeId);

@@ -8,7 +8,7 @@ import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
-import dev.mure.v1.CondemnTask;
+import dev.mure.v1.DiscardUnknownTask;
 import dev.mure.v1.LoseSession;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.Node;
@@ -110,7 +110,8 @@ public record AgentReport(ReportRequest report) implements Decision<ReportRespon
         for (String taskId : opened.getUnknownTaskIdsList()) {
             if (pending.task(taskId).isEmpty()) {
                 mutations.add(Mutation.newBuilder()
-                        .setCondemnTask(CondemnTask.newBuilder().setTaskId(taskId).setNodeId(opened.getNodeId()))
+                        .setDiscardUnknownTask(
+                                DiscardUnknownTask.newBuilder().setTaskId(taskId).setNodeId(opened.getNodeId()))
                         .build());
             }
         }
@@ -139,16 +140,16 @@ public record AgentReport(ReportRequest report) implements Decision<ReportRespon
      */
     private static void recordProblem(ClusterState pending, NodeObservations observed, boolean opened,
             List<Mutation> mutations) {
-        boolean changed = observed.hasTrouble() && (opened || pending.node(observed.getNodeId())
+        boolean changed = observed.hasProblem() && (opened || pending.node(observed.getNodeId())
                 .filter(node -> node.getState() == NodeState.NODE_STATE_READY
-                        && !node.getMessage().equals(observed.getTrouble()))
+                        && !node.getMessage().equals(observed.getProblem()))
                 .isPresent());
         if (changed) {
             mutations.add(Mutation.newBuilder()
                     .setSetNodeState(SetNodeState.newBuilder()
                             .setNodeId(observed.getNodeId())
                             .setState(NodeState.NODE_STATE_READY)
-                            .setMessage(observed.getTrouble()))
+                            .setMessage(observed.getProblem()))
                     .build());
         }
     }

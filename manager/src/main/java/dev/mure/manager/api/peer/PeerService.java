@@ -178,7 +178,7 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
     @Override
     public void askAgent(AskAgentRequest request, StreamObserver<AskAgentResponse> out) {
         UnaryHandler.respond(out, () -> AskAgentResponse.newBuilder()
-                .setAnswer(agents.query(request.getNodeId(), request.getQuestion(), LeaderForwarding.timeLeft()))
+                .setResponse(agents.query(request.getNodeId(), request.getQuery(), LeaderForwarding.timeLeft()))
                 .build());
     }
 

@@ -5,8 +5,8 @@ import dev.mure.manager.api.common.AppliedState;
 import dev.mure.manager.api.common.Caller;
 import dev.mure.manager.api.common.StreamThread;
 import dev.mure.manager.planning.IdSource;
-import dev.mure.v1.AgentAnswer;
-import dev.mure.v1.AgentQuestion;
+import dev.mure.v1.AgentQuery;
+import dev.mure.v1.AgentResponse;
 import dev.mure.v1.AgentStreamMessage;
 import dev.mure.v1.Node;
 import dev.mure.v1.OpenStream;
@@ -68,7 +68,7 @@ public final class AgentStreams {
         PendingStream call = new PendingStream(nodeId, new CompletableFuture<>());
         pendingStreams.put(id, call);
         try {
-            AgentAnswer response = agents.query(nodeId, AgentQuestion.newBuilder()
+            AgentResponse response = agents.query(nodeId, AgentQuery.newBuilder()
                     .setOpenStream(request.setStreamId(id).setManagerAddress(ownAddress()))
                     .build(), RESPONSE_TIMEOUT);
             if (!response.getError().isEmpty()) {

@@ -47,7 +47,7 @@ public final class MembershipWatcher implements AutoCloseable {
     }
 
     private void run() {
-        try (AppliedState.ChangeSubscription changes = state.subscribe("own standing", this::isRelevant)) {
+        try (AppliedState.ChangeSubscription changes = state.subscribe("own membership", this::isRelevant)) {
             publish(state.current());
             while (true) {
                 changes.next().ifPresent(change -> publish(change.state()));

@@ -114,11 +114,11 @@ public final class StandbyManager {
             Optional<GetStandingResponse> response = queryMembership(channels, managers);
             boolean promoted = false;
             if (response.isPresent()) {
-                if (response.get().getStanding().getLeaving()) {
+                if (response.get().getDesired().getLeaving()) {
                     throw new StartupException("this node is leaving the swarm");
                 }
                 updateManagers(response.get().getManagerAddressesList());
-                var desired = DesiredCredentialsCall.parse(response.get().getStanding());
+                var desired = DesiredCredentialsCall.parse(response.get().getDesired());
                 desired.ifPresent(renewal::setDesired);
                 promoted = desired.filter(credentials -> credentials.role() == NodeRole.MANAGER).isPresent();
                 if (promoted && desired.orElseThrow().isSatisfiedBy(tls.credentials())) {

@@ -98,7 +98,7 @@ public final class CertificateController extends LeaderTask {
                 }
             });
         } catch (RejectedExecutionException e) {
-            throw new InterruptedException("the term is over");
+            throw new InterruptedException("the term has ended");
         }
     }
 

@@ -85,7 +85,7 @@ final class CertificateStore {
     <R> R commit(Decision<R> decision) throws StepAbortedException, InterruptedException {
         // Libraries may swallow an interrupt, and the step must not write into a later term of this manager.
         if (closed) {
-            throw new InterruptedException("the term is over");
+            throw new InterruptedException("the term has ended");
         }
         try {
             return decisions.commit(decision, COMMIT_TIMEOUT);

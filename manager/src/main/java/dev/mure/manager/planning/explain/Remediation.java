@@ -57,7 +57,7 @@ final class Remediation {
     }
 
     private static final Advice AWAIT_REMOVAL =
-            new Advice("wait: the old task is killed when its stop grace period is over", "");
+            new Advice("wait: the old task is killed when its stop grace period has ended", "");
     private static final String NODE_LABEL_PREFIX = "node.labels.";
     private static final String ADD_NODE_COMMAND = "mure swarm join-token worker";
     private static final Advice PROVIDE_DEVICE = new Advice(

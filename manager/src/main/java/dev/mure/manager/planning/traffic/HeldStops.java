@@ -78,7 +78,7 @@ public final class HeldStops {
      */
     public static String delayReason(ClusterState state, Task task) {
         if (isDelayed(state, task)) {
-            return "keeps serving until its shutdown delay is over";
+            return "keeps serving until its shutdown delay has ended";
         }
         if (!isHeld(state, task)) {
             return drainReason(state, task);
@@ -97,7 +97,7 @@ public final class HeldStops {
                 .map(service -> DrainPeriod.of(service.getEndpoint()))
                 .filter(period -> task.hasLeaving() && TaskStates.isRunning(task)
                         && Durations.isPositive(period) && remainingMillis + Durations.toMillis(period) > 0)
-                .map(_ -> "stops when its connections have closed, or its drain period is over")
+                .map(_ -> "stops when its connections have closed, or its drain period has ended")
                 .orElse("");
     }
 

@@ -62,7 +62,7 @@ public final class ServiceRoutes {
                             .addAllAddresses(task.getAddressesList()));
                 }
             } else if (isServing && node.get().getState() == NodeState.NODE_STATE_DOWN) {
-                route.addAway(target(service, task, node.get(), targets).clearTrafficAddress());
+                route.addDisconnected(target(service, task, node.get(), targets).clearTrafficAddress());
             }
         }
         state.rollout(service.getId()).flatMap(rollout -> RequestShares.of(rollout, route.getTargetsList()))
@@ -70,7 +70,7 @@ public final class ServiceRoutes {
         route.addAllBlockingTaskIds(BlockingStops.taskIds(state, service));
         // A task that is pinned to its node gets no replacement.
         return route.setTasksExpected((service.hasGlobal() || service.getReplicated().getReplicas() != 0)
-                && (route.getAwayCount() == 0 || hasLiveTasks)).build();
+                && (route.getDisconnectedCount() == 0 || hasLiveTasks)).build();
     }
 
     /**

@@ -9,7 +9,7 @@ import dev.mure.manager.state.events.TransactionWithEvents;
 import dev.mure.manager.state.store.ApplyResult;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TransactionResult;
-import dev.mure.v1.LeaderBegan;
+import dev.mure.v1.LeaderElected;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.Transaction;
 import java.time.Duration;
@@ -145,7 +145,7 @@ public final class LeaderLoop implements AutoCloseable {
         PendingEntry first = newEntry();
         if (pending.cluster().isPresent()) {
             appendWithoutPlanning(newTransaction(now()).addMutations(
-                    Mutation.newBuilder().setLeaderBegan(LeaderBegan.getDefaultInstance())).build(), first);
+                    Mutation.newBuilder().setLeaderElected(LeaderElected.getDefaultInstance())).build(), first);
         }
         return first;
     }
@@ -339,7 +339,7 @@ public final class LeaderLoop implements AutoCloseable {
             stepDown.run();
         }
         close();
-        throw new CompletionException("term " + term + " is over", cause);
+        throw new CompletionException("term " + term + " has ended", cause);
     }
 
     private PendingEntry newEntry() {

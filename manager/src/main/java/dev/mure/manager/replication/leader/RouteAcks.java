@@ -19,8 +19,8 @@ public final class RouteAcks {
 
     public void record(ReportRequest report) {
         for (NodeObservations observations : report.getObservedList()) {
-            if (observations.hasRoutesTaken()) {
-                Ack reported = new Ack(observations.getSessionId(), observations.getRoutesTaken());
+            if (observations.hasRoutesAck()) {
+                Ack reported = new Ack(observations.getSessionId(), observations.getRoutesAck());
                 byNode.merge(observations.getNodeId(), reported,
                         (existing,
                                 incoming) -> existing.sessionId.equals(incoming.sessionId)

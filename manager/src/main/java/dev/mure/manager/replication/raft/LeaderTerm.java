@@ -242,7 +242,7 @@ public final class LeaderTerm {
     }
 
     private String closedReason() {
-        return "term " + number + " is over";
+        return "term " + number + " has ended";
     }
 
     private static CompletableFuture<CommitOutcome> dropped(String reason) {

@@ -125,7 +125,7 @@ public final class ReadBarrier {
             long index = commitIndex.getAsLong();
             confirm(term, queried, deadline);
             if (!term.isOpen()) {
-                throw new NotLeaderException("term " + term.number() + " is over");
+                throw new NotLeaderException("term " + term.number() + " has ended");
             }
             // The voters rarely change during a round; if they did, repeat it.
             if (voters.get().equals(queried)) {

@@ -6,8 +6,8 @@ import dev.mure.v1.AssignTask;
 import dev.mure.v1.BeginDataKey;
 import dev.mure.v1.CertificateRole;
 import dev.mure.v1.Cluster;
-import dev.mure.v1.CondemnTask;
 import dev.mure.v1.DesiredState;
+import dev.mure.v1.DiscardUnknownTask;
 import dev.mure.v1.EnrolNode;
 import dev.mure.v1.ExplainPending;
 import dev.mure.v1.Leaving;
@@ -89,11 +89,11 @@ final class Mutations {
             case OBSERVE_TASK -> observeTask(mutation.getObserveTask());
             case EXPLAIN_PENDING -> explainPending(mutation.getExplainPending());
             case REMOVE_TASK -> removeTask(mutation.getRemoveTask());
-            case CONDEMN_TASK -> condemnTask(mutation.getCondemnTask());
+            case DISCARD_UNKNOWN_TASK -> discardUnknownTask(mutation.getDiscardUnknownTask());
             case ORPHAN_TASK -> orphanTask(mutation.getOrphanTask());
             case REMOVE_NODE -> removeNode(mutation.getRemoveNode());
             case FORGET_NODE -> forgetNode(mutation.getForgetNode());
-            case LEADER_BEGAN -> leaderBegan();
+            case LEADER_ELECTED -> leaderElected();
             case BEGIN_DATA_KEY -> beginDataKey(mutation.getBeginDataKey());
             case LEAVE_NODE -> leaveNode(mutation.getLeaveNode());
             case RAISE_FEATURE_LEVEL -> raiseFeatureLevel(mutation.getRaiseFeatureLevel());
@@ -117,7 +117,7 @@ final class Mutations {
         return true;
     }
 
-    private boolean leaderBegan() {
+    private boolean leaderElected() {
         return draft.cluster().filter(cluster -> putCluster(
                 cluster.toBuilder().setLeaderSinceClockMillis(draft.clockMillis()).build())).isPresent();
     }
@@ -431,10 +431,10 @@ final class Mutations {
         return old.isPresent();
     }
 
-    private boolean condemnTask(CondemnTask condemn) {
+    private boolean discardUnknownTask(DiscardUnknownTask discard) {
         return createTask(Task.newBuilder()
-                .setId(condemn.getTaskId())
-                .setNodeId(condemn.getNodeId())
+                .setId(discard.getTaskId())
+                .setNodeId(discard.getNodeId())
                 .setDesired(DesiredState.newBuilder().setState(TaskState.TASK_STATE_REMOVE))
                 .setStatus(TaskStatus.newBuilder()
                         .setState(TaskState.TASK_STATE_ASSIGNED)

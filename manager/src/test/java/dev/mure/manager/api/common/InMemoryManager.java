@@ -53,8 +53,8 @@ import dev.mure.trust.NodeRole;
 import dev.mure.trust.NodeTls;
 import dev.mure.trust.grpc.GrpcTls;
 import dev.mure.v1.AdmitManagerRequest;
-import dev.mure.v1.AgentAnswer;
-import dev.mure.v1.AgentQuestion;
+import dev.mure.v1.AgentQuery;
+import dev.mure.v1.AgentResponse;
 import dev.mure.v1.Cluster;
 import dev.mure.v1.GetSwarmStatusResponse;
 import dev.mure.v1.ManagerRole;
@@ -119,7 +119,7 @@ public final class InMemoryManager implements AutoCloseable {
         throw Status.UNAVAILABLE.withDescription("no agent of " + nodeId).asException();
     };
 
-    private AgentAnswer queryAgent(String nodeId, AgentQuestion query, Duration timeout)
+    private AgentResponse queryAgent(String nodeId, AgentQuery query, Duration timeout)
             throws StatusException, InterruptedException {
         return agents.query(nodeId, query, timeout);
     }

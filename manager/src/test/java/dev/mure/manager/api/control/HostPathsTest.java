@@ -3,7 +3,7 @@ package dev.mure.manager.api.control;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.features.FeatureLevel;
-import dev.mure.v1.AgentAnswer;
+import dev.mure.v1.AgentResponse;
 import dev.mure.v1.CheckHostPathsRequest;
 import dev.mure.v1.CheckHostPathsResponse;
 import dev.mure.v1.HostPathCheck;
@@ -36,7 +36,7 @@ class HostPathsTest extends SampleServicesFixture {
             if (nodeId.equals("silent")) {
                 throw Status.DEADLINE_EXCEEDED.asException();
             }
-            return AgentAnswer.newBuilder().setMissingPaths(
+            return AgentResponse.newBuilder().setMissingPaths(
                     nodeId.equals("lacks") ? query.getFindMissingPaths() : PathList.getDefaultInstance()).build();
         };
 

@@ -9,8 +9,8 @@ import dev.mure.manager.api.common.InMemoryManager;
 import dev.mure.manager.api.common.SpecSamples;
 import dev.mure.node.registry.ImageName;
 import dev.mure.spec.placement.Platforms;
-import dev.mure.v1.AgentAnswer;
-import dev.mure.v1.AgentQuestion;
+import dev.mure.v1.AgentQuery;
+import dev.mure.v1.AgentResponse;
 import dev.mure.v1.ControlGrpc;
 import dev.mure.v1.CreateServiceRequest;
 import dev.mure.v1.CreateServiceResponse;
@@ -222,9 +222,9 @@ class ImageDetailsTest {
         assertThat(currentRevision().getImageDigest()).isEmpty();
     }
 
-    private AgentAnswer handleQuery(String nodeId, AgentQuestion query) {
+    private AgentResponse handleQuery(String nodeId, AgentQuery query) {
         queryCount.incrementAndGet();
-        AgentAnswer.Builder response = AgentAnswer.newBuilder();
+        AgentResponse.Builder response = AgentResponse.newBuilder();
         if (query.hasDescribeImage()) {
             Optional.ofNullable(images.get(
                     ImageName.parse(query.getDescribeImage().getImage()).digest().orElse(nodeId)))

@@ -7,7 +7,7 @@ import dev.mure.features.FeatureLevel;
 import dev.mure.manager.api.common.FakeState;
 import dev.mure.manager.api.common.InMemoryManager;
 import dev.mure.manager.api.common.SpecSamples;
-import dev.mure.v1.AgentAnswer;
+import dev.mure.v1.AgentResponse;
 import dev.mure.v1.ControlGrpc;
 import dev.mure.v1.CreateServiceRequest;
 import dev.mure.v1.CreateServiceResponse;
@@ -76,10 +76,10 @@ class ImageResolutionTest {
             assertThat(nodeId).isEqualTo("n1");
             assertThat(timeout).isLessThan(Duration.ofSeconds(10));
             if (query.hasDescribeImage()) {
-                return AgentAnswer.getDefaultInstance();
+                return AgentResponse.getDefaultInstance();
             }
             lookups.add(query.getLookUpImage());
-            return AgentAnswer.newBuilder()
+            return AgentResponse.newBuilder()
                     .setImageFound(ImageFound.newBuilder()
                             .setDigest(digests.getOrDefault(query.getLookUpImage().getImage(), "")))
                     .build();
@@ -245,7 +245,7 @@ class ImageResolutionTest {
 
     @Test
     void warnsWhenTheRegistryIsUnreachable() {
-        manager.agents = (_, _, _) -> AgentAnswer.newBuilder()
+        manager.agents = (_, _, _) -> AgentResponse.newBuilder()
                 .setError("connection refused")
                 .setFailure(FailureKind.FAILURE_KIND_INFRASTRUCTURE)
                 .build();
@@ -257,7 +257,7 @@ class ImageResolutionTest {
 
     @Test
     void rejectsAnImageThatTheRegistryDoesNotProvide() {
-        manager.agents = (_, _, _) -> AgentAnswer.newBuilder()
+        manager.agents = (_, _, _) -> AgentResponse.newBuilder()
                 .setError("No such image: " + IMAGE)
                 .setFailure(FailureKind.FAILURE_KIND_IMAGE)
                 .build();

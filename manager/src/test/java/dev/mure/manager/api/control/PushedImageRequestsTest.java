@@ -17,8 +17,8 @@ import dev.mure.manager.planning.images.ImageScenario;
 import dev.mure.manager.planning.images.PushedImages;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.spec.placement.Platforms;
-import dev.mure.v1.AgentAnswer;
-import dev.mure.v1.AgentQuestion;
+import dev.mure.v1.AgentQuery;
+import dev.mure.v1.AgentResponse;
 import dev.mure.v1.ControlGrpc;
 import dev.mure.v1.CreateServiceRequest;
 import dev.mure.v1.DeployStackRequest;
@@ -65,7 +65,7 @@ class PushedImageRequestsTest {
     private static final String APP = "app:1";
     private static final String REGISTRY_DIGEST = digest(999);
 
-    private final List<AgentQuestion> registryQueries = new CopyOnWriteArrayList<>();
+    private final List<AgentQuery> registryQueries = new CopyOnWriteArrayList<>();
     private InMemoryManager manager;
     private ManagedChannel channel;
     private ControlGrpc.ControlBlockingStub control;
@@ -76,7 +76,7 @@ class PushedImageRequestsTest {
         manager.initialise();
         manager.agents = (_, query, _) -> {
             registryQueries.add(query);
-            return AgentAnswer.newBuilder().setImageFound(ImageFound.newBuilder().setDigest(REGISTRY_DIGEST)).build();
+            return AgentResponse.newBuilder().setImageFound(ImageFound.newBuilder().setDigest(REGISTRY_DIGEST)).build();
         };
         manager.state.apply(
                 Mutation.newBuilder().setPutNode(

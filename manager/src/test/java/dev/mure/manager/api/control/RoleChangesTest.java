@@ -178,7 +178,7 @@ class RoleChangesTest {
     @Test
     void returnsTheDesiredRoleToMembersAndNotFoundToOthers() {
         addManager("m2");
-        assertThat(connectAs("m2").getStanding(GetStandingRequest.getDefaultInstance()).getStanding().getRole())
+        assertThat(connectAs("m2").getStanding(GetStandingRequest.getDefaultInstance()).getDesired().getRole())
                 .isEqualTo(CertificateRole.CERTIFICATE_ROLE_MANAGER);
         assertRejected(() -> connectAs("m3").getStanding(GetStandingRequest.getDefaultInstance()),
                 Status.Code.NOT_FOUND,

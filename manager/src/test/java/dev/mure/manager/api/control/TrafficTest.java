@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.util.Durations;
 import dev.mure.features.FeatureLevel;
-import dev.mure.v1.AgentAnswer;
+import dev.mure.v1.AgentResponse;
 import dev.mure.v1.Domain;
 import dev.mure.v1.GetTrafficRequest;
 import dev.mure.v1.GetTrafficResponse;
@@ -42,7 +42,7 @@ class TrafficTest extends SampleServicesFixture {
             if (nodeId.equals("away")) {
                 throw Status.UNAVAILABLE.asException();
             }
-            return AgentAnswer.newBuilder()
+            return AgentResponse.newBuilder()
                     .setRequestsCounted(RequestsCounted.newBuilder().addRevisions(counted("abc1", 2))
                             .addRevisions(counted("abc1", 1)).addRevisions(counted("removed", 1)))
                     .build();

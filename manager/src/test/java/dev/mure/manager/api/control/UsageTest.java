@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.mure.features.FeatureLevel;
 import dev.mure.manager.api.common.AgentQueries;
-import dev.mure.v1.AgentAnswer;
+import dev.mure.v1.AgentResponse;
 import dev.mure.v1.GetUsageRequest;
 import dev.mure.v1.GetUsageResponse;
 import dev.mure.v1.Mutation;
@@ -72,11 +72,11 @@ class UsageTest extends SampleServicesFixture {
     }
 
     /** Returns a response in which each task of the node uses 100 bytes and a quarter of a core. */
-    private AgentAnswer usageResponse(String nodeId, String error) {
-        TasksMeasured.Builder measured = TasksMeasured.newBuilder().setTrouble(error);
+    private AgentResponse usageResponse(String nodeId, String error) {
+        TasksMeasured.Builder measured = TasksMeasured.newBuilder().setProblem(error);
         manager.state.current().tasksOnNode(nodeId).forEach(task -> measured.addTasksBuilder().setTaskId(task.getId())
                 .setMemoryBytes(100).setNanoCpus(250_000_000).setCpuNanos(7));
-        return AgentAnswer.newBuilder().setTasksMeasured(measured).build();
+        return AgentResponse.newBuilder().setTasksMeasured(measured).build();
     }
 
     private static Usage usageOf(int tasks) {
@@ -140,7 +140,7 @@ class UsageTest extends SampleServicesFixture {
             throw Status.DEADLINE_EXCEEDED.asException();
         });
         overrides.put("old",
-                (_, _, _) -> AgentAnswer.newBuilder().setError("this agent is too old for the query").build());
+                (_, _, _) -> AgentResponse.newBuilder().setError("this agent is too old for the query").build());
         // This response also lists another node's tasks, which must be ignored.
         overrides.put("engine", (_, _, _) -> usageResponse("n1", "its engine hangs"));
 

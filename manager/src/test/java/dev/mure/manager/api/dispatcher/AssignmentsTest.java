@@ -43,7 +43,7 @@ class AssignmentsTest extends DispatcherFixture {
             assertThat(welcome.getWelcome().getClusterId()).isEqualTo(CLUSTER);
             assertThat(welcome.getWelcome().getHeartbeatPeriod().getSeconds()).isEqualTo(1);
             assertThat(agent.next().getManagers().getGrpcAddressesList()).containsExactly("127.0.0.1:7370");
-            assertThat(agent.next().getStanding().getLeaving()).isFalse();
+            assertThat(agent.next().getDesired().getLeaving()).isFalse();
             Assignments snapshot = agent.next().getAssignments();
             assertThat(snapshot.getComplete()).isTrue();
             assertThat(snapshot.getClusterEpoch()).isEqualTo(1);
@@ -110,7 +110,7 @@ class AssignmentsTest extends DispatcherFixture {
             assertThat(stopped.getChanged(0).getDesired().getState()).isEqualTo(TaskState.TASK_STATE_SHUTDOWN);
             state.apply(Mutation.newBuilder().setRemoveTask("t1").build());
             Assignments removed = agent.next().getAssignments();
-            assertThat(removed.getForgottenTaskIdsList()).containsExactly("t1");
+            assertThat(removed.getDeletedTaskIdsList()).containsExactly("t1");
             assertThat(removed.getChangedList()).isEmpty();
         }
     }
@@ -189,7 +189,7 @@ class AssignmentsTest extends DispatcherFixture {
     }
 
     @Test
-    void condemnsUnknownTasksThatTheAgentHolds() throws Exception {
+    void discardsUnknownTasksThatTheAgentHolds() throws Exception {
         createService("web");
         createTask("t1", "n1");
         try (FakeAgent agent =

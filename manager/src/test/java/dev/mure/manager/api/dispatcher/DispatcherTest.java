@@ -6,9 +6,9 @@ import static org.awaitility.Awaitility.await;
 
 import dev.mure.manager.api.common.LocalAgentReporter;
 import dev.mure.manager.state.limits.Limits;
-import dev.mure.v1.AgentAnswer;
 import dev.mure.v1.AgentMessage;
-import dev.mure.v1.AgentQuestion;
+import dev.mure.v1.AgentQuery;
+import dev.mure.v1.AgentResponse;
 import dev.mure.v1.Assignment;
 import dev.mure.v1.Assignments;
 import dev.mure.v1.Heartbeat;
@@ -97,21 +97,21 @@ class DispatcherTest extends DispatcherFixture {
 
     @Test
     void queriesAnAgentOverItsSession() throws Exception {
-        AgentQuestion query =
-                AgentQuestion.newBuilder().setLookUpImage(LookUpImage.newBuilder().setImage("web")).build();
+        AgentQuery query =
+                AgentQuery.newBuilder().setLookUpImage(LookUpImage.newBuilder().setImage("web")).build();
         try (FakeAgent agent = new FakeAgent(channel).hello("n1");
                 var threads = Executors.newVirtualThreadPerTaskExecutor()) {
             agent.awaitWelcome();
-            Future<AgentAnswer> first = threads.submit(() -> dispatcher.query("n1", query, Duration.ofSeconds(10)));
-            AgentQuestion received = agent.next().getQuestion();
-            assertThat(received.getPatience().getSeconds()).isEqualTo(10);
+            Future<AgentResponse> first = threads.submit(() -> dispatcher.query("n1", query, Duration.ofSeconds(10)));
+            AgentQuery received = agent.next().getQuery();
+            assertThat(received.getTimeout().getSeconds()).isEqualTo(10);
             assertThat(received.getLookUpImage()).isEqualTo(query.getLookUpImage());
-            agent.respond(AgentAnswer.newBuilder().setId(received.getId() + 1).setError("to nobody").build());
-            AgentAnswer response = AgentAnswer.newBuilder().setId(received.getId()).setError("no").build();
+            agent.respond(AgentResponse.newBuilder().setId(received.getId() + 1).setError("to nobody").build());
+            AgentResponse response = AgentResponse.newBuilder().setId(received.getId()).setError("no").build();
             agent.respond(response);
             assertThat(first.get()).isEqualTo(response);
 
-            Future<AgentAnswer> second = threads.submit(() -> dispatcher.query("n1", query, Duration.ofSeconds(10)));
+            Future<AgentResponse> second = threads.submit(() -> dispatcher.query("n1", query, Duration.ofSeconds(10)));
             agent.next();
             agent.cancel();
             assertThat(second).failsWithin(Duration.ofSeconds(10)).withThrowableOfType(ExecutionException.class)
@@ -134,7 +134,7 @@ class DispatcherTest extends DispatcherFixture {
         try (FakeAgent agent = new FakeAgent(channel).hello("n1")) {
             agent.awaitWelcome();
             agent.send(AgentMessage.newBuilder()
-                    .setHeartbeat(Heartbeat.newBuilder().addAllSpareImages(List.of(
+                    .setHeartbeat(Heartbeat.newBuilder().addAllUnusedImages(List.of(
                             "127.0.0.1:5000/old:1@sha256:0",
                             // A revision without a digest may resolve to this image.
                             "docker.io/library/redis:3.0.6@sha256:a",
@@ -142,7 +142,7 @@ class DispatcherTest extends DispatcherFixture {
                             "127.0.0.1:5000/app:1@sha256:c",
                             "redis:3.0.7@sha256:d")))
                     .build());
-            assertThat(agent.next().getSpareImages().getImagesList())
+            assertThat(agent.next().getUnusedImages().getImagesList())
                     .containsExactly("127.0.0.1:5000/old:1@sha256:0", "redis:3.0.7@sha256:d");
         }
     }
@@ -152,7 +152,7 @@ class DispatcherTest extends DispatcherFixture {
         try (FakeAgent agent = new FakeAgent(channel).hello("n1")) {
             agent.awaitWelcome();
             assertThatExceptionOfType(StatusException.class)
-                    .isThrownBy(() -> dispatcher.query("n1", AgentQuestion.getDefaultInstance(), Duration.ofMillis(1)))
+                    .isThrownBy(() -> dispatcher.query("n1", AgentQuery.getDefaultInstance(), Duration.ofMillis(1)))
                     .withMessageContaining("DEADLINE_EXCEEDED: node n1 did not respond within 1 ms");
         }
     }
@@ -238,7 +238,7 @@ class DispatcherTest extends DispatcherFixture {
     @Test
     void recordsAnEngineProblemFromTheHello() throws Exception {
         try (FakeAgent agent = new FakeAgent(channel)
-                .hello(Hello.newBuilder().setNodeId("n1").setTrouble("the engine is away"))) {
+                .hello(Hello.newBuilder().setNodeId("n1").setProblem("the engine is away"))) {
             agent.awaitWelcome();
             assertThat(state.current().node("n1").map(Node::getMessage)).contains("the engine is away");
             agent.heartbeat("");

@@ -1,7 +1,7 @@
 package dev.mure.manager.api.dispatcher;
 
-import dev.mure.v1.AgentAnswer;
 import dev.mure.v1.AgentMessage;
+import dev.mure.v1.AgentResponse;
 import dev.mure.v1.Assignments;
 import dev.mure.v1.DispatchGrpc;
 import dev.mure.v1.Heartbeat;
@@ -109,7 +109,7 @@ final class FakeAgent implements AutoCloseable {
     }
 
     FakeAgent heartbeat(String problem) {
-        return send(AgentMessage.newBuilder().setHeartbeat(Heartbeat.newBuilder().setTrouble(problem)).build());
+        return send(AgentMessage.newBuilder().setHeartbeat(Heartbeat.newBuilder().setProblem(problem)).build());
     }
 
     FakeAgent report(long sequence, String taskId, TaskState state) {
@@ -122,8 +122,8 @@ final class FakeAgent implements AutoCloseable {
                 .build());
     }
 
-    void respond(AgentAnswer response) {
-        send(AgentMessage.newBuilder().setAnswer(response).build());
+    void respond(AgentResponse response) {
+        send(AgentMessage.newBuilder().setResponse(response).build());
     }
 
     FakeAgent reportVolumeDeletion(long sequence, String volume, String error) {
@@ -151,7 +151,7 @@ final class FakeAgent implements AutoCloseable {
     Assignments awaitWelcome() throws InterruptedException {
         List<ManagerMessage.KindCase> kinds =
                 List.of(ManagerMessage.KindCase.WELCOME, ManagerMessage.KindCase.MANAGERS,
-                        ManagerMessage.KindCase.STANDING);
+                        ManagerMessage.KindCase.DESIRED);
         for (ManagerMessage.KindCase kind : kinds) {
             ManagerMessage message = next();
             if (message.getKindCase() != kind) {

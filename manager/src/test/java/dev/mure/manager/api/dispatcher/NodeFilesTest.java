@@ -133,7 +133,7 @@ class NodeFilesTest {
         }
 
         assertThat(fileIds(sent)).contains("db-1", "-db-1", "db-2", "-db-2");
-        assertThat(sent).anyMatch(message -> message.getForgottenTaskIdsCount() > 0);
+        assertThat(sent).anyMatch(message -> message.getDeletedTaskIdsCount() > 0);
     }
 
     private void changeRandomly(String id, Random random) {

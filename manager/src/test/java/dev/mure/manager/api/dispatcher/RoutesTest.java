@@ -32,7 +32,7 @@ import dev.mure.v1.Route;
 import dev.mure.v1.RouteNetwork;
 import dev.mure.v1.RouteTarget;
 import dev.mure.v1.Routes;
-import dev.mure.v1.RoutesTaken;
+import dev.mure.v1.RoutesAck;
 import dev.mure.v1.Service;
 import dev.mure.v1.SetDesiredState;
 import dev.mure.v1.SetMeshNumber;
@@ -93,7 +93,7 @@ class RoutesTest extends DispatcherFixture {
     }
 
     private static void acknowledgeRoutes(FakeAgent agent, long index) {
-        agent.send(AgentMessage.newBuilder().setRoutesTaken(RoutesTaken.newBuilder().setIndex(index)).build());
+        agent.send(AgentMessage.newBuilder().setRoutesAck(RoutesAck.newBuilder().setIndex(index)).build());
     }
 
     /** Returns the next routes, skipping other messages. */
@@ -336,7 +336,7 @@ class RoutesTest extends DispatcherFixture {
 
     private List<Long> acknowledgedIndexes() {
         return reportRequests.stream().flatMap(report -> report.getObservedList().stream())
-                .filter(NodeObservations::hasRoutesTaken).map(NodeObservations::getRoutesTaken).toList();
+                .filter(NodeObservations::hasRoutesAck).map(NodeObservations::getRoutesAck).toList();
     }
 
     @Test

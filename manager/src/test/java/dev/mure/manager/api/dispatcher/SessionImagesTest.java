@@ -38,23 +38,23 @@ class SessionImagesTest extends DispatcherFixture {
     }
 
     @Test
-    void sendsTheKeptImagesOnChangeAndRecordsTheInventory() throws InterruptedException {
+    void sendsTheRetainedImagesOnChangeAndRecordsTheInventory() throws InterruptedException {
         try (FakeAgent agent = new FakeAgent(channel).hello("n1")) {
             agent.awaitWelcome();
             push(1, "n1");
             push(2, "n2");
             agent.send(heartbeat(digest(2), digest(3)));
-            assertThat(agent.next().getKeptImages().getDigestsList()).as("its own, and one whose keeper is gone")
+            assertThat(agent.next().getRetainedImages().getDigestsList()).as("its own, and one whose keeper is gone")
                     .containsExactly(digest(1), digest(2));
             flush(agent.heartbeat(), 1);
             assertThat(state.current().node("n1").orElseThrow().getImages().getStoredList()).containsExactly(digest(2));
 
             state.apply(Mutation.newBuilder().setRemoveObject(PushedImages.id("app:1", digest(1))).build());
-            assertThat(agent.heartbeat().next().getKeptImages().getDigestsList()).containsExactly(digest(2));
+            assertThat(agent.heartbeat().next().getRetainedImages().getDigestsList()).containsExactly(digest(2));
 
             ManagerMessage released = agent.send(heartbeat()).next();
-            assertThat(released.hasKeptImages()).isTrue();
-            assertThat(released.getKeptImages().getDigestsList()).isEmpty();
+            assertThat(released.hasRetainedImages()).isTrue();
+            assertThat(released.getRetainedImages().getDigestsList()).isEmpty();
             flush(agent, 2);
             assertThat(state.current().node("n1").orElseThrow().getImages().getStoredList()).isEmpty();
         }

@@ -21,6 +21,7 @@ import dev.mure.v1.ClusterTrust;
 import dev.mure.v1.ConfirmCertificateRequest;
 import dev.mure.v1.ConfirmCertificateResponse;
 import dev.mure.v1.ControlGrpc;
+import dev.mure.v1.DesiredRoot;
 import dev.mure.v1.EnrolNode;
 import dev.mure.v1.EnrolmentGrpc;
 import dev.mure.v1.GetRootRequest;
@@ -28,7 +29,6 @@ import dev.mure.v1.Mutation;
 import dev.mure.v1.NodeEnrolment;
 import dev.mure.v1.NodeState;
 import dev.mure.v1.RequestId;
-import dev.mure.v1.RootStanding;
 import dev.mure.v1.RootView;
 import dev.mure.v1.RotateRootRequest;
 import dev.mure.v1.RotateRootResponse;
@@ -98,7 +98,7 @@ class RootRotationTest {
         return state.current().cluster().orElseThrow().getTrust();
     }
 
-    private RootStanding rootStatus(String node) {
+    private DesiredRoot rootStatus(String node) {
         return DesiredMembership.of(state.current(), node).orElseThrow().getRoot();
     }
 
@@ -128,7 +128,7 @@ class RootRotationTest {
         assertThat(trust().getRootCertificate().toByteArray()).as("trusted roots").isEqualTo(OLD_ROOT.encoded());
         assertThat(root().getReplacing()).isTrue();
         assertThat(root().getAwaitedList()).extracting(AwaitedNode::getName).containsExactly("host-m1", "w1", "w2");
-        assertThat(rootStatus("w1")).isEqualTo(RootStanding.newBuilder().setDigest(newDigest).setExchanging(true)
+        assertThat(rootStatus("w1")).isEqualTo(DesiredRoot.newBuilder().setDigest(newDigest).setRotating(true)
                 .setKnownDigest(ByteString.copyFrom(OLD_ROOT.digest())).build());
 
         for (String node : new String[]{"m1", "w1", "w2"}) {
@@ -140,7 +140,7 @@ class RootRotationTest {
 
         assertThat(Certificates.sha256(trust().getRootCertificate().toByteArray())).isEqualTo(newDigest.toByteArray());
         assertThat(trust().hasRotation()).isFalse();
-        assertThat(rootStatus("w1").getExchanging()).isFalse();
+        assertThat(rootStatus("w1").getRotating()).isFalse();
         assertThat(root().getReplacing()).isFalse();
         assertThat(root().getNodesDone()).isEqualTo(3);
         assertThat(trust().getWorkerSecret()).isNotEmpty().satisfies(
@@ -180,7 +180,7 @@ class RootRotationTest {
         rotate();
         confirmCertificate("w1", trust().getRotation().getRootDigest());
         state.advance(GRACE);
-        state.apply(Mutation.newBuilder().setLeaderBegan(dev.mure.v1.LeaderBegan.getDefaultInstance()).build());
+        state.apply(Mutation.newBuilder().setLeaderElected(dev.mure.v1.LeaderElected.getDefaultInstance()).build());
         assertThat(RootRotationRule.tryComplete(state.current(), state.nowMillis(), Set.of())).isEmpty();
         state.advance(Duration.ofSeconds(5));
         assertThat(RootRotationRule.tryComplete(state.current(), state.nowMillis(), Set.of())).isPresent();

@@ -7,7 +7,7 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import dev.mure.features.FeatureLevel;
 import dev.mure.manager.state.store.ClusterState;
-import dev.mure.v1.AgentAnswer;
+import dev.mure.v1.AgentResponse;
 import dev.mure.v1.ImageFound;
 import dev.mure.v1.ManagerRole;
 import dev.mure.v1.Mutation;
@@ -132,8 +132,8 @@ class DockerApiHandlerTest extends HttpServerFixture {
                                 SetNodeState.newBuilder().setNodeId("n1").setState(NodeState.NODE_STATE_READY))
                         .build());
         manager.agents = (_, query, _) -> digest.isEmpty()
-                ? AgentAnswer.newBuilder().setError("connection refused").build()
-                : AgentAnswer.newBuilder()
+                ? AgentResponse.newBuilder().setError("connection refused").build()
+                : AgentResponse.newBuilder()
                         .setImageFound(ImageFound.newBuilder().setDigest(
                                 query.getLookUpImage().getImage().equals("host:5000/team/web:1") ? digest : ""))
                         .build();

@@ -108,16 +108,16 @@ class AgentReportTest {
     }
 
     @Test
-    void condemnsOnlyTasksThatTheLeaderDoesNotKnowEither() throws RejectedException {
+    void discardsOnlyTasksThatTheLeaderDoesNotKnowEither() throws RejectedException {
         createTask("t1", "n1");
         ReportRequest.Builder report = opened("n1", "one", "s1").toBuilder();
         report.getOpenedBuilder(0).addUnknownTaskIds("t1").addUnknownTaskIds("t9");
         decide(report.build());
         assertThat(state.current().task("t1").orElseThrow().getDesired().getState())
                 .isEqualTo(TaskState.TASK_STATE_NEW);
-        Task condemned = state.current().task("t9").orElseThrow();
-        assertThat(condemned.getDesired().getState()).isEqualTo(TaskState.TASK_STATE_REMOVE);
-        assertThat(condemned.getNodeId()).isEqualTo("n1");
+        Task discarded = state.current().task("t9").orElseThrow();
+        assertThat(discarded.getDesired().getState()).isEqualTo(TaskState.TASK_STATE_REMOVE);
+        assertThat(discarded.getNodeId()).isEqualTo("n1");
     }
 
     private List<Mutation> decide(ReportRequest report) throws RejectedException {

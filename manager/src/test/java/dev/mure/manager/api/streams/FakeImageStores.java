@@ -2,8 +2,8 @@ package dev.mure.manager.api.streams;
 
 import com.google.protobuf.ByteString;
 import dev.mure.manager.api.common.AgentQueries;
-import dev.mure.v1.AgentAnswer;
-import dev.mure.v1.AgentQuestion;
+import dev.mure.v1.AgentQuery;
+import dev.mure.v1.AgentResponse;
 import dev.mure.v1.AgentStreamMessage;
 import dev.mure.v1.Blob;
 import dev.mure.v1.BlobChunk;
@@ -64,7 +64,7 @@ final class FakeImageStores implements AgentQueries {
     }
 
     @Override
-    public AgentAnswer query(String nodeId, AgentQuestion query, Duration timeout) throws StatusException {
+    public AgentResponse query(String nodeId, AgentQuery query, Duration timeout) throws StatusException {
         Store store = of(nodeId);
         if (store.unreachable) {
             throw Status.UNAVAILABLE.withDescription("no session").asException();
@@ -72,7 +72,7 @@ final class FakeImageStores implements AgentQueries {
         if (store.rejection.isEmpty()) {
             Thread.ofVirtual().start(() -> serve(store, query.getOpenStream(), stub(nodeId).serveStream()));
         }
-        return AgentAnswer.newBuilder().setError(store.rejection).build();
+        return AgentResponse.newBuilder().setError(store.rejection).build();
     }
 
     private static void serve(Store store, OpenStream request, BlockingClientCall<AgentStreamMessage, TaskInput> call) {

@@ -15,7 +15,7 @@ class RouteBarrierTest {
 
     private void acknowledge(String node, long index) {
         acks.record(ReportRequest.newBuilder()
-                .addObserved(NodeObservations.newBuilder().setNodeId(node).setSessionId(node).setRoutesTaken(index))
+                .addObserved(NodeObservations.newBuilder().setNodeId(node).setSessionId(node).setRoutesAck(index))
                 .build());
     }
 

@@ -90,16 +90,16 @@ class ReaperPlannerTest {
     }
 
     @Test
-    void deletesACondemnedTaskWhenItHasTerminated() {
-        Scenario cluster = Scenario.nodes(1).condemn("stray", "n1");
+    void deletesAnUnknownTaskWhenItHasTerminated() {
+        Scenario cluster = Scenario.nodes(1).discardUnknown("stray", "n1");
         assertThat(cluster.state().task("stray")).isPresent();
         cluster.settle();
         assertThat(cluster.state().tasks()).isEmpty();
     }
 
     @Test
-    void deletesACondemnedTaskWhenItsNodeIsDown() {
-        assertThat(Scenario.nodes(1).condemn("stray", "n1").nodeDown("n1").state().tasks()).isEmpty();
+    void deletesAnUnknownTaskWhenItsNodeIsDown() {
+        assertThat(Scenario.nodes(1).discardUnknown("stray", "n1").nodeDown("n1").state().tasks()).isEmpty();
     }
 
     @Test

@@ -223,7 +223,7 @@ class DelayedStopsTest {
         assertThat(view.getWaitingForList()).anySatisfy(line -> assertThat(line).startsWith("web." + old.getSlot()
                 + " keeps its old task serving on " + old.getNodeId() + ", shutdown-delay: 18s left"));
         assertThat(new TaskProblem(web.state()).describe(old))
-                .isEqualTo("keeps serving until its shutdown delay is over");
+                .isEqualTo("keeps serving until its shutdown delay has ended");
     }
 
     @ParameterizedTest

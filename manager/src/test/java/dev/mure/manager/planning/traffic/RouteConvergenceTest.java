@@ -146,7 +146,7 @@ class RouteConvergenceTest {
         assertThat(effectiveDesiredState("t1")).isEqualTo(TaskState.TASK_STATE_RUNNING);
         advance(RouteConvergence.GRACE_MILLIS);
         assertThat(effectiveDesiredState("t1")).isEqualTo(TaskState.TASK_STATE_SHUTDOWN);
-        assertThat(problem("t1")).isEqualTo("stops when its connections have closed, or its drain period is over");
+        assertThat(problem("t1")).isEqualTo("stops when its connections have closed, or its drain period has ended");
         advance(90_000 + HeldStops.MAX_HOLD_MILLIS);
         long _ = stop("t2");
         assertThat(problem("t1")).as("it got its stop signal").isEmpty();

@@ -60,11 +60,11 @@ class ServiceRoutesTest {
     void tasksOnADownNodeAreFallbackTargets() {
         Route oneDown = markDown("n1");
         assertThat(oneDown.getTargetsList()).extracting(RouteTarget::getTaskId).containsExactly("on-n2");
-        assertThat(oneDown.getAwayList()).extracting(RouteTarget::getTaskId).containsExactly("on-n1");
+        assertThat(oneDown.getDisconnectedList()).extracting(RouteTarget::getTaskId).containsExactly("on-n1");
         assertThat(oneDown.getTasksExpected()).isTrue();
         Route bothDown = markDown("n2");
         assertThat(bothDown.getTargetsList()).isEmpty();
-        assertThat(bothDown.getAwayList()).extracting(RouteTarget::getTrafficAddress).containsExactly("", "");
+        assertThat(bothDown.getDisconnectedList()).extracting(RouteTarget::getTrafficAddress).containsExactly("", "");
         assertThat(bothDown.getTasksExpected()).as("nothing replaces them").isFalse();
     }
 }

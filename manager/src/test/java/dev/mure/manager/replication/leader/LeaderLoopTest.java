@@ -109,12 +109,12 @@ class LeaderLoopTest {
             plannedNodes.add(changed.nodes());
             return Plan.EMPTY;
         });
-        ProposedBatch leaderBeganEntry = proposals.take();
-        assertThat(leaderBeganEntry.batch().getTransactions(0).getMutations(0).hasLeaderBegan()).isTrue();
+        ProposedBatch leaderElectedEntry = proposals.take();
+        assertThat(leaderElectedEntry.batch().getTransactions(0).getMutations(0).hasLeaderElected()).isTrue();
 
         Future<String> _ = commitAsync(put("n1"));
         assertThat(plannedNodes.take()).containsExactly("n1");
-        commit(leaderBeganEntry);
+        commit(leaderElectedEntry);
         assertThat(plannedNodes.take()).containsExactly("n0", "n1");
         assertThat(steppedDown.getCount()).isEqualTo(1);
     }

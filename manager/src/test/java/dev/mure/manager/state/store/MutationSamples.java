@@ -3,8 +3,8 @@ package dev.mure.manager.state.store;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Timestamp;
 import dev.mure.v1.AssignTask;
-import dev.mure.v1.CondemnTask;
 import dev.mure.v1.DesiredState;
+import dev.mure.v1.DiscardUnknownTask;
 import dev.mure.v1.FileVersion;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.NamedObject;
@@ -139,9 +139,9 @@ final class MutationSamples {
                 .build();
     }
 
-    static Mutation condemn(String taskId, String nodeId) {
+    static Mutation discardUnknown(String taskId, String nodeId) {
         return Mutation.newBuilder()
-                .setCondemnTask(CondemnTask.newBuilder().setTaskId(taskId).setNodeId(nodeId))
+                .setDiscardUnknownTask(DiscardUnknownTask.newBuilder().setTaskId(taskId).setNodeId(nodeId))
                 .build();
     }
 

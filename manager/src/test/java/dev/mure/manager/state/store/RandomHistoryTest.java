@@ -154,7 +154,9 @@ class RandomHistoryTest {
             case 6 -> MutationSamples.assign(task, node);
             case 7 -> random.nextBoolean()
                     ? MutationSamples.desire(task, TaskState.TASK_STATE_SHUTDOWN)
-                    : random.nextBoolean() ? MutationSamples.removeTask(task) : MutationSamples.condemn(task, node);
+                    : random.nextBoolean()
+                            ? MutationSamples.removeTask(task)
+                            : MutationSamples.discardUnknown(task, node);
             case 8 -> random.nextInt(4) == 0
                     ? MutationSamples.removeObject("o" + random.nextInt(4))
                     : MutationSamples.secret("o" + random.nextInt(4), random.nextBoolean() ? "x" : "y");

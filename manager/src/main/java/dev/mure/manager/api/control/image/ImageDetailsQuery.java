@@ -7,8 +7,8 @@ import dev.mure.node.Deadline;
 import dev.mure.node.registry.ImageName;
 import dev.mure.spec.placement.Constraints;
 import dev.mure.spec.placement.Platforms;
-import dev.mure.v1.AgentAnswer;
-import dev.mure.v1.AgentQuestion;
+import dev.mure.v1.AgentQuery;
+import dev.mure.v1.AgentResponse;
 import dev.mure.v1.DescribeImage;
 import dev.mure.v1.ImageDetails;
 import dev.mure.v1.Node;
@@ -129,8 +129,8 @@ public final class ImageDetailsQuery {
 
     private Optional<ImageDetails> call(Query query, Deadline deadline) throws InterruptedException {
         try {
-            AgentAnswer response = agents.query(query.nodeId(),
-                    AgentQuestion.newBuilder().setDescribeImage(query.image()).build(), deadline.remaining());
+            AgentResponse response = agents.query(query.nodeId(),
+                    AgentQuery.newBuilder().setDescribeImage(query.image()).build(), deadline.remaining());
             return response.hasImageDetails() ? Optional.of(response.getImageDetails()) : Optional.empty();
         } catch (StatusException e) {
             return Optional.empty();

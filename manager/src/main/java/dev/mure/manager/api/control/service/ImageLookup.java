@@ -6,8 +6,8 @@ import dev.mure.manager.operations.service.ResolvedImage;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.Deadline;
-import dev.mure.v1.AgentAnswer;
-import dev.mure.v1.AgentQuestion;
+import dev.mure.v1.AgentQuery;
+import dev.mure.v1.AgentResponse;
 import dev.mure.v1.FailureKind;
 import dev.mure.v1.LookUpImage;
 import dev.mure.v1.Node;
@@ -112,7 +112,7 @@ final class ImageLookup {
         }
         LookUpImage.Builder request = LookUpImage.newBuilder().setImage(image);
         login.ifPresent(request::setLogin);
-        AgentQuestion query = AgentQuestion.newBuilder().setLookUpImage(request).build();
+        AgentQuery query = AgentQuery.newBuilder().setLookUpImage(request).build();
         Duration half = timeLeft.dividedBy(2);
         Deadline deadline = Deadline.after(half.compareTo(MAX_TIMEOUT) < 0 ? half : MAX_TIMEOUT);
         String lastFailure = "no eligible node is available to look it up";
@@ -138,7 +138,7 @@ final class ImageLookup {
                 .toList();
     }
 
-    private static Outcome toOutcome(AgentAnswer response) {
+    private static Outcome toOutcome(AgentResponse response) {
         return response.hasImageFound()
                 ? new Outcome(response.getImageFound().getDigest(), "", false)
                 : new Outcome("", response.getError(), response.getFailure() == FailureKind.FAILURE_KIND_IMAGE);

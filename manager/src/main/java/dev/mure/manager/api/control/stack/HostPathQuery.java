@@ -5,8 +5,8 @@ import dev.mure.manager.operations.RequestChecks;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.spec.placement.Constraints;
-import dev.mure.v1.AgentAnswer;
-import dev.mure.v1.AgentQuestion;
+import dev.mure.v1.AgentQuery;
+import dev.mure.v1.AgentResponse;
 import dev.mure.v1.CheckHostPathsResponse;
 import dev.mure.v1.HostPathCheck;
 import dev.mure.v1.Node;
@@ -84,10 +84,10 @@ record HostPathQuery(AgentQueries agents, ClusterState state) {
     }
 
     private Map<String, Set<String>> queryNode(String nodeId, Set<String> paths) throws InterruptedException {
-        AgentQuestion query =
-                AgentQuestion.newBuilder().setFindMissingPaths(PathList.newBuilder().addAllPaths(paths)).build();
+        AgentQuery query =
+                AgentQuery.newBuilder().setFindMissingPaths(PathList.newBuilder().addAllPaths(paths)).build();
         try {
-            AgentAnswer response = agents.query(nodeId, query, TIMEOUT);
+            AgentResponse response = agents.query(nodeId, query, TIMEOUT);
             return response.hasMissingPaths()
                     ? Map.of(nodeId, Set.copyOf(response.getMissingPaths().getPathsList()))
                     : Map.of();

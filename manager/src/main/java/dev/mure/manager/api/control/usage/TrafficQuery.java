@@ -3,8 +3,8 @@ package dev.mure.manager.api.control.usage;
 import dev.mure.manager.api.common.AgentQueries;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
-import dev.mure.v1.AgentAnswer;
-import dev.mure.v1.AgentQuestion;
+import dev.mure.v1.AgentQuery;
+import dev.mure.v1.AgentResponse;
 import dev.mure.v1.CountRequests;
 import dev.mure.v1.Node;
 import dev.mure.v1.RequestsCounted;
@@ -63,17 +63,17 @@ public final class TrafficQuery {
     }
 
     private SharedQueries<Optional<RequestsCounted>> queriesFor(Collection<String> serviceIds) {
-        AgentQuestion query = AgentQuestion.newBuilder()
+        AgentQuery query = AgentQuery.newBuilder()
                 .setCountRequests(CountRequests.newBuilder().addAllServiceIds(serviceIds))
                 .build();
         return new SharedQueries<>("traffic", nodeId -> queryNode(nodeId, query), Optional.empty(), nanoTime);
     }
 
-    private Optional<RequestsCounted> queryNode(String nodeId, AgentQuestion query) throws InterruptedException {
+    private Optional<RequestsCounted> queryNode(String nodeId, AgentQuery query) throws InterruptedException {
         try {
             return Optional.of(agents.query(nodeId, query, SharedQueries.TIMEOUT))
-                    .filter(AgentAnswer::hasRequestsCounted)
-                    .map(AgentAnswer::getRequestsCounted);
+                    .filter(AgentResponse::hasRequestsCounted)
+                    .map(AgentResponse::getRequestsCounted);
         } catch (StatusException e) {
             return Optional.empty();
         }

@@ -4,8 +4,8 @@ import dev.mure.manager.api.common.AgentQueries;
 import dev.mure.manager.api.common.AppliedState;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
-import dev.mure.v1.AgentAnswer;
-import dev.mure.v1.AgentQuestion;
+import dev.mure.v1.AgentQuery;
+import dev.mure.v1.AgentResponse;
 import dev.mure.v1.MeasureTasks;
 import dev.mure.v1.Node;
 import dev.mure.v1.NodeState;
@@ -31,8 +31,8 @@ public final class UsageQuery {
     private static final String NOT_CONNECTED = "its agent is not connected";
     private static final String TIMED_OUT =
             "its agent did not answer within " + SharedQueries.TIMEOUT.toSeconds() + "s";
-    private static final AgentQuestion QUERY =
-            AgentQuestion.newBuilder().setMeasureTasks(MeasureTasks.getDefaultInstance()).build();
+    private static final AgentQuery QUERY =
+            AgentQuery.newBuilder().setMeasureTasks(MeasureTasks.getDefaultInstance()).build();
 
     private final AppliedState state;
     private final AgentQueries agents;
@@ -81,7 +81,7 @@ public final class UsageQuery {
 
     private TasksMeasured queryNode(String nodeId) throws InterruptedException {
         try {
-            AgentAnswer response = agents.query(nodeId, QUERY, SharedQueries.TIMEOUT);
+            AgentResponse response = agents.query(nodeId, QUERY, SharedQueries.TIMEOUT);
             return response.hasTasksMeasured() ? response.getTasksMeasured() : unmeasured(TOO_OLD);
         } catch (StatusException e) {
             return unmeasured(e.getStatus().getCode() == Status.Code.DEADLINE_EXCEEDED ? TIMED_OUT : NOT_CONNECTED);
@@ -89,6 +89,6 @@ public final class UsageQuery {
     }
 
     private static TasksMeasured unmeasured(String reason) {
-        return TasksMeasured.newBuilder().setTrouble(reason).build();
+        return TasksMeasured.newBuilder().setProblem(reason).build();
     }
 }

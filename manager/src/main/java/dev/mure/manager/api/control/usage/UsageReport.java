@@ -64,11 +64,11 @@ public final class UsageReport {
             }
         }
         // If the node reported no problem, the missing tasks have only just started or exited.
-        if (missing > 0 && !result.reported().getTrouble().isEmpty()) {
+        if (missing > 0 && !result.reported().getProblem().isEmpty()) {
             unmeasured.add(UnmeasuredNode.newBuilder()
                     .setNodeId(result.node().getId())
                     .setNodeName(result.node().getName())
-                    .setReason(result.reported().getTrouble())
+                    .setReason(result.reported().getProblem())
                     .setTasks(missing)
                     .build());
         }

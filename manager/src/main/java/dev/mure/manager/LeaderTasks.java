@@ -2,9 +2,9 @@ package dev.mure.manager;
 
 import com.google.protobuf.Timestamp;
 import dev.mure.manager.api.forwarding.LeaderChangeSignal;
+import dev.mure.manager.certificates.CertificateController;
 import dev.mure.manager.lifecycle.join.NewCluster;
 import dev.mure.manager.lifecycle.recovery.PostRecovery;
-import dev.mure.manager.operations.domain.CertificateController;
 import dev.mure.manager.operations.stack.StackController;
 import dev.mure.manager.planning.IdSource;
 import dev.mure.manager.planning.PlanningRound;

@@ -13,6 +13,7 @@ import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import dev.mure.docker.StackLabel;
+import java.net.InetAddress;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -22,7 +23,7 @@ class ManagerArchitectureTest {
     private static final String ROOT = "dev.mure.manager";
     /** Each layer may depend only on the layers before it. */
     private static final List<String> LAYERS =
-            List.of("state", "planning", "replication", "operations", "api", "lifecycle");
+            List.of("state", "planning", "replication", "operations", "certificates", "api", "lifecycle");
 
     private static final JavaClasses MANAGER =
             new ClassFileImporter().withImportOption(new ImportOption.DoNotIncludeTests()).importPackages(ROOT);
@@ -80,6 +81,18 @@ class ManagerArchitectureTest {
                 .check(MANAGER);
     }
 
+    /** Decisions run on the leader's thread, which must never wait for another host or a disk. */
+    @Test
+    void operationsDoNoIo() {
+        noClasses().that().resideInAPackage(packagePattern("operations")).should()
+                .dependOnClassesThat().resideInAnyPackage("java.io..", "java.nio.file..", "java.nio.channels..",
+                        "java.net.http..", "javax.net..", "io.grpc..", "io.netty..")
+                .orShould().dependOnClassesThat().haveNameMatching("java[.]net[.](.*Socket|URL.*)")
+                .orShould().callMethod(InetAddress.class, "getByName", String.class)
+                .orShould().callMethod(InetAddress.class, "getAllByName", String.class)
+                .check(MANAGER);
+    }
+
     @Test
     void encryptionDependsOnNoOtherManagerPackage() {
         noClasses().that().resideInAPackage(packagePattern("replication.encryption")).should().dependOnClassesThat(
@@ -95,7 +108,7 @@ class ManagerArchitectureTest {
                 .dependOnClassesThat().resideInAPackage("org.eclipse.jetty..").check(MANAGER);
         noClasses().that().resideOutsideOfPackage(packagePattern("api.metrics")).should()
                 .dependOnClassesThat().resideInAPackage("io.prometheus..").check(MANAGER);
-        noClasses().that().resideOutsideOfPackage(packagePattern("operations.domain.acme")).should()
+        noClasses().that().resideOutsideOfPackage(packagePattern("certificates.acme")).should()
                 .dependOnClassesThat().resideInAPackage("org.shredzone..").check(MANAGER);
         noClasses().that().doNotHaveSimpleName("CronSchedule").should()
                 .dependOnClassesThat().resideInAPackage("com.cronutils..").check(MANAGER);

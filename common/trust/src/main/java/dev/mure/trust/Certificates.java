@@ -1,6 +1,7 @@
 package dev.mure.trust;
 
 import java.io.ByteArrayInputStream;
+import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.security.cert.CertificateEncodingException;
@@ -9,6 +10,7 @@ import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.Base64;
+import java.util.List;
 
 /** Utilities for encoding, hashing and checking the dates of certificates. */
 public final class Certificates {
@@ -26,6 +28,17 @@ public final class Certificates {
     public static X509Certificate parse(byte[] der) throws CertificateException {
         return (X509Certificate) CertificateFactory.getInstance("X.509")
                 .generateCertificate(new ByteArrayInputStream(der));
+    }
+
+    /** Parses certificates in PEM; returns none if the text is malformed. */
+    public static List<X509Certificate> parseAll(String pem) {
+        try {
+            return CertificateFactory.getInstance("X.509")
+                    .generateCertificates(new ByteArrayInputStream(pem.getBytes(StandardCharsets.UTF_8))).stream()
+                    .map(X509Certificate.class::cast).toList();
+        } catch (CertificateException e) {
+            return List.of();
+        }
     }
 
     /** Returns the DER encoding. */

@@ -54,7 +54,7 @@ public final class DomainSecrets {
      *
      * @throws IllegalArgumentException with a one-line reason
      */
-    static ServerCredentials parseCertificate(ByteString content, String name) {
+    public static ServerCredentials parseCertificate(ByteString content, String name) {
         ServerCredentials credentials = ServerCredentials.parse(content.toByteArray());
         if (!credentials.covers(name)) {
             List<String> names = credentials.names();

@@ -30,7 +30,7 @@ public record RenewDomain(String name) implements Decision<RenewDomainResponse> 
         DomainCertificate record = CertificateObjects.record(pending, name);
         DomainCertificate next =
                 new CertificateProgress(record, Instants.of(StateTime.wallTime(pending, nowMillis))).renewNow();
-        List<Mutation> mutations = next.equals(record) ? List.of() : List.of(CertificateObjects.put(name, next));
+        List<Mutation> mutations = CertificateObjects.putIfChanged(pending, name, next);
         return new DecisionResult<>(mutations, Optional.empty(),
                 RenewDomainResponse.newBuilder().setIndex(NextState.index(pending, mutations)).build());
     }

@@ -1,7 +1,6 @@
 package dev.mure.manager.operations.domain;
 
 import dev.mure.manager.operations.RequestChecks;
-import dev.mure.manager.operations.domain.acme.AcmeKeys;
 import dev.mure.manager.planning.StateTime;
 import dev.mure.manager.planning.certificates.CertificateObjects;
 import dev.mure.manager.planning.certificates.CertificateProgress;
@@ -96,7 +95,7 @@ public record SetDomainSettings(DomainSettingsUpdate update) implements Decision
             DomainCertificate next = new CertificateProgress(
                     sameAuthority ? record : record.toBuilder().clearNextOrder().clearFailedOrders().build(), now)
                     .retryNow();
-            return CertificateStore.put(state, object.getName(), next).stream();
+            return CertificateObjects.putIfChanged(state, object.getName(), next).stream();
         }).limit(MAX_RETRIED_NAMES).toList();
     }
 
@@ -127,7 +126,7 @@ public record SetDomainSettings(DomainSettingsUpdate update) implements Decision
     private static String normalizeRoots(String pem) throws RejectedException {
         RequestChecks.require(pem.length() <= MAX_ROOTS_LENGTH,
                 "acme-roots: is larger than 16 KiB: give only the roots of the authority's own server");
-        List<X509Certificate> roots = AcmeKeys.parseRoots(pem);
+        List<X509Certificate> roots = Certificates.parseAll(pem);
         RequestChecks.require(pem.isEmpty() || !roots.isEmpty(), "acme-roots: expected only certificates, in PEM");
         return roots.stream().map(Certificates::encoded).map(Certificates::toPem).collect(Collectors.joining());
     }

@@ -1,7 +1,7 @@
 /**
- * Obtains and renews the certificates of domains, and decides the requests that change domain settings.
+ * Checks the domains of services, and decides the requests that change domain settings or renew a certificate.
  *
- * <p>Related packages: {@code planning.certificates} has the schedule; {@code acme} talks to other hosts.
+ * <p>Related packages: {@code certificates} obtains the certificates.
  */
 @NullMarked
 package dev.mure.manager.operations.domain;

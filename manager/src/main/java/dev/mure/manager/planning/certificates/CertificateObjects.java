@@ -33,6 +33,11 @@ public final class CertificateObjects {
         return put(NamedObject.newBuilder().setId(CERTIFICATE_PREFIX + name).setName(name).setCertificate(record));
     }
 
+    /** Returns the mutations that store a record; none if it is unchanged. */
+    public static List<Mutation> putIfChanged(ClusterState state, String name, DomainCertificate record) {
+        return record.equals(record(state, name)) ? List.of() : List.of(put(name, record));
+    }
+
     public static Mutation remove(String name) {
         return Mutation.newBuilder().setRemoveObject(CERTIFICATE_PREFIX + name).build();
     }

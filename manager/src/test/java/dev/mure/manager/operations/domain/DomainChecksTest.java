@@ -1,11 +1,12 @@
 package dev.mure.manager.operations.domain;
 
-import static dev.mure.manager.operations.domain.DomainFixture.NAME;
+import static dev.mure.manager.certificates.DomainFixture.NAME;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import dev.mure.manager.api.control.FileDecisions;
+import dev.mure.manager.certificates.DomainFixture;
 import dev.mure.manager.operations.service.RollbackService;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.v1.FileKind;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.TextFormat;
+import dev.mure.manager.certificates.DomainFixture;
 import dev.mure.manager.planning.certificates.CertificateSource;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.v1.DomainSettings;

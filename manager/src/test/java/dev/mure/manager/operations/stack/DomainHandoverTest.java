@@ -5,7 +5,7 @@ import static dev.mure.v1.RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.mure.manager.operations.domain.DomainFixture;
+import dev.mure.manager.certificates.DomainFixture;
 import dev.mure.manager.operations.service.RemoveService;
 import dev.mure.manager.operations.service.ResolvedImage;
 import dev.mure.manager.operations.service.ServiceViews;

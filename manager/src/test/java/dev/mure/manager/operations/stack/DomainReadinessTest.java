@@ -2,7 +2,7 @@ package dev.mure.manager.operations.stack;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mure.manager.operations.domain.DomainFixture;
+import dev.mure.manager.certificates.DomainFixture;
 import dev.mure.manager.operations.service.RollbackService;
 import dev.mure.manager.operations.service.ServiceViews;
 import dev.mure.manager.planning.explain.Explanations;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.mure.manager.api.common.SpecSamples;
-import dev.mure.manager.operations.domain.DomainFixture;
+import dev.mure.manager.certificates.DomainFixture;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.spec.ServiceDomain;
 import dev.mure.v1.Domain;

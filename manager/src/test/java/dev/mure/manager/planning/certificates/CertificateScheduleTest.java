@@ -1,11 +1,11 @@
 package dev.mure.manager.planning.certificates;
 
-import static dev.mure.manager.operations.domain.DomainFixture.NAME;
+import static dev.mure.manager.certificates.DomainFixture.NAME;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.TextFormat;
-import dev.mure.manager.operations.domain.DomainFixture;
+import dev.mure.manager.certificates.DomainFixture;
 import dev.mure.v1.DomainCertificate;
 import dev.mure.v1.ServerCertificate;
 import java.time.Duration;

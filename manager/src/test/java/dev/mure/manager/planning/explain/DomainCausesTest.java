@@ -1,10 +1,10 @@
 package dev.mure.manager.planning.explain;
 
-import static dev.mure.manager.operations.domain.DomainFixture.NAME;
+import static dev.mure.manager.certificates.DomainFixture.NAME;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.features.FeatureLevel;
-import dev.mure.manager.operations.domain.DomainFixture;
+import dev.mure.manager.certificates.DomainFixture;
 import dev.mure.manager.planning.certificates.CertificateObjects;
 import dev.mure.manager.planning.certificates.CertificateProgress;
 import dev.mure.manager.state.spec.DomainPorts;

@@ -1,10 +1,10 @@
 package dev.mure.manager.planning.traffic;
 
-import static dev.mure.manager.operations.domain.DomainFixture.NAME;
+import static dev.mure.manager.certificates.DomainFixture.NAME;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import dev.mure.manager.operations.domain.DomainFixture;
+import dev.mure.manager.certificates.DomainFixture;
 import dev.mure.manager.state.spec.DomainPorts;
 import dev.mure.manager.state.store.StateDelta;
 import dev.mure.v1.DomainProblem;

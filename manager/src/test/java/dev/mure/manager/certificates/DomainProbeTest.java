@@ -1,4 +1,4 @@
-package dev.mure.manager.operations.domain.acme;
+package dev.mure.manager.certificates;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;

@@ -1,5 +1,6 @@
-package dev.mure.manager.operations.domain.acme;
+package dev.mure.manager.certificates.acme;
 
+import dev.mure.trust.Certificates;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URL;
@@ -49,7 +50,7 @@ final class AcmeTransport extends GenericAcmeProvider implements AutoCloseable {
         try {
             KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
             store.load(null, null);
-            for (X509Certificate root : AcmeKeys.parseRoots(roots)) {
+            for (X509Certificate root : Certificates.parseAll(roots)) {
                 store.setCertificateEntry("root-" + store.size(), root);
             }
             TrustManagerFactory trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());

@@ -1,22 +1,15 @@
-package dev.mure.manager.operations.domain.acme;
-
-import static java.nio.charset.StandardCharsets.UTF_8;
+package dev.mure.manager.certificates.acme;
 
 import com.google.protobuf.ByteString;
 import dev.mure.trust.ServerCredentials;
 import dev.mure.v1.EncodedKeyPair;
-import java.io.ByteArrayInputStream;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
 import java.security.KeyPair;
-import java.security.cert.CertificateException;
-import java.security.cert.CertificateFactory;
-import java.security.cert.X509Certificate;
 import java.security.spec.PKCS8EncodedKeySpec;
 import java.security.spec.X509EncodedKeySpec;
-import java.util.List;
 
-/** Generates and decodes the keys of accounts and orders, and the roots that verify a directory. */
+/** Generates and decodes the keys of accounts and orders. */
 public final class AcmeKeys {
 
     private AcmeKeys() {}
@@ -34,17 +27,6 @@ public final class AcmeKeys {
                     factory.generatePrivate(new PKCS8EncodedKeySpec(encoded.getPrivateKey().toByteArray())));
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException("a stored key is malformed", e);
-        }
-    }
-
-    /** Parses certificates in PEM; returns none if the text is malformed. */
-    public static List<X509Certificate> parseRoots(String pem) {
-        try {
-            return CertificateFactory.getInstance("X.509")
-                    .generateCertificates(new ByteArrayInputStream(pem.getBytes(UTF_8))).stream()
-                    .map(X509Certificate.class::cast).toList();
-        } catch (CertificateException e) {
-            return List.of();
         }
     }
 }

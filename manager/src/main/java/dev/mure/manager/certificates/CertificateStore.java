@@ -1,4 +1,4 @@
-package dev.mure.manager.operations.domain;
+package dev.mure.manager.certificates;
 
 import com.google.protobuf.ByteString;
 import dev.mure.manager.operations.NextState;
@@ -71,15 +71,8 @@ final class CertificateStore {
     ClusterState update(String name, Function<CertificateProgress, DomainCertificate> change)
             throws StepAbortedException, InterruptedException {
         Instant now = now();
-        return apply(pending -> put(pending, name,
+        return apply(pending -> CertificateObjects.putIfChanged(pending, name,
                 change.apply(new CertificateProgress(CertificateObjects.record(pending, name), now))));
-    }
-
-    /** Returns the mutations that store a record; none if it is unchanged. */
-    static List<Mutation> put(ClusterState state, String name, DomainCertificate record) {
-        return record.equals(CertificateObjects.record(state, name))
-                ? List.of()
-                : List.of(CertificateObjects.put(name, record));
     }
 
     <R> R commit(Decision<R> decision) throws StepAbortedException, InterruptedException {

@@ -1,9 +1,11 @@
-package dev.mure.manager.operations.domain;
+package dev.mure.manager.certificates;
 
-import static dev.mure.manager.operations.domain.DomainFixture.NAME;
+import static dev.mure.manager.certificates.DomainFixture.NAME;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mure.manager.operations.domain.StubAuthority.Refusal;
+import dev.mure.manager.certificates.StubAuthority.Refusal;
+import dev.mure.manager.operations.domain.RenewDomain;
+import dev.mure.manager.operations.domain.SetDomainSettings;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.spec.ServiceDomain;
 import dev.mure.trust.ServerCredentials;

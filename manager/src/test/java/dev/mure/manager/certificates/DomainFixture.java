@@ -1,4 +1,4 @@
-package dev.mure.manager.operations.domain;
+package dev.mure.manager.certificates;
 
 import com.google.protobuf.ByteString;
 import dev.mure.features.FeatureLevel;
@@ -6,7 +6,6 @@ import dev.mure.manager.api.common.FakeState;
 import dev.mure.manager.api.common.ImmediateDecisions;
 import dev.mure.manager.api.common.SpecSamples;
 import dev.mure.manager.api.control.FileDecisions;
-import dev.mure.manager.operations.domain.acme.DomainProbe;
 import dev.mure.manager.operations.service.CreateService;
 import dev.mure.manager.operations.service.RequestLogin;
 import dev.mure.manager.operations.service.ResolvedImage;

@@ -1,4 +1,4 @@
-package dev.mure.manager.operations.domain.acme;
+package dev.mure.manager.certificates.acme;
 
 import dev.mure.v1.DomainProblem;
 import java.time.Instant;

@@ -1,10 +1,11 @@
-package dev.mure.manager.operations.domain;
+package dev.mure.manager.certificates;
 
-import static dev.mure.manager.operations.domain.DomainFixture.NAME;
+import static dev.mure.manager.certificates.DomainFixture.NAME;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.manager.api.control.object.DomainCalls;
+import dev.mure.manager.operations.domain.RenewDomain;
 import dev.mure.manager.planning.certificates.CertificateObjects;
 import dev.mure.manager.planning.certificates.CertificateProgress;
 import dev.mure.manager.planning.traffic.RouteSnapshot;

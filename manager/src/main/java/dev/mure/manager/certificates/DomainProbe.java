@@ -1,4 +1,4 @@
-package dev.mure.manager.operations.domain.acme;
+package dev.mure.manager.certificates;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.US_ASCII;

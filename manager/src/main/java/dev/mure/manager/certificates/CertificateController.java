@@ -1,7 +1,6 @@
-package dev.mure.manager.operations.domain;
+package dev.mure.manager.certificates;
 
-import dev.mure.manager.operations.domain.CertificateStore.StepAbortedException;
-import dev.mure.manager.operations.domain.acme.DomainProbe;
+import dev.mure.manager.certificates.CertificateStore.StepAbortedException;
 import dev.mure.manager.planning.certificates.CertificateSchedule;
 import dev.mure.manager.planning.certificates.CertificateStep;
 import dev.mure.manager.replication.leader.Decisions;

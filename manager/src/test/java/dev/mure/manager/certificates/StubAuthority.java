@@ -1,4 +1,4 @@
-package dev.mure.manager.operations.domain;
+package dev.mure.manager.certificates;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 

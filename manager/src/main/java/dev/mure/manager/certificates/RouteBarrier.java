@@ -1,4 +1,4 @@
-package dev.mure.manager.operations.domain;
+package dev.mure.manager.certificates;
 
 import dev.mure.manager.replication.leader.RouteAcks;
 import dev.mure.manager.state.spec.DomainPorts;

@@ -1,10 +1,9 @@
-package dev.mure.manager.operations.domain;
+package dev.mure.manager.certificates;
 
-import dev.mure.manager.operations.domain.CertificateStore.StepAbortedException;
-import dev.mure.manager.operations.domain.acme.AcmeClient;
-import dev.mure.manager.operations.domain.acme.AcmeFailure;
-import dev.mure.manager.operations.domain.acme.AcmeKeys;
-import dev.mure.manager.operations.domain.acme.DomainProbe;
+import dev.mure.manager.certificates.CertificateStore.StepAbortedException;
+import dev.mure.manager.certificates.acme.AcmeClient;
+import dev.mure.manager.certificates.acme.AcmeFailure;
+import dev.mure.manager.certificates.acme.AcmeKeys;
 import dev.mure.manager.planning.certificates.CertificateObjects;
 import dev.mure.manager.planning.certificates.CertificateProgress;
 import dev.mure.manager.planning.certificates.CertificateSchedule;
@@ -112,7 +111,7 @@ record AcmeSteps(CertificateStore store, RouteBarrier routes, Probe probe, Rando
             return;
         }
         Instant now = store.now();
-        store.apply(pending -> CertificateStore.put(pending, name,
+        store.apply(pending -> CertificateObjects.putIfChanged(pending, name,
                 new CertificateProgress(CertificateObjects.record(pending, name), now)
                         .orderPlaced(placed.toBuilder().setPublishedIndex(pending.index() + 1).build())));
         log.info("Certificate ordered: name {}, order {}", name, placed.getUrl());

@@ -1,4 +1,4 @@
-package dev.mure.manager.operations.domain;
+package dev.mure.manager.certificates;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,6 +1,6 @@
-package dev.mure.manager.operations.domain;
+package dev.mure.manager.certificates;
 
-import dev.mure.manager.operations.domain.CertificateStore.StepAbortedException;
+import dev.mure.manager.certificates.CertificateStore.StepAbortedException;
 import dev.mure.manager.planning.certificates.CertificateSchedule;
 import dev.mure.manager.planning.certificates.CertificateSource;
 import dev.mure.manager.planning.certificates.CertificateStep;

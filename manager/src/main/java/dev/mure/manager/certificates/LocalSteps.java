@@ -1,7 +1,8 @@
-package dev.mure.manager.operations.domain;
+package dev.mure.manager.certificates;
 
 import com.google.protobuf.ByteString;
-import dev.mure.manager.operations.domain.CertificateStore.StepAbortedException;
+import dev.mure.manager.certificates.CertificateStore.StepAbortedException;
+import dev.mure.manager.operations.domain.DomainSecrets;
 import dev.mure.manager.planning.certificates.CertificateObjects;
 import dev.mure.manager.planning.certificates.CertificateProgress;
 import dev.mure.manager.planning.certificates.CertificateSchedule;
@@ -28,7 +29,7 @@ record LocalSteps(CertificateStore store, RandomGenerator random) {
 
     void reconcile(String name) throws StepAbortedException, InterruptedException {
         Instant now = store.now();
-        store.apply(pending -> CertificateStore.put(pending, name,
+        store.apply(pending -> CertificateObjects.putIfChanged(pending, name,
                 new CertificateSchedule(pending, now).reconciled(name)));
     }
 

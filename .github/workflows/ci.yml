@@ -2,7 +2,6 @@ name: CI
 
 on:
   push:
-    branches: [main]
   pull_request:
 
 permissions:
@@ -10,6 +9,10 @@ permissions:
 
 jobs:
   test:
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [1, 2, 3, 4, 5, 6]
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     # The tests install Debian's packages, and start engines, network namespaces and systemd.
@@ -20,11 +23,62 @@ jobs:
       - run: apt-get -q update && apt-get -q -y install ca-certificates git bzip2 curl
       - uses: actions/checkout@v4
         with:
-          # The upgrade test builds earlier releases, and the number of commits selects the long tests.
+          # The upgrade test builds earlier releases.
           fetch-depth: 0
       - uses: actions/setup-java@v4
         with:
           distribution: temurin
           java-version: 25
       - uses: mamba-org/setup-micromamba@v2
-      - run: git config --global --add safe.directory "$PWD" && .ci/run
+      - run: git config --global --add safe.directory "$PWD" && .ci/run ${{ matrix.part }}
+
+  # The packages include the build host's Java runtime and its AOT caches, so each architecture builds its own.
+  package:
+    if: startsWith(github.ref, 'refs/tags/v')
+    needs: test
+    strategy:
+      matrix:
+        include:
+          - architecture: amd64
+            runner: ubuntu-24.04
+          - architecture: arm64
+            runner: ubuntu-24.04-arm
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0
+      - uses: actions/setup-java@v4
+        with:
+          distribution: temurin
+          java-version: 25
+      - run: sudo apt-get -q update && sudo apt-get -q -y --no-install-recommends install maven jq binutils
+      - run: packages/release --no-tests "${GITHUB_REF_NAME#v}"
+      - uses: actions/upload-artifact@v4
+        with:
+          name: ${{ matrix.architecture }}
+          path: target/release/*/mure*
+          if-no-files-found: error
+
+  release:
+    needs: package
+    runs-on: ubuntu-24.04
+    timeout-minutes: 15
+    permissions:
+      contents: write
+    steps:
+      - uses: actions/download-artifact@v4
+        with:
+          path: built
+      - name: Attach the files to the release
+        env:
+          GH_TOKEN: ${{ github.token }}
+          GH_REPO: ${{ github.repository }}
+        # Both builds contain the archive without Java and the bill of materials; one copy replaces the other.
+        run: |
+          mkdir files
+          find built -type f -exec cp {} files \;
+          cd files
+          sha256sum -- mure* >SHA256SUMS
+          gh release create "$GITHUB_REF_NAME" --verify-tag --title "Mure ${GITHUB_REF_NAME#v}" --generate-notes -- *

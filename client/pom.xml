@@ -48,14 +48,6 @@
       <plugin>
         <groupId>com.github.siom79.japicmp</groupId>
         <artifactId>japicmp-maven-plugin</artifactId>
-        <configuration>
-          <parameter>
-            <excludes>
-              <!-- Implicitly public, but nested in a package-private interface, so no program could use it. -->
-              <exclude>dev.mure.client.Manager$Answers</exclude>
-            </excludes>
-          </parameter>
-        </configuration>
       </plugin>
     </plugins>
   </build>

@@ -36,17 +36,63 @@
     <module>cli</module>
     <module>testkit/programs</module>
     <module>testkit</module>
-    <module>archive</module>
     <module>integration-tests</module>
   </modules>
 
   <profiles>
     <profile>
-      <!-- Builds the installable packages. Off by default, because it adds a minute. -->
+      <!-- Builds the release archive and the installable packages. Off by default, because it adds minutes. -->
       <id>packages</id>
       <modules>
+        <module>archive</module>
         <module>packages</module>
       </modules>
+    </profile>
+    <profile>
+      <!-- Error Prone and NullAway. CI always uses this profile; it is off by default, because it more than doubles the compile time. -->
+      <id>lint</id>
+      <build>
+        <pluginManagement>
+          <plugins>
+            <plugin>
+              <artifactId>maven-compiler-plugin</artifactId>
+              <configuration>
+                <compilerArgs combine.children="append">
+                  <arg>-XDcompilePolicy=simple</arg>
+                  <arg>--should-stop=ifError=FLOW</arg>
+                  <!-- Without this flag, NullAway does not see type-use annotations in class files. -->
+                  <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
+                  <!-- Must be one argument, hence one line. StringSplitter and MissingSummary are off as matters of
+                       taste. -->
+                  <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:RemoveUnusedImports:ERROR -Xep:StringSplitter:OFF -Xep:MissingSummary:OFF -XepExcludedPaths:.*/target/generated-.* -Xep:NullAway:ERROR -Xep:RequireExplicitNullMarking:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=true -XepOpt:NullAway:AssertsEnabled=true -XepOpt:NullAway:HandleTestAssertionLibraries=true</arg>
+                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
+                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
+                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>
+                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.model=ALL-UNNAMED</arg>
+                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED</arg>
+                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.processing=ALL-UNNAMED</arg>
+                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED</arg>
+                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</arg>
+                  <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</arg>
+                  <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED</arg>
+                </compilerArgs>
+                <annotationProcessorPaths>
+                  <path>
+                    <groupId>com.google.errorprone</groupId>
+                    <artifactId>error_prone_core</artifactId>
+                    <version>${errorprone.version}</version>
+                  </path>
+                  <path>
+                    <groupId>com.uber.nullaway</groupId>
+                    <artifactId>nullaway</artifactId>
+                    <version>${nullaway.version}</version>
+                  </path>
+                </annotationProcessorPaths>
+              </configuration>
+            </plugin>
+          </plugins>
+        </pluginManagement>
+      </build>
     </profile>
   </profiles>
 
@@ -59,8 +105,6 @@
     <library.release>17</library.release>
     <!-- Every warning fails the build. To relax this during development: -Dmaven.compiler.failOnWarning=false -->
     <maven.compiler.failOnWarning>true</maven.compiler.failOnWarning>
-    <!-- Error Prone takes half of the compile time. To skip it, pass -Derror.prone=-g. -->
-    <error.prone>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:RemoveUnusedImports:ERROR -Xep:StringSplitter:OFF -Xep:MissingSummary:OFF -XepExcludedPaths:.*/target/generated-.* -Xep:NullAway:ERROR -Xep:RequireExplicitNullMarking:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=true -XepOpt:NullAway:AssertsEnabled=true -XepOpt:NullAway:HandleTestAssertionLibraries=true</error.prone>
 
     <!-- Test groups that a plain build leaves out:
            ci                in every run of .ci/run
@@ -612,23 +656,6 @@
               <arg>-Xlint:all,-serial,-processing,-classfile,-path,-this-escape,-overloads</arg>
               <arg>-Xmaxwarns</arg>
               <arg>1000</arg>
-              <arg>-XDcompilePolicy=simple</arg>
-              <arg>--should-stop=ifError=FLOW</arg>
-              <!-- Without this flag, NullAway does not see type-use annotations in class files. -->
-              <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
-              <!-- Must be one argument, hence one line. StringSplitter and MissingSummary are off as matters of
-                   taste. -->
-              <arg>${error.prone}</arg>
-              <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
-              <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
-              <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>
-              <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.model=ALL-UNNAMED</arg>
-              <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED</arg>
-              <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.processing=ALL-UNNAMED</arg>
-              <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED</arg>
-              <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</arg>
-              <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</arg>
-              <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED</arg>
               <arg>-J-XX:+UseSerialGC</arg>
               <!-- Saves a quarter of the work: the default initial heap causes frequent garbage collections. -->
               <arg>-J-Xms1g</arg>
@@ -636,18 +663,6 @@
               <!-- Saves a third of the work: javac finishes before the C2 compiler pays off. -->
               <arg>-J-XX:TieredStopAtLevel=1</arg>
             </compilerArgs>
-            <annotationProcessorPaths>
-              <path>
-                <groupId>com.google.errorprone</groupId>
-                <artifactId>error_prone_core</artifactId>
-                <version>${errorprone.version}</version>
-              </path>
-              <path>
-                <groupId>com.uber.nullaway</groupId>
-                <artifactId>nullaway</artifactId>
-                <version>${nullaway.version}</version>
-              </path>
-            </annotationProcessorPaths>
           </configuration>
         </plugin>
 

@@ -104,24 +104,30 @@
       <artifactId>value-annotations</artifactId>
       <scope>provided</scope>
     </dependency>
-
-    <!-- Only for the build order, not on the class path: the tests run the distribution. -->
-    <dependency>
-      <groupId>dev.mure</groupId>
-      <artifactId>mure-archive</artifactId>
-      <version>${project.version}</version>
-      <type>pom</type>
-      <scope>provided</scope>
-      <exclusions>
-        <exclusion>
-          <groupId>*</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-      </exclusions>
-    </dependency>
   </dependencies>
 
   <profiles>
+    <profile>
+      <!-- The quick build starts only one cluster, which takes less time than creating the AOT caches would. -->
+      <id>quick</id>
+      <activation>
+        <property>
+          <name>!excludedGroups</name>
+        </property>
+      </activation>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-failsafe-plugin</artifactId>
+            <configuration>
+              <systemPropertyVariables>
+                <mure.aot.skip>true</mure.aot.skip>
+              </systemPropertyVariables>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
     <profile>
       <!-- Tests the files of the packages: their reduced Java runtime, and their AOT caches, which take minutes to create. -->
       <id>packages</id>

@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -21,6 +22,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the AOT caches. An unusable cache causes no error message, but slows down every start. */
 @Timeout(60)
+@Tag("ci")
 class AotCacheIT {
 
     private static final Path LAUNCHER = Distribution.ofThisBuild().launcher();

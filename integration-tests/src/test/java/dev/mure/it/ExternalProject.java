@@ -38,6 +38,9 @@ final class ExternalProject implements AutoCloseable {
      * @param home an empty directory, which the caller deletes
      */
     ExternalProject(Path home) throws IOException {
+        if (!Files.isDirectory(ARCHIVE)) {
+            throw new IllegalStateException("the release archive is missing: add -Ppackages to the build");
+        }
         directory = Files.createDirectories(home.resolve("src/update"));
         outputFile = home.resolve("output");
         environment.put("MURE_ARCHIVE", ARCHIVE.toString());

@@ -11,12 +11,14 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Tests the command reference and help of the distribution, because only the distribution has the commands of all three
  * programs.
  */
+@Tag("ci")
 class ReferenceIT {
 
     private static final Path REFERENCE = Path.of("../docs/reference");

@@ -13,6 +13,7 @@ import dev.mure.v1.Task;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * tutorial's output.
  */
 @Order(1)
+@Tag("ci")
 class TutorialIT {
 
     private static final Duration UPDATE_TIMEOUT = Duration.ofSeconds(90);

@@ -57,7 +57,10 @@ public record Distribution(Path launcher, Map<String, String> environment) {
         return in(Path.of(directory).toAbsolutePath().normalize(), Map.of());
     }
 
-    /** Returns the distribution in a directory, after creating its AOT caches if the directory is writable. */
+    /**
+     * Returns the distribution in a directory, after creating its AOT caches, unless the directory is read-only or the
+     * system property {@code mure.aot.skip} is true.
+     */
     public static Distribution in(Path directory, Map<String, String> environment) {
         Path launcher = directory.resolve("bin/mure");
         if (!Files.isExecutable(launcher)) {
@@ -65,7 +68,7 @@ public record Distribution(Path launcher, Map<String, String> environment) {
                     launcher + " is missing: build it with `mvn package`, or name another with -Dmure.dist=DIR");
         }
         Distribution distribution = new Distribution(launcher, environment);
-        if (Files.isWritable(launcher.getParent())) {
+        if (Files.isWritable(launcher.getParent()) && !Boolean.getBoolean("mure.aot.skip")) {
             distribution.createAotCaches();
         }
         return distribution;

@@ -5,10 +5,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 @Timeout(60)
+@Tag("ci")
 class ClusterDirectoryTest {
     @Test
     void killsItsOwnProcessesButNotOnesThatOnlyReferToItsPath() throws Exception {

@@ -42,10 +42,12 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Restarts three managers after all their certificates have expired. */
+@Tag("ci")
 class ExpiredManagerCertificatesTest {
 
     private static final String LOOPBACK = "127.0.0.1";

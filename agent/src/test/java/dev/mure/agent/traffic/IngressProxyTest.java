@@ -49,6 +49,7 @@ import java.util.stream.IntStream;
 import java.util.zip.CRC32;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -56,6 +57,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests TCP connections to published ports, over real sockets and through tunnels between agents. */
 @Timeout(120)
+@Tag("ci")
 class IngressProxyTest {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(20);

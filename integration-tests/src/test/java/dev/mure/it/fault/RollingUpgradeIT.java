@@ -44,7 +44,7 @@ class RollingUpgradeIT {
      * managers and agents must support it.
      */
     private static final int NEW_FEATURE_LEVEL = 10;
-    /** No later level has a feature that locks older managers out. */
+    /** Releases of this level and later have the field above, and are tested with a domain instead. */
     private static final int DOMAINS_LEVEL = 12;
     private static final String REJECTION = "target=bridge: needs a newer version on m";
 

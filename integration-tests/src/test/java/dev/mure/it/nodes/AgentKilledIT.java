@@ -16,10 +16,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests that tasks are unaffected when their agent is killed and restarted. */
+@Tag("ci")
 class AgentKilledIT {
 
     private static final int REPLICAS = 3;

@@ -20,6 +20,7 @@ import java.util.Map;
 import java.util.SortedSet;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -53,10 +54,12 @@ class LeaderKilledDuringUpdateIT {
     }
 
     @Test
+    @Tag("ci")
     void beforeTheFirstSlot() {
         killLeaderAt(Specs.service("before", OLD_IMAGE, REPLICAS), _ -> {});
     }
 
+    /** The only test with a cluster of real processes in the quick build. */
     @Test
     void whileTheOldTaskStops() {
         ClusterHarness cluster = SHARED.get();
@@ -79,6 +82,7 @@ class LeaderKilledDuringUpdateIT {
     }
 
     @Test
+    @Tag("ci")
     void whileTheNewTaskStarts() {
         // Pausing the agents holds the new task between ASSIGNED and RUNNING.
         List<MureProcess> agents = SHARED.get().agents();
@@ -99,6 +103,7 @@ class LeaderKilledDuringUpdateIT {
     }
 
     @Test
+    @Tag("ci")
     void duringTheUpdateDelay() {
         ServiceSpec spec = Specs.withDelay(Specs.service("delay", OLD_IMAGE, REPLICAS), 2000);
         killLeaderAt(spec, service -> {
@@ -109,6 +114,7 @@ class LeaderKilledDuringUpdateIT {
     }
 
     @Test
+    @Tag("ci")
     void duringTheMonitorPeriod() {
         ServiceSpec spec = Specs.withMonitor(Specs.service("monitor", OLD_IMAGE, REPLICAS), 3000);
         killLeaderAt(spec, service -> {

@@ -7,10 +7,12 @@ import dev.mure.it.SharedCluster;
 import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
 import dev.mure.lab.ManagerNode;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests that a leader transfers leadership before a graceful shutdown. */
+@Tag("ci")
 class LeadershipTransferIT {
 
     @RegisterExtension

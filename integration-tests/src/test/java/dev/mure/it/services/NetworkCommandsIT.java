@@ -8,10 +8,12 @@ import dev.mure.lab.CliResult;
 import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
 import dev.mure.lab.MureCli;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests the network commands from creation to removal. Tasks are plain processes, so no node joins the mesh. */
+@Tag("ci")
 class NetworkCommandsIT {
 
     @RegisterExtension

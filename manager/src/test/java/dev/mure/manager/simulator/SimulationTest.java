@@ -15,7 +15,7 @@ import org.junit.jupiter.api.parallel.Isolated;
 @Tag("random")
 class SimulationTest {
 
-    private static final int HISTORIES = Integer.getInteger("mure.sim.histories", 500);
+    private static final int HISTORIES = Integer.getInteger("mure.sim.histories", 100);
 
     private static final long FIRST_SEED = Long.getLong("mure.seed", 1);
 

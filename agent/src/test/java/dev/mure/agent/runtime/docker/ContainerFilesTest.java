@@ -25,10 +25,12 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests how secrets and configs appear inside a container, and what remains of them on the host. */
+@Tag("ci")
 class ContainerFilesTest {
 
     private static final NodeScope SCOPE = new NodeScope("cluster", "node");

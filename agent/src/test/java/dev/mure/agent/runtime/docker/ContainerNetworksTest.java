@@ -23,12 +23,14 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests containers in networks that already exist on the node. */
 @Timeout(120)
+@Tag("ci")
 class ContainerNetworksTest {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(20);

@@ -23,10 +23,12 @@ import java.util.Optional;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests mounts as seen from inside a container. */
+@Tag("ci")
 class DockerMountsTest {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(30);

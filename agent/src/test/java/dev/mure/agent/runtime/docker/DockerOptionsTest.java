@@ -14,12 +14,14 @@ import java.util.Optional;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the engine and kernel options of a container, as seen from inside it. */
+@Tag("ci")
 class DockerOptionsTest {
 
     private static final NodeScope SCOPE = new NodeScope("cluster", "node");

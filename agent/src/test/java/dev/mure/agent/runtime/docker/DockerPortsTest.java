@@ -26,12 +26,14 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.Semaphore;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests ports published on the node, on an engine with a bridge network. */
 @Timeout(120)
+@Tag("ci")
 class DockerPortsTest {
 
     @RegisterExtension

@@ -48,6 +48,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 @Order(1)
+@Tag("ci")
 class DockerRuntimeTest extends ContainerRuntimeContract {
 
     private static PrivateEngine engine;

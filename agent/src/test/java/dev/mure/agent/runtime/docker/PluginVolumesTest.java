@@ -17,12 +17,14 @@ import java.util.Optional;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that a volume plugin receives a volume's name unchanged, whatever the name would mean in a URL. */
+@Tag("ci")
 class PluginVolumesTest {
 
     private static final NodeScope SCOPE = new NodeScope("cluster", "node");

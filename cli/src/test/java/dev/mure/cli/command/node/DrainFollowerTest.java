@@ -17,9 +17,11 @@ import dev.mure.v1.UpdateNodeResponse;
 import java.util.Arrays;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests {@code mure node update --availability drain --wait}. */
+@Tag("ci")
 class DrainFollowerTest extends TestWithManager {
 
     @BeforeEach

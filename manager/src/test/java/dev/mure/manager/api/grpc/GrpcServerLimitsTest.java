@@ -54,12 +54,14 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Tests the rate, connection and size limits of the gRPC server, over real TLS. Time advances only when a test advances
  * it.
  */
+@Tag("ci")
 class GrpcServerLimitsTest {
 
     private static final String CLUSTER = "0cluster00000000000000000";

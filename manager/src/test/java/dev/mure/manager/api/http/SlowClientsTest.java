@@ -16,12 +16,14 @@ import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Tests deliberately slow clients against a server with short timeouts. The clients send a byte periodically, so they
  * are never idle.
  */
+@Tag("ci")
 class SlowClientsTest extends HttpServerFixture {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(20);

@@ -11,6 +11,7 @@ import java.util.List;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.util.SizeInBytes;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
  * member prevents the others from purging.
  */
 @Timeout(120)
+@Tag("ci")
 public class BoundedLogTest {
 
     private static final SnapshotPolicy FREQUENT_SNAPSHOTS =

@@ -13,12 +13,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests corruption of the term, the vote and the membership, which Ratis stores without a checksum. */
 @Timeout(120)
+@Tag("ci")
 class CorruptMetadataTest {
 
     @TempDir

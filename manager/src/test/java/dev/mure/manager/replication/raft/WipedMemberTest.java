@@ -10,6 +10,7 @@ import dev.mure.manager.replication.raft.disk.RaftStartException;
 import dev.mure.node.Directories;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -19,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
  * might vote twice.
  */
 @Timeout(120)
+@Tag("ci")
 class WipedMemberTest {
 
     @TempDir

@@ -7,6 +7,7 @@ import dev.mure.manager.replication.raft.MemberProcess;
 import dev.mure.manager.replication.raft.TestCluster;
 import java.nio.file.Path;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.DisabledOnOs;
@@ -19,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Timeout(120)
 @DisabledOnOs(OS.WINDOWS)
+@Tag("ci")
 class FailedLogWriteTest {
 
     @TempDir

@@ -10,12 +10,14 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Guards against a Ratis pitfall: a partitioned leader that is kept busy by its own writes never steps down. */
 @Timeout(120)
+@Tag("ci")
 class IsolatedLeaderTest {
 
     @TempDir

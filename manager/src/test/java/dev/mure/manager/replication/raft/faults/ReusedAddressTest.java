@@ -8,6 +8,7 @@ import dev.mure.manager.replication.raft.RaftMember;
 import dev.mure.manager.replication.raft.TestCluster;
 import java.nio.file.Path;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -17,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
  * one would respond for both and count twice.
  */
 @Timeout(120)
+@Tag("ci")
 class ReusedAddressTest {
 
     @TempDir

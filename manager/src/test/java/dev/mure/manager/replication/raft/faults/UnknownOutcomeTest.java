@@ -12,6 +12,7 @@ import dev.mure.v1.ObjectVersion;
 import dev.mure.v1.Precondition;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
  * a rejected proposal does not hang.
  */
 @Timeout(120)
+@Tag("ci")
 class UnknownOutcomeTest {
 
     @TempDir

@@ -2,6 +2,7 @@ package dev.mure.agent;
 
 import dev.mure.agent.network.CommandRunner;
 import dev.mure.node.DataDirectory;
+import dev.mure.node.ExponentialBackoff;
 import dev.mure.node.standby.ManagerUnit;
 import dev.mure.node.standby.StandbyFile;
 import dev.mure.v1.CertificateRole;
@@ -25,8 +26,7 @@ final class ManagerStarter {
     private static final Logger log = LoggerFactory.getLogger(ManagerStarter.class);
 
     /** A start is retried, because it is a no-op while the manager of an earlier demotion is still exiting. */
-    private static final Duration MIN_RETRY_DELAY = Duration.ofSeconds(1);
-    private static final Duration MAX_RETRY_DELAY = Duration.ofMinutes(1);
+    private static final ExponentialBackoff BACKOFF = new ExponentialBackoff(Duration.ofSeconds(1), Duration.ofMinutes(1));
 
     private final ManagerUnit unit;
     private final DataDirectory directory;
@@ -65,10 +65,10 @@ final class ManagerStarter {
     }
 
     private void startUntilJoined() throws InterruptedException {
-        long delayMillis = MIN_RETRY_DELAY.toMillis();
+        int retries = 0;
         while (poll()) {
-            boolean changed = changes.tryAcquire(delayMillis, TimeUnit.MILLISECONDS);
-            delayMillis = changed ? MIN_RETRY_DELAY.toMillis() : Math.min(2 * delayMillis, MAX_RETRY_DELAY.toMillis());
+            boolean changed = changes.tryAcquire(BACKOFF.delay(retries).toMillis(), TimeUnit.MILLISECONDS);
+            retries = changed ? 0 : retries + 1;
         }
     }
 

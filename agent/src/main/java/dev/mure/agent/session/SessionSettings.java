@@ -1,5 +1,6 @@
 package dev.mure.agent.session;
 
+import dev.mure.node.ExponentialBackoff;
 import java.time.Duration;
 
 /**
@@ -33,7 +34,6 @@ public record SessionSettings(Duration minRetryDelay, Duration maxRoundDelay, Du
      */
     Duration maxRetryDelay(int failedAttempts, int managers) {
         int rounds = failedAttempts / managers;
-        return Duration.ofNanos(
-                Math.min(minRetryDelay.toNanos() << Math.min(rounds, 20), maxRoundDelay.toNanos() / managers));
+        return new ExponentialBackoff(minRetryDelay, maxRoundDelay.dividedBy(managers)).delay(rounds);
     }
 }

@@ -1,6 +1,7 @@
 package dev.mure.agent.task;
 
 import dev.mure.node.Deadline;
+import dev.mure.node.ExponentialBackoff;
 import java.time.Duration;
 
 /**
@@ -23,11 +24,9 @@ record Backoff(SupervisionSettings settings, int failures, Deadline giveUpAt, De
 
     /** Returns the state after one more failure: the delay doubles, up to the maximum. */
     Backoff next() {
-        long nanos = Math.min(settings.minRetryDelay().toNanos() << Math.min(failures, 20),
-                settings.maxRetryDelay().toNanos());
+        Duration delay = new ExponentialBackoff(settings.minRetryDelay(), settings.maxRetryDelay()).delay(failures);
         return new Backoff(settings, failures + 1,
-                hasNoFailures() ? Deadline.after(settings.engineTimeout()) : giveUpAt,
-                Deadline.after(Duration.ofNanos(nanos)));
+                hasNoFailures() ? Deadline.after(settings.engineTimeout()) : giveUpAt, Deadline.after(delay));
     }
 
     /** Returns true if the next attempt is due. */

@@ -4,6 +4,7 @@ import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.ContainerRuntimeException.Kind;
 import dev.mure.agent.runtime.images.ImageLoader;
 import dev.mure.agent.runtime.images.PushedImageProvider;
+import dev.mure.node.ExponentialBackoff;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -89,7 +90,7 @@ final class StoreImageProvider implements PushedImageProvider {
         private final long startNanos = System.nanoTime();
         private long lastBusyNanos = startNanos;
         private int failures;
-        private Duration delay = timeouts.retryDelay();
+        private int retries;
 
         /** Reports a failure and waits for the next attempt, or throws if the time is up. */
         void backOff(IOException failure, ProgressListener listener)
@@ -107,10 +108,9 @@ final class StoreImageProvider implements PushedImageProvider {
             if (unreachable || now - startNanos > timeouts.busy().toNanos()) {
                 throw new ContainerRuntimeException(Kind.REGISTRY, reason, failure);
             }
+            Duration delay = new ExponentialBackoff(timeouts.retryDelay(), timeouts.reconcileInterval()).delay(retries++);
             // With jitter, because all nodes of a rollout fetch at the same time.
             Thread.sleep(delay.plusNanos(ThreadLocalRandom.current().nextLong(delay.toNanos())).dividedBy(2));
-            Duration doubled = delay.multipliedBy(2);
-            delay = doubled.compareTo(timeouts.reconcileInterval()) < 0 ? doubled : timeouts.reconcileInterval();
         }
     }
 

@@ -2,6 +2,7 @@ package dev.mure.agent.traffic.ports;
 
 import dev.mure.agent.traffic.ports.LoadBalancer.Selection;
 import dev.mure.node.Deadline;
+import dev.mure.node.ExponentialBackoff;
 import dev.mure.v1.RouteTarget;
 import io.netty.channel.EventLoop;
 import java.io.IOException;
@@ -32,8 +33,7 @@ public final class ConnectRetry<T> {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
     /** Covers the drain of a service's last task, its stop grace period, and the start of its successor. */
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(30);
-    private static final Duration MIN_RETRY_DELAY = Duration.ofMillis(50);
-    private static final Duration MAX_RETRY_DELAY = Duration.ofMillis(500);
+    static final ExponentialBackoff BACKOFF = new ExponentialBackoff(Duration.ofMillis(50), Duration.ofMillis(500));
 
     /** Makes one attempt to connect to a task. */
     public interface Connector<T> {
@@ -52,7 +52,7 @@ public final class ConnectRetry<T> {
     private final Consumer<Optional<Connected<T>>> onResult;
     private final Deadline deadline;
     private final Set<String> tried = new HashSet<>();
-    private Duration retryDelay = MIN_RETRY_DELAY;
+    private int failedRounds;
 
     private ConnectRetry(EventLoop loop, PublishedPort port, LoadBalancer loadBalancer,
             Function<Set<String>, Selection> selector, Connector<T> connector,
@@ -133,15 +133,10 @@ public final class ConnectRetry<T> {
         var _ = loop.schedule(() -> {
             loadBalancer.stopWaiting(port);
             if (!tried.isEmpty()) { // Back off only after failed attempts, which are costly.
-                retryDelay = nextDelay(retryDelay);
+                failedRounds++;
                 tried.clear();
             }
             tryNext();
-        }, retryDelay.toMillis(), TimeUnit.MILLISECONDS);
-    }
-
-    static Duration nextDelay(Duration delay) {
-        Duration doubled = delay.multipliedBy(2);
-        return doubled.compareTo(MAX_RETRY_DELAY) < 0 ? doubled : MAX_RETRY_DELAY;
+        }, BACKOFF.delay(failedRounds).toMillis(), TimeUnit.MILLISECONDS);
     }
 }

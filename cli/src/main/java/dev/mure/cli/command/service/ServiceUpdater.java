@@ -9,6 +9,7 @@ import dev.mure.cli.process.TimeSource;
 import dev.mure.cli.progress.Convergence;
 import dev.mure.client.transport.Code;
 import dev.mure.node.Deadline;
+import dev.mure.node.ExponentialBackoff;
 import dev.mure.v1.FailureKind;
 import dev.mure.v1.GetServiceRequest;
 import dev.mure.v1.GetServiceResponse;
@@ -26,8 +27,7 @@ import java.util.concurrent.ThreadLocalRandom;
 public final class ServiceUpdater {
     /** Maximum time to retry while other clients change the same service. */
     private static final Duration RETRY_TIMEOUT = Duration.ofSeconds(30);
-    private static final int BASE_BACKOFF_MILLIS = 20;
-    private static final int MAX_BACKOFF_DOUBLINGS = 5;
+    private static final ExponentialBackoff BACKOFF = new ExponentialBackoff(Duration.ofMillis(20), Duration.ofMillis(640));
 
     /** A change to a spec. Applied again to the newer spec after a version conflict. */
     @FunctionalInterface
@@ -129,8 +129,7 @@ public final class ServiceUpdater {
 
     /** Returns an exponential backoff with jitter, so that scripts that start concurrently do not keep colliding. */
     private static Duration backoff(int attempt) {
-        int maxMillis = BASE_BACKOFF_MILLIS << Math.min(attempt, MAX_BACKOFF_DOUBLINGS);
-        return Duration.ofMillis(ThreadLocalRandom.current().nextInt(1, maxMillis + 1));
+        return Duration.ofMillis(ThreadLocalRandom.current().nextLong(1, BACKOFF.delay(attempt).toMillis() + 1));
     }
 
     /** Reads the service and prepares the update for its current spec. */

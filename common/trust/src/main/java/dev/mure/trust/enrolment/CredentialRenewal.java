@@ -1,6 +1,7 @@
 package dev.mure.trust.enrolment;
 
 import dev.mure.node.DataDirectory;
+import dev.mure.node.ExponentialBackoff;
 import dev.mure.trust.CredentialFile;
 import dev.mure.trust.Credentials;
 import dev.mure.trust.NodeTls;
@@ -36,10 +37,7 @@ public final class CredentialRenewal {
     private static final Duration URGENT_RETRY_DELAY = Duration.ofMillis(500);
     /** Retry delay for problems that only an operator can fix. */
     private static final Duration SLOW_RETRY_DELAY = Duration.ofMinutes(1);
-    /**
-     * Limits the backoff between failed confirmations, which starts at {@link #URGENT_RETRY_DELAY}, to about a minute.
-     */
-    private static final int MAX_BACKOFF_DOUBLINGS = 7;
+    private static final ExponentialBackoff CONFIRMATION_BACKOFF = new ExponentialBackoff(URGENT_RETRY_DELAY, Duration.ofSeconds(64));
 
     private final DataDirectory directory;
     private final CredentialFile file;
@@ -169,9 +167,7 @@ public final class CredentialRenewal {
         if (!matchesDesired() || shouldDropOutgoingRoot()) {
             return URGENT_RETRY_DELAY;
         }
-        Duration maxDelay = needsConfirmation()
-                ? URGENT_RETRY_DELAY.multipliedBy(1L << Math.min(confirmationFailures, MAX_BACKOFF_DOUBLINGS))
-                : POLL_INTERVAL;
+        Duration maxDelay = needsConfirmation() ? CONFIRMATION_BACKOFF.delay(confirmationFailures) : POLL_INTERVAL;
         Instant next =
                 isValidAt(now) ? RenewalTime.of(tls.credentials().certificate(), jitter) : now.plus(URGENT_RETRY_DELAY);
         Duration delay = Duration.between(now, next.isBefore(retryAt) ? retryAt : next);

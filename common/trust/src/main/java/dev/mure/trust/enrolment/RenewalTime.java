@@ -1,5 +1,6 @@
 package dev.mure.trust.enrolment;
 
+import dev.mure.node.ExponentialBackoff;
 import dev.mure.trust.CertificateAuthority;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
@@ -14,7 +15,6 @@ final class RenewalTime {
     /** As in SwarmKit: renewing from half of the lifetime on leaves time for retries before expiry. */
     private static final double MIN_FRACTION = 0.5;
     private static final double MAX_FRACTION = 0.8;
-    private static final Duration INITIAL_RETRY_DELAY = Duration.ofSeconds(5);
     static final Duration MAX_RETRY_DELAY = Duration.ofHours(1);
 
     private RenewalTime() {}
@@ -33,7 +33,6 @@ final class RenewalTime {
 
     /** Returns the backoff after this many failures (at least one), which doubles from 5 s to 1 h. */
     static Duration retryDelay(int failures) {
-        Duration delay = INITIAL_RETRY_DELAY.multipliedBy(1L << Math.min(failures - 1, 20));
-        return delay.compareTo(MAX_RETRY_DELAY) < 0 ? delay : MAX_RETRY_DELAY;
+        return new ExponentialBackoff(Duration.ofSeconds(5), MAX_RETRY_DELAY).delay(failures - 1);
     }
 }

@@ -1,6 +1,7 @@
 package dev.mure.manager.api.dispatcher;
 
 import dev.mure.manager.api.common.AgentReporter;
+import dev.mure.node.ExponentialBackoff;
 import dev.mure.v1.AttachedContainers;
 import dev.mure.v1.NodeImages;
 import dev.mure.v1.NodeObservations;
@@ -17,7 +18,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
@@ -51,8 +51,7 @@ final class ReportQueue {
 
     private static final Logger log = LoggerFactory.getLogger(ReportQueue.class);
     private static final Duration SEND_TIMEOUT = Duration.ofSeconds(5);
-    private static final Duration MIN_RETRY_DELAY = Duration.ofMillis(100);
-    private static final Duration MAX_RETRY_DELAY = Duration.ofSeconds(1);
+    private static final ExponentialBackoff BACKOFF = new ExponentialBackoff(Duration.ofMillis(100), Duration.ofSeconds(1));
     /** A report becomes one transaction, which must stay below 1 MiB. */
     private static final int MAX_BYTES = 512 << 10;
 
@@ -88,7 +87,7 @@ final class ReportQueue {
     private final Map<Reporter, SessionOpened> opened = new LinkedHashMap<>();
     private final Map<Reporter, PendingObservations> observed = new LinkedHashMap<>();
     private final Map<String, SessionLost> lost = new LinkedHashMap<>();
-    private Duration retryDelay = Duration.ZERO;
+    private int failures;
     private long backoffStartNanos;
     private volatile boolean backingOff;
     private volatile boolean closed;
@@ -185,7 +184,7 @@ final class ReportQueue {
     void tick(boolean force) {
         lock.lock();
         try {
-            if (backingOff && (force || nanoTime.getAsLong() - backoffStartNanos >= retryDelay.toNanos())) {
+            if (backingOff && (force || nanoTime.getAsLong() - backoffStartNanos >= BACKOFF.delay(failures - 1).toNanos())) {
                 backingOff = false;
                 changed.signalAll();
             }
@@ -326,7 +325,7 @@ final class ReportQueue {
     private List<SentObservations> onSuccess(Batch batch) {
         lock.lock();
         try {
-            retryDelay = Duration.ZERO;
+            failures = 0;
             return batch.sent.stream().filter(sent -> !hasRemainder(sent)).toList();
         } finally {
             lock.unlock();
@@ -354,9 +353,7 @@ final class ReportQueue {
                 session.ackedRoutesIndex = Math.max(session.ackedRoutesIndex, sent.ackedRoutesIndex);
             }
             batch.lost.forEach(loss -> lost.putIfAbsent(loss.getNodeId(), loss));
-            long delayNanos =
-                    Math.max(MIN_RETRY_DELAY.toNanos(), Math.min(MAX_RETRY_DELAY.toNanos(), retryDelay.toNanos() * 2));
-            retryDelay = Duration.of(delayNanos, TimeUnit.NANOSECONDS.toChronoUnit());
+            failures++;
             backoffStartNanos = nanoTime.getAsLong();
             backingOff = true;
         });

@@ -1,6 +1,7 @@
 package dev.mure.manager.planning.certificates;
 
 import com.google.protobuf.Timestamp;
+import dev.mure.node.ExponentialBackoff;
 import dev.mure.v1.AcmeOrder;
 import dev.mure.v1.DomainCertificate;
 import dev.mure.v1.DomainProblem;
@@ -11,24 +12,21 @@ import java.time.Instant;
 /** Computes a name's record after the outcome of a step, including its backoffs and its renewal time. */
 public record CertificateProgress(DomainCertificate record, Instant now) {
 
-    private static final Duration MIN_ATTEMPT_BACKOFF = Duration.ofSeconds(10);
-    private static final Duration MAX_ATTEMPT_BACKOFF = Duration.ofMinutes(5);
-    private static final Duration MIN_ORDER_BACKOFF = Duration.ofMinutes(5);
-    private static final Duration MAX_ORDER_BACKOFF = Duration.ofHours(12);
+    private static final ExponentialBackoff ATTEMPT_BACKOFF = new ExponentialBackoff(Duration.ofSeconds(10), Duration.ofMinutes(5));
+    private static final ExponentialBackoff ORDER_BACKOFF = new ExponentialBackoff(Duration.ofMinutes(5), Duration.ofHours(12));
     private static final Duration MIN_POLL_INTERVAL = Duration.ofSeconds(1);
     private static final Duration SLOW_ORDER = Duration.ofMinutes(10);
     /** The longest window of a known rate limit. Keeps a faulty Retry-After from blocking a name for good. */
     private static final Duration MAX_RETRY_AFTER = Duration.ofDays(7);
     private static final Duration RENEWAL_CHECK_INTERVAL = Duration.ofHours(12);
     private static final Duration SHORT_LIFETIME = Duration.ofDays(10);
-    private static final int MAX_DOUBLINGS = 20;
     private static final int MAX_MESSAGE_LENGTH = 500;
 
     /** Records a probe or request that failed without costing an order. */
     public DomainCertificate attemptFailed(DomainProblem.Kind kind, String message) {
         return withProblem(kind, message).toBuilder()
                 .setFailedAttempts(record.getFailedAttempts() + 1)
-                .setNextAttempt(backoff(MIN_ATTEMPT_BACKOFF, MAX_ATTEMPT_BACKOFF, record.getFailedAttempts()))
+                .setNextAttempt(retryAt(ATTEMPT_BACKOFF, record.getFailedAttempts()))
                 .build();
     }
 
@@ -49,7 +47,7 @@ public record CertificateProgress(DomainCertificate record, Instant now) {
                 ? now
                 : Instants.of(record.getRecentOrdersList().getLast());
         Duration age = Duration.between(placedAt, now);
-        Instant next = Instants.min(now.plus(MAX_ATTEMPT_BACKOFF),
+        Instant next = Instants.min(now.plus(ATTEMPT_BACKOFF.max()),
                 Instants.max(now.plus(MIN_POLL_INTERVAL), now.plus(age.dividedBy(4))));
         DomainCertificate base = age.compareTo(SLOW_ORDER) < 0
                 ? record
@@ -78,7 +76,7 @@ public record CertificateProgress(DomainCertificate record, Instant now) {
     public DomainCertificate orderFailed(DomainProblem.Kind kind, String message) {
         return withProblem(kind, message).toBuilder().clearOrder().clearNextAttempt().clearFailedAttempts()
                 .setFailedOrders(record.getFailedOrders() + 1)
-                .setNextOrder(backoff(MIN_ORDER_BACKOFF, MAX_ORDER_BACKOFF, record.getFailedOrders()))
+                .setNextOrder(retryAt(ORDER_BACKOFF, record.getFailedOrders()))
                 .build();
     }
 
@@ -183,8 +181,7 @@ public record CertificateProgress(DomainCertificate record, Instant now) {
         return "CertificateProgress[" + now + ']';
     }
 
-    private Timestamp backoff(Duration min, Duration max, int earlierFailures) {
-        Duration delay = min.multipliedBy(1L << Math.min(earlierFailures, MAX_DOUBLINGS));
-        return Instants.toTimestamp(Instants.min(now.plus(delay), now.plus(max)));
+    private Timestamp retryAt(ExponentialBackoff backoff, int earlierFailures) {
+        return Instants.toTimestamp(now.plus(backoff.delay(earlierFailures)));
     }
 }

@@ -8,10 +8,12 @@ import dev.mure.manager.planning.SlotId;
 import dev.mure.manager.planning.StateTime;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
+import dev.mure.node.ExponentialBackoff;
 import dev.mure.v1.Restart;
 import dev.mure.v1.RestartPolicy;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -142,9 +144,8 @@ final class RestartPolicyRule {
         return backoff(delay, consecutiveRestarts - 1, maxDelayMillis(policy));
     }
 
-    private static long backoff(long delayMillis, int times, long maxMillis) {
-        int doublings = Math.min(times, Long.numberOfLeadingZeros(delayMillis) - 2);
-        return Math.min(delayMillis << Math.max(0, doublings), maxMillis);
+    private static long backoff(long delayMillis, int doublings, long maxMillis) {
+        return new ExponentialBackoff(Duration.ofMillis(delayMillis), Duration.ofMillis(maxMillis)).delay(doublings).toMillis();
     }
 
     private static long maxDelayMillis(RestartPolicy policy) {

@@ -3,12 +3,14 @@ package dev.mure.manager.planning.rollout;
 import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.StateTime;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.node.ExponentialBackoff;
 import dev.mure.v1.FailureKind;
 import dev.mure.v1.Node;
 import dev.mure.v1.RolloutFailure;
 import dev.mure.v1.SlotProgress;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
+import java.time.Duration;
 
 /**
  * Defines the failure of a new task: any termination on its own while the rollout runs. The loss of the task's node
@@ -19,7 +21,7 @@ public final class FailureRule {
 
     /** The number of infrastructure failures that are tolerated per slot. Further ones count like any other failure. */
     private static final int MAX_INFRASTRUCTURE_FAILURES = 3;
-    private static final long INFRASTRUCTURE_RETRY_MILLIS = 1_000;
+    private static final ExponentialBackoff INFRASTRUCTURE_BACKOFF = new ExponentialBackoff(Duration.ofSeconds(1), Duration.ofSeconds(4));
 
     private final ClusterState state;
 
@@ -74,7 +76,7 @@ public final class FailureRule {
     /** Returns the time at which a slot is retried on another node, with a short exponential backoff. */
     static long retryElsewhereAt(Task failed, SlotProgress.Builder slot) {
         return failed.getStatus().getClockMillis()
-                + (INFRASTRUCTURE_RETRY_MILLIS << Math.max(0, slot.getInfrastructureFailures() - 1));
+                + INFRASTRUCTURE_BACKOFF.delay(slot.getInfrastructureFailures() - 1).toMillis();
     }
 
     /** Builds the failure report that is shown to the user. */

@@ -1,6 +1,7 @@
 package dev.mure.agent.runtime.docker.images;
 
 import dev.mure.agent.runtime.ContainerRuntimeException;
+import dev.mure.node.ExponentialBackoff;
 import dev.mure.node.registry.StoredLogin;
 import java.time.Duration;
 import java.util.HashMap;
@@ -174,8 +175,7 @@ public final class SharedPulls {
     }
 
     private long backoffNanos(int registryFailures) {
-        return Math.min(retryPolicy.initialDelay().toNanos() << Math.min(registryFailures - 1, 20),
-                retryPolicy.maxDelay().toNanos());
+        return new ExponentialBackoff(retryPolicy.initialDelay(), retryPolicy.maxDelay()).delay(registryFailures - 1).toNanos();
     }
 
     /** Gives each task its own exception instance. */

@@ -1,18 +1,13 @@
 package dev.mure.agent.network;
 
+import dev.mure.node.CommandResult;
 import dev.mure.node.NetworkTools;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.OutputStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 
@@ -20,12 +15,6 @@ import java.util.stream.Stream;
 public final class HostCommandRunner implements CommandRunner {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
-    /**
-     * Maximum wait for output after the process has exited, because a child that it left running may hold the pipes
-     * open.
-     */
-    private static final Duration OUTPUT_TIMEOUT = Duration.ofSeconds(2);
-    private static final int MAX_OUTPUT_BYTES = 32 << 20;
     private static final int MAX_REASON_CHARS = 300;
 
     private final List<String> prefix;
@@ -74,62 +63,15 @@ public final class HostCommandRunner implements CommandRunner {
         commandLine.addAll(command.subList(1, command.size()));
         ProcessBuilder builder = new ProcessBuilder(commandLine);
         builder.environment().put("LC_ALL", "C");
-        return run(String.join(" ", command), builder.start(), input);
-    }
-
-    private static String run(String name, Process process, String input) throws IOException, InterruptedException {
+        String name = String.join(" ", command);
         try {
-            CompletableFuture<String> output = readAsync(process.getInputStream());
-            CompletableFuture<String> errors = readAsync(process.getErrorStream());
-            Thread.ofVirtual().name("input-of-" + name).start(() -> write(process, input));
-            if (!process.waitFor(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
-                throw new IOException(name + ": timed out after " + TIMEOUT.toSeconds() + " s");
+            CommandResult result = CommandResult.run(builder, input, TIMEOUT);
+            if (result.exitCode() != 0) {
+                throw new IOException(name + ": " + failureReason(result));
             }
-            if (process.exitValue() != 0) {
-                throw new IOException(
-                        name + ": " + failureReason(process.exitValue(), awaitOutput(name, errors),
-                                awaitOutput(name, output)));
-            }
-            return awaitOutput(name, output);
-        } finally {
-            process.destroyForcibly();
-        }
-    }
-
-    /**
-     * Writes the process's input. Ignores failures, because a process that stops reading early reports the reason
-     * itself.
-     */
-    private static void write(Process process, String input) {
-        try (OutputStream stream = process.getOutputStream()) {
-            stream.write(input.getBytes(StandardCharsets.UTF_8));
-        } catch (IOException e) {
-            return;
-        }
-    }
-
-    private static CompletableFuture<String> readAsync(InputStream stream) {
-        CompletableFuture<String> text = new CompletableFuture<>();
-        Thread.ofVirtual().name("output").start(() -> {
-            try (stream) {
-                byte[] bytes = stream.readNBytes(MAX_OUTPUT_BYTES);
-                if (bytes.length == MAX_OUTPUT_BYTES) {
-                    throw new IOException("output too large");
-                }
-                text.complete(new String(bytes, StandardCharsets.UTF_8));
-            } catch (IOException e) {
-                text.completeExceptionally(e);
-            }
-        });
-        return text;
-    }
-
-    private static String awaitOutput(String name, CompletableFuture<String> text)
-            throws IOException, InterruptedException {
-        try {
-            return text.get(OUTPUT_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
-        } catch (ExecutionException | TimeoutException e) {
-            throw new IOException(name + ": its output can't be read: " + e.getMessage(), e);
+            return result.output();
+        } catch (TimeoutException e) {
+            throw new IOException(name + ": timed out after " + TIMEOUT.toSeconds() + " s", e);
         }
     }
 
@@ -137,14 +79,14 @@ public final class HostCommandRunner implements CommandRunner {
      * Returns the first non-empty line. Skips lines with box-drawing characters: {@code wireguard-go} always prints a
      * framed notice.
      */
-    private static String failureReason(int status, String errors, String output) {
-        return Stream.of(errors, output)
+    private static String failureReason(CommandResult result) {
+        return Stream.of(result.errors(), result.output())
                 .flatMap(String::lines)
                 .map(String::strip)
                 .filter(line -> !line.isEmpty()
                         && !"─│┌└├".contains(line.substring(0, 1)))
                 .findFirst()
                 .map(line -> line.length() > MAX_REASON_CHARS ? line.substring(0, MAX_REASON_CHARS) + "…" : line)
-                .orElse("status " + status);
+                .orElse("status " + result.exitCode());
     }
 }

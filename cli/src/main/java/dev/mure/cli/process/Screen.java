@@ -1,9 +1,10 @@
 package dev.mure.cli.process;
 
+import dev.mure.node.CommandResult;
 import java.io.File;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.util.concurrent.TimeUnit;
+import java.time.Duration;
+import java.util.concurrent.TimeoutException;
 
 /** Reports whether standard output is a terminal, and its width. */
 public interface Screen {
@@ -48,17 +49,11 @@ public interface Screen {
 
     private static int sttyColumns() {
         try {
-            Process stty = new ProcessBuilder("stty", "size").redirectInput(new File("/dev/tty"))
-                    .redirectError(ProcessBuilder.Redirect.DISCARD).start();
-            if (!stty.waitFor(1, TimeUnit.SECONDS)) {
-                stty.destroyForcibly();
-                return DEFAULT_COLUMNS;
-            }
-            String[] size =
-                    new String(stty.getInputStream().readAllBytes(), StandardCharsets.US_ASCII).trim().split(" ", -1);
+            ProcessBuilder stty = new ProcessBuilder("stty", "size").redirectInput(new File("/dev/tty"));
+            String[] size = CommandResult.run(stty, Duration.ofSeconds(1)).output().trim().split(" ", -1);
             int columns = size.length == 2 ? Integer.parseInt(size[1]) : 0;
             return columns > 0 ? columns : DEFAULT_COLUMNS;
-        } catch (IOException | NumberFormatException e) {
+        } catch (IOException | TimeoutException | NumberFormatException e) {
             return DEFAULT_COLUMNS;
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

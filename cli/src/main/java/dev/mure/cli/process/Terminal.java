@@ -1,10 +1,10 @@
 package dev.mure.cli.process;
 
+import dev.mure.node.CommandResult;
 import dev.mure.v1.TerminalSize;
 import java.io.IOException;
 import java.lang.ProcessBuilder.Redirect;
 import java.lang.reflect.Proxy;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -75,11 +75,8 @@ public final class Terminal implements AutoCloseable {
 
     private static List<String> run(String command) {
         try {
-            Process process = new ProcessBuilder("/bin/sh", "-c", command).redirectInput(Redirect.INHERIT)
-                    .redirectError(Redirect.DISCARD)
-                    .start();
-            String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.US_ASCII);
-            return process.waitFor() == 0 ? output.lines().toList() : List.of();
+            CommandResult result = CommandResult.run(new ProcessBuilder("/bin/sh", "-c", command).redirectInput(Redirect.INHERIT));
+            return result.exitCode() == 0 ? result.output().lines().toList() : List.of();
         } catch (IOException e) {
             return List.of();
         } catch (InterruptedException e) {

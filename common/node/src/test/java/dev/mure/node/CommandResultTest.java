@@ -3,6 +3,7 @@ package dev.mure.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.Test;
@@ -16,6 +17,26 @@ class CommandResultTest {
 
         assertThat(result.exitCode()).isEqualTo(3);
         assertThat(result.output()).hasSize(200_000);
+    }
+
+    @Test
+    void passesInputAndSeparatesTheErrorsOfAFailedCommand() throws Exception {
+        String input = "line\n".repeat(200_000);
+        ProcessBuilder command = new ProcessBuilder("sh", "-c", "cat; echo why >&2; exit 1");
+
+        assertThat(CommandResult.run(command, input, Duration.ofMinutes(1)))
+                .isEqualTo(new CommandResult(1, input, "why\n"));
+    }
+
+    @Test
+    void runsWithoutATimeout() throws Exception {
+        assertThat(CommandResult.run(new ProcessBuilder("echo", "done"))).isEqualTo(new CommandResult(0, "done\n", ""));
+    }
+
+    @Test
+    void rejectsEndlessOutput() {
+        assertThatThrownBy(() -> CommandResult.run(new ProcessBuilder("cat", "/dev/zero"), Duration.ofMinutes(1)))
+                .isInstanceOf(IOException.class).hasMessageEndingWith("output too large");
     }
 
     @Test

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.FailedCommand;
 import dev.mure.agent.runtime.RunningCommand;
+import dev.mure.node.CommandResult;
 import dev.mure.v1.TaskCommand;
 import dev.mure.v1.TaskInput;
 import dev.mure.v1.TaskOutput;
@@ -205,12 +206,8 @@ final class ProcessExec implements RunningCommand {
         for (ProcessHandle child : process.descendants().toList()) {
             Path stdinLink = Path.of("/proc", Long.toString(child.pid()), "fd", "0");
             if (Files.exists(stdinLink) && Files.readSymbolicLink(stdinLink).startsWith("/dev/pts")) {
-                int _ = new ProcessBuilder("stty", "-F", Files.readSymbolicLink(stdinLink).toString(), "rows",
-                        Integer.toString(size.getRows()), "cols", Integer.toString(size.getColumns()))
-                        .redirectErrorStream(true)
-                        .redirectOutput(ProcessBuilder.Redirect.DISCARD)
-                        .start()
-                        .waitFor();
+                CommandResult.run(new ProcessBuilder("stty", "-F", Files.readSymbolicLink(stdinLink).toString(), "rows",
+                        Integer.toString(size.getRows()), "cols", Integer.toString(size.getColumns())));
                 return;
             }
         }

@@ -21,6 +21,7 @@ final class Signals {
     }
 
     private static void send(String signal, String target) throws IOException, InterruptedException {
+        // Not CommandResult, which kills its command on an interrupt: the signal must still be sent.
         Process kill = new ProcessBuilder("/bin/sh", "-c", "kill -s \"$1\" -- \"$2\"", "kill", signal, target)
                 .redirectErrorStream(true)
                 .redirectOutput(ProcessBuilder.Redirect.DISCARD)

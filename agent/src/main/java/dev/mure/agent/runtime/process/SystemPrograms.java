@@ -1,11 +1,13 @@
 package dev.mure.agent.runtime.process;
 
+import dev.mure.node.CommandResult;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 
 /** Locates the system executables that the runtime uses to start tasks. */
@@ -14,7 +16,7 @@ final class SystemPrograms {
     /** The search path for system executables, and the default PATH of a task. */
     static final String PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
-    private static final long TIMEOUT_SECONDS = 10;
+    private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     private SystemPrograms() {}
 
@@ -54,16 +56,13 @@ final class SystemPrograms {
     }
 
     private static boolean succeeds(List<String> command) throws IOException {
-        Process process = new ProcessBuilder(command).redirectErrorStream(true)
-                .redirectOutput(ProcessBuilder.Redirect.DISCARD)
-                .start();
         try {
-            return process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS) && process.exitValue() == 0;
+            return CommandResult.run(new ProcessBuilder(command), TIMEOUT).exitCode() == 0;
+        } catch (TimeoutException e) {
+            return false;
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return false;
-        } finally {
-            process.destroyForcibly();
         }
     }
 }

@@ -3,9 +3,9 @@ package dev.mure.cli.command.swarm;
 import dev.mure.cli.context.PrivateFile;
 import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
+import dev.mure.node.CommandResult;
 import dev.mure.node.Deadline;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -26,11 +26,8 @@ final class NodeServices {
     /** Runs external commands. */
     interface ProcessRunner {
 
-        /** The exit code and output of a command. */
-        record Result(int exitCode, String output) {}
-
         /** Runs a command to completion and returns all its output. */
-        Result run(String... command) throws IOException, InterruptedException;
+        CommandResult run(String... command) throws IOException, InterruptedException;
     }
 
     private static final String UNIT_FILE = "usr/lib/systemd/system/" + MANAGER_UNIT;
@@ -59,12 +56,7 @@ final class NodeServices {
     }
 
     static NodeServices ofThisHost() {
-        return new NodeServices(Path.of("/"), command -> {
-            Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
-            process.getOutputStream().close();
-            String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-            return new ProcessRunner.Result(process.waitFor(), output);
-        });
+        return new NodeServices(Path.of("/"), command -> CommandResult.run(new ProcessBuilder(command).redirectErrorStream(true)));
     }
 
     boolean areInstalled() {
@@ -175,7 +167,7 @@ final class NodeServices {
     }
 
     private void enable(String unit) throws IOException, InterruptedException {
-        ProcessRunner.Result started = runner.run("systemctl", "enable", "--now", unit);
+        CommandResult started = runner.run("systemctl", "enable", "--now", unit);
         if (started.exitCode() != 0) {
             String reason = failureReason(unit, started.output());
             runner.run("systemctl", "disable", "--now", AGENT_SOCKET_UNIT, AGENT_UNIT, MANAGER_UNIT);
@@ -196,7 +188,7 @@ final class NodeServices {
                         () -> systemctlOutput.strip().replaceAll("(?m)^Created symlink.*\\R", "").replace('\n', ' '));
     }
 
-    private static void requireSuccess(ProcessRunner.Result result, String problem) {
+    private static void requireSuccess(CommandResult result, String problem) {
         if (result.exitCode() != 0) {
             throw failure(problem + ": " + result.output().strip());
         }

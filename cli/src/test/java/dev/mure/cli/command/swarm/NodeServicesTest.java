@@ -3,6 +3,7 @@ package dev.mure.cli.command.swarm;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.mure.node.CommandResult;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -30,11 +31,11 @@ class NodeServicesTest {
                 calls.add(Files.readString(root.resolve("run/mure-first/manager.env")).strip());
             }
             if (call.startsWith("journalctl")) {
-                return new NodeServices.ProcessRunner.Result(0,
-                        "starting\nmure manager: 10.0.0.1:7370 refuses: a valid join token is necessary\nMain process exited\n");
+                return new CommandResult(0,
+                        "starting\nmure manager: 10.0.0.1:7370 refuses: a valid join token is necessary\nMain process exited\n", "");
             }
             boolean fails = call.contains("is-active") || (!failing.isEmpty() && call.contains(failing));
-            return new NodeServices.ProcessRunner.Result(fails ? 1 : 0, "");
+            return new CommandResult(fails ? 1 : 0, "", "");
         });
     }
 

@@ -2,20 +2,16 @@ package dev.mure.node.registry;
 
 import com.google.gson.stream.JsonReader;
 import com.google.gson.stream.JsonToken;
+import dev.mure.node.CommandResult;
 import java.io.File;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.io.StringReader;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.FutureTask;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 
@@ -26,7 +22,6 @@ final class CredentialHelper {
     private static final String NOT_FOUND = "credentials not found in native keychain";
     /** The username that marks a login whose secret is an identity token. */
     private static final String TOKEN_USERNAME = "<token>";
-    private static final int MAX_RESPONSE_BYTES = 1 << 16;
 
     private final Path executable;
     private final Map<String, String> environment;
@@ -67,37 +62,18 @@ final class CredentialHelper {
         ProcessBuilder command =
                 new ProcessBuilder(executable.toString(), "get").redirectError(ProcessBuilder.Redirect.DISCARD);
         command.environment().putAll(environment);
-        Process process = command.start();
-        FutureTask<String> response = new FutureTask<>(() -> exchange(process, key));
-        Thread.ofVirtual().name("credential-helper").start(response);
         try {
-            String output = response.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
-            if (process.exitValue() == 0) {
-                return Optional.of(parseLogin(output)).filter(login -> !login.isEmpty());
+            CommandResult result = CommandResult.run(command, key, timeout);
+            if (result.exitCode() == 0) {
+                return Optional.of(parseLogin(result.output())).filter(login -> !login.isEmpty());
             }
-            if (output.contains(NOT_FOUND)) {
+            if (result.output().contains(NOT_FOUND)) {
                 return Optional.empty();
             }
-            throw failure(output.strip().lines().findFirst().orElse("no output"));
+            throw failure(result.output().strip().lines().findFirst().orElse("no output"));
         } catch (TimeoutException e) {
             throw failure("no response within " + timeout.toSeconds() + " s");
-        } catch (ExecutionException e) {
-            throw failure(String.valueOf(e.getCause()));
-        } finally {
-            process.destroyForcibly();
         }
-    }
-
-    /** Returns the helper's output once it has exited. */
-    private static String exchange(Process process, String key) throws IOException, InterruptedException {
-        try (OutputStream in = process.getOutputStream()) {
-            in.write(key.getBytes(StandardCharsets.UTF_8));
-        } catch (IOException e) {
-            // A helper that does not read all of its input may still respond.
-        }
-        byte[] output = process.getInputStream().readNBytes(MAX_RESPONSE_BYTES);
-        process.waitFor();
-        return new String(output, StandardCharsets.UTF_8);
     }
 
     private StoredLogin parseLogin(String response) throws IOException {

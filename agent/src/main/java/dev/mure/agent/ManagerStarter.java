@@ -26,7 +26,8 @@ final class ManagerStarter {
     private static final Logger log = LoggerFactory.getLogger(ManagerStarter.class);
 
     /** A start is retried, because it is a no-op while the manager of an earlier demotion is still exiting. */
-    private static final ExponentialBackoff BACKOFF = new ExponentialBackoff(Duration.ofSeconds(1), Duration.ofMinutes(1));
+    private static final ExponentialBackoff BACKOFF =
+            new ExponentialBackoff(Duration.ofSeconds(1), Duration.ofMinutes(1));
 
     private final ManagerUnit unit;
     private final DataDirectory directory;

@@ -1,6 +1,6 @@
 package dev.mure.manager;
 
-import com.google.protobuf.Timestamp;
+import dev.mure.features.ProtoTime;
 import dev.mure.manager.api.forwarding.LeaderChangeSignal;
 import dev.mure.manager.certificates.CertificateController;
 import dev.mure.manager.lifecycle.join.NewCluster;
@@ -102,7 +102,8 @@ final class LeaderTasks implements LeadershipListener {
         log.info("Became leader in term {}", term.number());
         leadership.startTerm(() -> new LeaderLoop(term.number(), logDecorator.apply(term::submit),
                 member.feed().current(),
-                member.feed()::now, LeaderTasks::wallTime, planning, () -> term.close("the leader loop exited")));
+                member.feed()::now, () -> ProtoTime.toTimestamp(Instant.now()), planning,
+                () -> term.close("the leader loop exited")));
         leaderChanges.signal();
         Thread.ofVirtual().name("first-decision-" + term.number()).start(this::bootstrapCluster);
         tasks = List.of(
@@ -156,10 +157,5 @@ final class LeaderTasks implements LeadershipListener {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
-    }
-
-    private static Timestamp wallTime() {
-        Instant now = Instant.now();
-        return Timestamp.newBuilder().setSeconds(now.getEpochSecond()).setNanos(now.getNano()).build();
     }
 }

@@ -4,6 +4,7 @@ import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import dev.mure.agent.dockerapi.EngineNetworks.EngineNetwork;
+import dev.mure.features.ProtoTime;
 import dev.mure.node.docker.OverlayDescription;
 import dev.mure.node.docker.OverlayDescription.Pool;
 import dev.mure.node.template.JsonTreeWriter;
@@ -13,7 +14,6 @@ import dev.mure.v1.MeshNetwork;
 import dev.mure.v1.MeshNode;
 import dev.mure.v1.Network;
 import dev.mure.v1.SentAddressing;
-import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -61,7 +61,7 @@ final class OverlayViews {
         Pool pool = new Pool(spec.getSubnet(), sent.getIpRange(), sent.getGateway(),
                 toMap(sent.getAuxiliaryAddressesList()));
         OverlayDescription description = new OverlayDescription(network.getId(), network.getName(),
-                Instant.ofEpochSecond(network.getCreatedAt().getSeconds(), network.getCreatedAt().getNanos()),
+                ProtoTime.toInstant(network.getCreatedAt()),
                 pool, spec.getInternal(), spec.getAttachable(), toMap(spec.getOptionsList()),
                 toMap(network.getLabelsList()));
         return JsonParser.parseString(JsonTreeWriter.compact(description.toDocument())).getAsJsonObject();

@@ -1,7 +1,7 @@
 package dev.mure.agent.runtime;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.Timestamp;
+import dev.mure.features.ProtoTime;
 import dev.mure.v1.LogLine;
 import dev.mure.v1.LogLines;
 import dev.mure.v1.LogPosition;
@@ -61,7 +61,7 @@ public final class LogCursor {
 
     /** Consumes the next chunk, and returns the line that it completes, if that line is unread. */
     public Optional<LogLine> next(LogLine chunk) {
-        Instant time = instant(chunk.getAt());
+        Instant time = ProtoTime.toInstant(chunk.getAt());
         int number = chunkCounts.merge(time, 1, Integer::sum);
         boolean alreadyRead = !reachedStart && !advanceToStart(time, number);
         LogLine partial = partialLines.remove(chunk.getErrorOutput());
@@ -85,7 +85,7 @@ public final class LogCursor {
     /** Checks whether the start position is reached; returns true if it was reached before this chunk. */
     private boolean advanceToStart(Instant time, int number) {
         LogPosition start = after.orElseThrow();
-        Instant at = instant(start.getAt());
+        Instant at = ProtoTime.toInstant(start.getAt());
         if (start.getNumber() == 0) {
             reachedStart = !time.isBefore(at);
             return reachedStart;
@@ -101,7 +101,7 @@ public final class LogCursor {
 
     private Optional<LogLine> emit(LogLine line) {
         position = Optional.of(positionOf(line));
-        reachedSince |= !instant(line.getAt()).isBefore(since);
+        reachedSince |= !ProtoTime.toInstant(line.getAt()).isBefore(since);
         return reachedSince ? Optional.of(line) : Optional.empty();
     }
 
@@ -132,19 +132,11 @@ public final class LogCursor {
     /** Returns the marker with the position from which to resume; for a log without lines, that is the given time. */
     public LogLines caughtUp(Instant now) {
         return LogLines.newBuilder()
-                .setCaughtUp(position.orElse(LogPosition.newBuilder().setAt(timestamp(now)).build()))
+                .setCaughtUp(position.orElse(LogPosition.newBuilder().setAt(ProtoTime.toTimestamp(now)).build()))
                 .build();
     }
 
     private static LogPosition positionOf(LogLine line) {
         return LogPosition.newBuilder().setAt(line.getAt()).setNumber(line.getNumber()).build();
-    }
-
-    public static Instant instant(Timestamp time) {
-        return Instant.ofEpochSecond(time.getSeconds(), time.getNanos());
-    }
-
-    public static Timestamp timestamp(Instant time) {
-        return Timestamp.newBuilder().setSeconds(time.getEpochSecond()).setNanos(time.getNano()).build();
     }
 }

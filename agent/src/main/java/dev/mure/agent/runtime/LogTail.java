@@ -1,5 +1,6 @@
 package dev.mure.agent.runtime;
 
+import dev.mure.features.ProtoTime;
 import dev.mure.v1.LogLine;
 import dev.mure.v1.LogPosition;
 import java.time.Instant;
@@ -27,7 +28,7 @@ public final class LogTail {
     }
 
     private void add(LogLine line) {
-        positions.addLast(new CompactPosition(LogCursor.instant(line.getAt()), line.getNumber()));
+        positions.addLast(new CompactPosition(ProtoTime.toInstant(line.getAt()), line.getNumber()));
         if (positions.size() > lines + 1) {
             positions.removeFirst();
         }
@@ -38,7 +39,7 @@ public final class LogTail {
         cursor.flush().forEach(this::add);
         return positions.size() > lines
                 ? Optional.of(LogPosition.newBuilder()
-                        .setAt(LogCursor.timestamp(positions.getFirst().at))
+                        .setAt(ProtoTime.toTimestamp(positions.getFirst().at))
                         .setNumber(positions.getFirst().number)
                         .build())
                 : Optional.empty();

@@ -6,6 +6,7 @@ import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.RegistryLogins;
 import dev.mure.agent.streams.TaskStreams;
 import dev.mure.agent.task.TaskRegistry;
+import dev.mure.features.ProtoTime;
 import dev.mure.v1.AgentQuery;
 import dev.mure.v1.AgentResponse;
 import dev.mure.v1.CountRequests;
@@ -47,7 +48,7 @@ public final class QueryHandler {
     AgentResponse handle(AgentQuery query) throws InterruptedException {
         AgentResponse.Builder response = AgentResponse.newBuilder().setId(query.getId());
         // Use 90 % of the timeout, so that an error reaches the caller before it gives up.
-        Duration timeout = Duration.ofSeconds(query.getTimeout().getSeconds(), query.getTimeout().getNanos())
+        Duration timeout = ProtoTime.toDuration(query.getTimeout())
                 .dividedBy(10).multipliedBy(9);
         try {
             return switch (query.getKindCase()) {

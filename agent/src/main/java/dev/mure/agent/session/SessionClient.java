@@ -7,6 +7,7 @@ import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.storage.ClusterFile;
 import dev.mure.agent.storage.ClusterRecord;
 import dev.mure.agent.task.TaskRegistry;
+import dev.mure.features.ProtoTime;
 import dev.mure.v1.AgentMessage;
 import dev.mure.v1.AgentQuery;
 import dev.mure.v1.Assignments;
@@ -387,8 +388,7 @@ public final class SessionClient {
     }
 
     private static Duration heartbeatPeriod(Welcome welcome) {
-        Duration period = Duration.ofSeconds(welcome.getHeartbeatPeriod().getSeconds(),
-                welcome.getHeartbeatPeriod().getNanos());
+        Duration period = ProtoTime.toDuration(welcome.getHeartbeatPeriod());
         if (period.isZero()) {
             return DEFAULT_HEARTBEAT;
         }

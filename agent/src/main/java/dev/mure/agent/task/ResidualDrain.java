@@ -1,5 +1,6 @@
 package dev.mure.agent.task;
 
+import dev.mure.features.ProtoTime;
 import dev.mure.v1.Assignment;
 import java.time.Duration;
 import java.util.OptionalLong;
@@ -17,8 +18,7 @@ final class ResidualDrain {
         if (latest.getDomainPortsCount() > 0) {
             endNanos = OptionalLong.empty();
         } else if (previous.getDomainPortsCount() > 0) {
-            endNanos = OptionalLong.of(nowNanos + Duration
-                    .ofSeconds(previous.getDrainPeriod().getSeconds(), previous.getDrainPeriod().getNanos()).toNanos());
+            endNanos = OptionalLong.of(nowNanos + ProtoTime.toNanos(previous.getDrainPeriod()));
         }
     }
 

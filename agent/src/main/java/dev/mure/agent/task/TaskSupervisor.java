@@ -14,6 +14,7 @@ import dev.mure.agent.runtime.RegistryLogins;
 import dev.mure.agent.runtime.images.PushedImageProvider;
 import dev.mure.agent.task.TaskAction.Action;
 import dev.mure.agent.task.probe.TaskProber;
+import dev.mure.features.ProtoTime;
 import dev.mure.node.Deadline;
 import dev.mure.v1.Assignment;
 import dev.mure.v1.TaskState;
@@ -237,15 +238,12 @@ final class TaskSupervisor implements Runnable {
         Assignment assignment = task.assignment();
         return assignment.getDesired().getState() == TaskState.TASK_STATE_RUNNING
                 ? Duration.ZERO
-                : Collections.max(List.of(residual, duration(assignment.getDrainPeriod()).minus(task.shutdownDelay())));
+                : Collections.max(List.of(residual,
+                        ProtoTime.toDuration(assignment.getDrainPeriod()).minus(task.shutdownDelay())));
     }
 
     private Duration gracePeriod() {
         var spec = task.assignment().getSpec().getContainer();
-        return spec.hasStopGracePeriod() ? duration(spec.getStopGracePeriod()) : settings.defaultGrace();
-    }
-
-    private static Duration duration(com.google.protobuf.Duration period) {
-        return Duration.ofSeconds(period.getSeconds(), period.getNanos());
+        return spec.hasStopGracePeriod() ? ProtoTime.toDuration(spec.getStopGracePeriod()) : settings.defaultGrace();
     }
 }

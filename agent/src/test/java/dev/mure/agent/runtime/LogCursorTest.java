@@ -3,6 +3,7 @@ package dev.mure.agent.runtime;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.mure.features.ProtoTime;
 import dev.mure.v1.LogLine;
 import dev.mure.v1.LogPosition;
 import java.time.Instant;
@@ -25,7 +26,7 @@ class LogCursorTest {
             int separator = line.indexOf('!') > 0 ? line.indexOf('!') : line.indexOf(' ');
             String text = line.substring(separator + 1);
             return LogLine.newBuilder()
-                    .setAt(LogCursor.timestamp(Instant.ofEpochSecond(Long.parseLong(line.substring(0, separator)))))
+                    .setAt(ProtoTime.toTimestamp(Instant.ofEpochSecond(Long.parseLong(line.substring(0, separator)))))
                     .setErrorOutput(line.charAt(separator) == '!')
                     .setText(ByteString.copyFromUtf8(
                             text.endsWith("/") ? text.substring(0, text.length() - 1) : text + "\n"))

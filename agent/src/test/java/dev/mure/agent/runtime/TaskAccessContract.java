@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
+import dev.mure.features.ProtoTime;
 import dev.mure.v1.LogLine;
 import dev.mure.v1.LogLines;
 import dev.mure.v1.LogPart;
@@ -40,7 +41,7 @@ public abstract class TaskAccessContract extends RuntimeTestBase {
 
         assertThat(texts(lines)).containsExactly("one\n", "two\n", "three");
         assertThat(lines).allSatisfy(line -> assertThat(line.getNumber()).isPositive());
-        assertThat(lines).extracting(line -> LogCursor.instant(line.getAt())).isSorted();
+        assertThat(lines).extracting(line -> ProtoTime.toInstant(line.getAt())).isSorted();
     }
 
     /** One child process uses the CPU and another holds the memory. */

@@ -3,7 +3,7 @@ package dev.mure.cli.command;
 import com.google.protobuf.Descriptors.EnumValueDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
-import dev.mure.docker.DockerText;
+import dev.mure.features.ProtoTime;
 import dev.mure.v1.Share;
 import java.util.ArrayList;
 import java.util.List;
@@ -62,7 +62,7 @@ public record FieldFlag(String shortName, String name, String label, String desc
             case ENUM -> parseEnum(flags, name, field.getEnumType().getValues());
             case MESSAGE -> field.getMessageType().equals(Share.getDescriptor())
                     ? flags.share(name)
-                    : DockerText.of(flags.duration(name));
+                    : ProtoTime.toProto(flags.duration(name));
             case LONG, DOUBLE, BYTE_STRING ->
                     throw new IllegalArgumentException(
                             "field: " + field + " (expected: a field with its own parser)");

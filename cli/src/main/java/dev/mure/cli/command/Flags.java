@@ -7,6 +7,7 @@ import dev.mure.docker.text.ByteSize;
 import dev.mure.docker.text.CpuAmount;
 import dev.mure.docker.text.InvalidTextException;
 import dev.mure.docker.text.ShareText;
+import dev.mure.features.ProtoTime;
 import dev.mure.node.template.GoDuration;
 import dev.mure.v1.Share;
 import java.time.Duration;
@@ -77,7 +78,7 @@ public final class Flags {
         String text = requiredValue(name);
         try {
             Instant time = PointInTime.parse(text, now, ZoneId.systemDefault());
-            return Timestamp.newBuilder().setSeconds(time.getEpochSecond()).setNanos(time.getNano()).build();
+            return ProtoTime.toTimestamp(time);
         } catch (IllegalArgumentException e) {
             throw invalid(name, text, PointInTime.EXPECTED);
         }

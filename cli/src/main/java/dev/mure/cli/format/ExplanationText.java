@@ -1,6 +1,6 @@
 package dev.mure.cli.format;
 
-import dev.mure.docker.DockerText;
+import dev.mure.features.ProtoTime;
 import dev.mure.node.template.GoDuration;
 import dev.mure.node.template.TemplateObject;
 import dev.mure.v1.Explanation;
@@ -54,7 +54,8 @@ public final class ExplanationText {
                 .put("Summary", explanation.getSummary())
                 .put("Details", List.copyOf(explanation.getDetailsList()))
                 .put("LastOutput", List.copyOf(explanation.getLastOutputList()))
-                .put("NextTry", explanation.hasNextTry() ? DockerText.of(explanation.getNextTry()) : Duration.ZERO)
+                .put("NextTry",
+                        explanation.hasNextTry() ? ProtoTime.toDuration(explanation.getNextTry()) : Duration.ZERO)
                 .put("Step", explanation.getStep())
                 .put("Command", explanation.getCommand())
                 .put("Urgency", switch (explanation.getUrgency()) {
@@ -78,7 +79,7 @@ public final class ExplanationText {
     }
 
     private static long secondsUntilRetry(Explanation explanation) {
-        return Math.max(1, DockerText.of(explanation.getNextTry()).plusMillis(999).toSeconds());
+        return Math.max(1, ProtoTime.toDuration(explanation.getNextTry()).plusMillis(999).toSeconds());
     }
 
     private static List<String> nextStep(Explanation explanation) {

@@ -75,7 +75,8 @@ public final class Terminal implements AutoCloseable {
 
     private static List<String> run(String command) {
         try {
-            CommandResult result = CommandResult.run(new ProcessBuilder("/bin/sh", "-c", command).redirectInput(Redirect.INHERIT));
+            CommandResult result =
+                    CommandResult.run(new ProcessBuilder("/bin/sh", "-c", command).redirectInput(Redirect.INHERIT));
             return result.exitCode() == 0 ? result.output().lines().toList() : List.of();
         } catch (IOException e) {
             return List.of();

@@ -5,7 +5,7 @@ import dev.mure.cli.format.VerdictText;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.progress.ProgressSnapshot.SlotLine;
 import dev.mure.cli.progress.ProgressSnapshot.Verification;
-import dev.mure.docker.DockerText;
+import dev.mure.features.ProtoTime;
 import dev.mure.node.template.GoDuration;
 import dev.mure.spec.schedule.ScheduleText;
 import dev.mure.v1.PauseCause;
@@ -289,7 +289,8 @@ public final class Convergence {
         if (!progress.getRollout().hasEstimate()) {
             return Optional.empty();
         }
-        Duration remaining = DockerText.of(progress.getRollout().getEstimate()).minusNanos(nowNanos - latestNanos);
+        Duration remaining =
+                ProtoTime.toDuration(progress.getRollout().getEstimate()).minusNanos(nowNanos - latestNanos);
         return Optional.of(remaining.compareTo(Duration.ofSeconds(1)) < 0 ? Duration.ofSeconds(1) : remaining);
     }
 
@@ -323,14 +324,16 @@ public final class Convergence {
 
     private long remainingMonitorNanos(long nowNanos) {
         Duration monitor =
-                latest == null ? Duration.ZERO : DockerText.of(latest.getService().getSpec().getUpdate().getMonitor());
+                latest == null
+                        ? Duration.ZERO
+                        : ProtoTime.toDuration(latest.getService().getSpec().getUpdate().getMonitor());
         return (monitor.isZero() ? DEFAULT_MONITOR : monitor).toNanos() - (nowNanos - allRunningSinceNanos);
     }
 
     private Duration progressDeadline() {
         Duration deadline = latest == null
                 ? Duration.ZERO
-                : DockerText.of(latest.getService().getSpec().getUpdate().getProgressDeadline());
+                : ProtoTime.toDuration(latest.getService().getSpec().getUpdate().getProgressDeadline());
         return deadline.isZero() ? DEFAULT_PROGRESS_DEADLINE : deadline;
     }
 

@@ -11,6 +11,7 @@ import dev.mure.docker.DockerText;
 import dev.mure.docker.SpecDocument;
 import dev.mure.docker.text.CpuAmount;
 import dev.mure.docker.text.ShareText;
+import dev.mure.features.ProtoTime;
 import dev.mure.node.template.GoDuration;
 import dev.mure.v1.Domain;
 import dev.mure.v1.Label;
@@ -83,7 +84,7 @@ final class FieldValues {
             case EnumValueDescriptor constant -> YamlValue.of(SpecDocument.enumName(constant));
             case ByteString bytes ->
                     YamlValue.of(Base64.getMimeEncoder().encodeToString(bytes.toByteArray()).replace("\r", ""));
-            case Duration duration -> YamlValue.of(GoDuration.format(DockerText.of(duration)));
+            case Duration duration -> YamlValue.of(GoDuration.format(ProtoTime.toDuration(duration)));
             case Share share -> YamlValue.NULL.withUnquoted(ShareText.format(share));
             case Message message -> MureExtension.diff(message.getDefaultInstanceForType(), message);
             default -> YamlValue.NULL.withUnquoted(value);

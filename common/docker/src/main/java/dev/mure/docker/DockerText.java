@@ -150,11 +150,11 @@ public final class DockerText {
         return at < 0 ? image : image.substring(0, at);
     }
 
-    public static Duration of(com.google.protobuf.Duration duration) {
+    static Duration of(com.google.protobuf.Duration duration) {
         return Duration.ofSeconds(duration.getSeconds(), duration.getNanos());
     }
 
-    public static com.google.protobuf.Duration of(Duration duration) {
+    static com.google.protobuf.Duration of(Duration duration) {
         return com.google.protobuf.Duration.newBuilder().setSeconds(duration.getSeconds()).setNanos(duration.getNano())
                 .build();
     }

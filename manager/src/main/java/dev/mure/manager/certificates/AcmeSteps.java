@@ -1,5 +1,6 @@
 package dev.mure.manager.certificates;
 
+import dev.mure.features.ProtoTime;
 import dev.mure.manager.certificates.CertificateStore.StepAbortedException;
 import dev.mure.manager.certificates.acme.AcmeClient;
 import dev.mure.manager.certificates.acme.AcmeFailure;
@@ -9,7 +10,6 @@ import dev.mure.manager.planning.certificates.CertificateProgress;
 import dev.mure.manager.planning.certificates.CertificateSchedule;
 import dev.mure.manager.planning.certificates.CertificateSource;
 import dev.mure.manager.planning.certificates.CertificateStep.Action;
-import dev.mure.manager.planning.certificates.Instants;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.RandomId;
@@ -150,7 +150,7 @@ record AcmeSteps(CertificateStore store, RouteBarrier routes, Probe probe, Rando
             throws AcmeFailure, StepAbortedException, InterruptedException {
         ServerCertificate.Builder certificate = CertificateStore.toStored(source, client.download(order, name));
         if (client.offersRenewalInfo()) {
-            certificate.setNextRenewalCheck(Instants.toTimestamp(store.now()));
+            certificate.setNextRenewalCheck(ProtoTime.toTimestamp(store.now()));
         }
         store.update(name,
                 progress -> new CertificateProgress(progress.finalizing(), progress.now()).issued(certificate.build()));

@@ -1,11 +1,11 @@
 package dev.mure.manager.certificates;
 
 import com.google.protobuf.ByteString;
+import dev.mure.features.ProtoTime;
 import dev.mure.manager.operations.NextState;
 import dev.mure.manager.planning.certificates.CertificateObjects;
 import dev.mure.manager.planning.certificates.CertificateProgress;
 import dev.mure.manager.planning.certificates.CertificateSource;
-import dev.mure.manager.planning.certificates.Instants;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decisions;
@@ -96,7 +96,7 @@ final class CertificateStore {
         X509Certificate leaf = credentials.chain().getFirst();
         return ServerCertificate.newBuilder().setSource(source.id())
                 .setPem(ByteString.copyFrom(credentials.toPem()))
-                .setNotBefore(Instants.toTimestamp(leaf.getNotBefore().toInstant()))
-                .setNotAfter(Instants.toTimestamp(leaf.getNotAfter().toInstant()));
+                .setNotBefore(ProtoTime.toTimestamp(leaf.getNotBefore().toInstant()))
+                .setNotAfter(ProtoTime.toTimestamp(leaf.getNotAfter().toInstant()));
     }
 }

@@ -2,6 +2,7 @@ package dev.mure.manager.certificates;
 
 import com.google.protobuf.ByteString;
 import dev.mure.features.FeatureLevel;
+import dev.mure.features.ProtoTime;
 import dev.mure.manager.api.common.FakeState;
 import dev.mure.manager.api.common.ImmediateDecisions;
 import dev.mure.manager.api.common.SpecSamples;
@@ -15,7 +16,6 @@ import dev.mure.manager.planning.certificates.CertificateObjects;
 import dev.mure.manager.planning.certificates.CertificateSchedule;
 import dev.mure.manager.planning.certificates.CertificateStep;
 import dev.mure.manager.planning.certificates.DomainViews;
-import dev.mure.manager.planning.certificates.Instants;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
@@ -81,7 +81,7 @@ public final class DomainFixture {
     }
 
     public Instant now() {
-        return Instants.of(StateTime.wallTime(state(), nowMillis())).truncatedTo(ChronoUnit.SECONDS);
+        return ProtoTime.toInstant(StateTime.wallTime(state(), nowMillis())).truncatedTo(ChronoUnit.SECONDS);
     }
 
     public void advance(Duration duration) {

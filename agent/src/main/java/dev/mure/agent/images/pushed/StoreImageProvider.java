@@ -108,7 +108,8 @@ final class StoreImageProvider implements PushedImageProvider {
             if (unreachable || now - startNanos > timeouts.busy().toNanos()) {
                 throw new ContainerRuntimeException(Kind.REGISTRY, reason, failure);
             }
-            Duration delay = new ExponentialBackoff(timeouts.retryDelay(), timeouts.reconcileInterval()).delay(retries++);
+            Duration delay =
+                    new ExponentialBackoff(timeouts.retryDelay(), timeouts.reconcileInterval()).delay(retries++);
             // With jitter, because all nodes of a rollout fetch at the same time.
             Thread.sleep(delay.plusNanos(ThreadLocalRandom.current().nextLong(delay.toNanos())).dividedBy(2));
         }

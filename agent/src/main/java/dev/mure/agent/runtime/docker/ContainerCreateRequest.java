@@ -7,9 +7,9 @@ import com.github.dockerjava.api.model.HostConfig;
 import com.github.dockerjava.api.model.InternetProtocol;
 import com.github.dockerjava.api.model.LogConfig;
 import com.github.dockerjava.api.model.Ports;
-import com.google.protobuf.Duration;
 import dev.mure.agent.runtime.ContainerRequest;
 import dev.mure.agent.runtime.NodeScope;
+import dev.mure.features.ProtoTime;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.HealthConfig;
 import dev.mure.v1.PortConfig;
@@ -101,8 +101,7 @@ final class ContainerCreateRequest {
         }
         if (spec.hasStopGracePeriod()) {
             // Only for a manual stop; the agent passes the timeout with each stop request.
-            create.withStopTimeout(ceilSeconds(java.time.Duration.ofSeconds(spec.getStopGracePeriod().getSeconds(),
-                    spec.getStopGracePeriod().getNanos())));
+            create.withStopTimeout(ceilSeconds(ProtoTime.toDuration(spec.getStopGracePeriod())));
         }
     }
 
@@ -112,11 +111,11 @@ final class ContainerCreateRequest {
      */
     private static HealthCheck healthCheck(HealthConfig config) {
         HealthCheck check = new HealthCheck()
-                .withInterval(nanos(config.getInterval()))
-                .withTimeout(nanos(config.getTimeout()))
+                .withInterval(ProtoTime.toNanos(config.getInterval()))
+                .withTimeout(ProtoTime.toNanos(config.getTimeout()))
                 .withRetries(config.getRetries())
-                .withStartPeriod(nanos(config.getStartPeriod()))
-                .withStartInterval(nanos(config.getStartInterval()));
+                .withStartPeriod(ProtoTime.toNanos(config.getStartPeriod()))
+                .withStartInterval(ProtoTime.toNanos(config.getStartInterval()));
         return config.getTestCount() > 0 ? check.withTest(config.getTestList()) : check;
     }
 
@@ -186,9 +185,5 @@ final class ContainerCreateRequest {
     private static ExposedPort exposedPort(PortConfig.Protocol protocol, int port) {
         return new ExposedPort(port,
                 protocol == PortConfig.Protocol.UDP ? InternetProtocol.UDP : InternetProtocol.TCP);
-    }
-
-    private static long nanos(Duration duration) {
-        return java.time.Duration.ofSeconds(duration.getSeconds(), duration.getNanos()).toNanos();
     }
 }

@@ -7,6 +7,7 @@ import dev.mure.agent.runtime.LogTail;
 import dev.mure.agent.runtime.TaskAccess.LogSink;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
 import dev.mure.agent.runtime.docker.engine.EngineConnection.EngineApiException;
+import dev.mure.features.ProtoTime;
 import dev.mure.v1.LogLine;
 import dev.mure.v1.LogLines;
 import dev.mure.v1.LogPart;
@@ -48,7 +49,7 @@ final class DockerLogReader {
     void read(LogPart part) throws ContainerRuntimeException, IOException, InterruptedException {
         LogRange range = part.getRange();
         Instant since =
-                range.hasSince() && !part.hasAfter() ? LogCursor.instant(range.getSince()) : Instant.EPOCH;
+                range.hasSince() && !part.hasAfter() ? ProtoTime.toInstant(range.getSince()) : Instant.EPOCH;
         Instant now = Instant.now();
         Optional<LogPosition> from = Optional.empty();
         if (part.hasAfter()) {

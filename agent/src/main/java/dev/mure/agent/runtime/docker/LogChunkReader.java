@@ -1,7 +1,7 @@
 package dev.mure.agent.runtime.docker;
 
 import com.google.protobuf.ByteString;
-import dev.mure.agent.runtime.LogCursor;
+import dev.mure.features.ProtoTime;
 import dev.mure.v1.Label;
 import dev.mure.v1.LogLine;
 import java.io.ByteArrayInputStream;
@@ -102,7 +102,7 @@ final class LogChunkReader {
         }
         try {
             return LogLine.newBuilder()
-                    .setAt(LogCursor.timestamp(
+                    .setAt(ProtoTime.toTimestamp(
                             Instant.parse(new String(chunk, 0, timeEnd, StandardCharsets.US_ASCII))))
                     .addAllDetails(
                             parseDetails(new String(chunk, timeEnd + 1, details - timeEnd - 1, StandardCharsets.UTF_8)))

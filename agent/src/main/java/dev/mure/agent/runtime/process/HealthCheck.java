@@ -1,8 +1,8 @@
 package dev.mure.agent.runtime.process;
 
-import com.google.protobuf.Duration;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.health.HealthTimings;
+import dev.mure.features.ProtoTime;
 import dev.mure.v1.HealthConfig;
 import java.util.List;
 import java.util.stream.Stream;
@@ -36,11 +36,13 @@ record HealthCheck(List<String> test, long interval, long timeout, int retries, 
         if (test.isEmpty()) {
             return NONE;
         }
-        return new HealthCheck(test, firstPositive(nanos(spec.getInterval()), image.interval(), DEFAULT_INTERVAL),
-                firstPositive(nanos(spec.getTimeout()), image.timeout(), DEFAULT_TIMEOUT),
+        return new HealthCheck(test,
+                firstPositive(ProtoTime.toNanos(spec.getInterval()), image.interval(), DEFAULT_INTERVAL),
+                firstPositive(ProtoTime.toNanos(spec.getTimeout()), image.timeout(), DEFAULT_TIMEOUT),
                 Math.toIntExact(firstPositive(spec.getRetries(), image.retries(), DEFAULT_RETRIES)),
-                firstPositive(nanos(spec.getStartPeriod()), image.startPeriod(), 0),
-                firstPositive(nanos(spec.getStartInterval()), image.startInterval(), DEFAULT_START_INTERVAL));
+                firstPositive(ProtoTime.toNanos(spec.getStartPeriod()), image.startPeriod(), 0),
+                firstPositive(ProtoTime.toNanos(spec.getStartInterval()), image.startInterval(),
+                        DEFAULT_START_INTERVAL));
     }
 
     boolean isNone() {
@@ -67,9 +69,5 @@ record HealthCheck(List<String> test, long interval, long timeout, int retries, 
 
     private static long firstPositive(long spec, long image, long fallback) {
         return spec > 0 ? spec : image > 0 ? image : fallback;
-    }
-
-    private static long nanos(Duration duration) {
-        return java.time.Duration.ofSeconds(duration.getSeconds(), duration.getNanos()).toNanos();
     }
 }

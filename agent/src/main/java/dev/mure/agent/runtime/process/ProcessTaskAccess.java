@@ -7,6 +7,7 @@ import dev.mure.agent.runtime.LogCursor;
 import dev.mure.agent.runtime.LogTail;
 import dev.mure.agent.runtime.RunningCommand;
 import dev.mure.agent.runtime.TaskAccess;
+import dev.mure.features.ProtoTime;
 import dev.mure.v1.LogLine;
 import dev.mure.v1.LogLines;
 import dev.mure.v1.LogPart;
@@ -34,7 +35,7 @@ record ProcessTaskAccess(ProcessRuntime runtime, List<String> detachPrefix) impl
         boolean active = poll(container, log);
         Instant now = Instant.now();
         Instant since =
-                range.hasSince() && !part.hasAfter() ? LogCursor.instant(range.getSince()) : Instant.EPOCH;
+                range.hasSince() && !part.hasAfter() ? ProtoTime.toInstant(range.getSince()) : Instant.EPOCH;
         Optional<LogPosition> from = Optional.empty();
         if (part.hasAfter()) {
             from = Optional.of(part.getAfter());

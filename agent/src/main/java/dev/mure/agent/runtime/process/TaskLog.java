@@ -1,8 +1,8 @@
 package dev.mure.agent.runtime.process;
 
 import com.google.protobuf.ByteString;
-import dev.mure.agent.runtime.LogCursor;
 import dev.mure.agent.runtime.LogRetention;
+import dev.mure.features.ProtoTime;
 import dev.mure.v1.LogLine;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -179,7 +179,7 @@ final class TaskLog {
                     }
                     if (remaining > 0) {
                         fragments.add(LogLine.newBuilder()
-                                .setAt(LogCursor.timestamp(entry.at))
+                                .setAt(ProtoTime.toTimestamp(entry.at))
                                 .setText(ByteString.copyFrom(chunk, from, to - from))
                                 .build());
                         offset += to - from;

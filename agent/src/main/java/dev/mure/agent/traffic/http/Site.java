@@ -1,5 +1,6 @@
 package dev.mure.agent.traffic.http;
 
+import dev.mure.features.ProtoTime;
 import dev.mure.trust.PasswordFile;
 import dev.mure.v1.Domain;
 import dev.mure.v1.HostRoute;
@@ -25,7 +26,7 @@ record Site(Route route, Domain domain, Optional<RequestShare> share, Optional<M
     private static final Logger log = LoggerFactory.getLogger(Site.class);
 
     static Site of(Route route, Domain domain, HostRoute host) {
-        Duration timeout = Duration.ofSeconds(domain.getTimeout().getSeconds(), domain.getTimeout().getNanos());
+        Duration timeout = ProtoTime.toDuration(domain.getTimeout());
         return new Site(route, domain, shareOf(route, domain),
                 domain.getBasicAuth().isEmpty() ? Optional.empty() : Optional.of(passwords(domain, host)),
                 timeout.isZero() ? HttpLimits.SILENCE_TIMEOUT : timeout);

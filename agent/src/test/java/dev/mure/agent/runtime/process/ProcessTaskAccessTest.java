@@ -6,10 +6,10 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.mure.agent.TmpfsDisk;
 import dev.mure.agent.runtime.ContainerRuntime;
-import dev.mure.agent.runtime.LogCursor;
 import dev.mure.agent.runtime.LogRetention;
 import dev.mure.agent.runtime.NodeScope;
 import dev.mure.agent.runtime.TaskAccessContract;
+import dev.mure.features.ProtoTime;
 import dev.mure.v1.LogLine;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -89,7 +89,7 @@ class ProcessTaskAccessTest extends TaskAccessContract {
         write(output, "one\ntwo\nthree\n");
         Files.writeString(directory.resolve("output.times"), "0\n4 1797842834750309\n14 1797842835750309\n");
         assertThat(readAll(TaskLog.open(output)))
-                .extracting(line -> LogCursor.instant(line.getAt()) + " " + line.getText().toStringUtf8().strip())
+                .extracting(line -> ProtoTime.toInstant(line.getAt()) + " " + line.getText().toStringUtf8().strip())
                 .containsExactly("2026-12-21T08:47:14.750309Z one", "2026-12-21T08:47:15.750309Z two",
                         "2026-12-21T08:47:15.750309Z three");
     }

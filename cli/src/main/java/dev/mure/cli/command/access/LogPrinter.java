@@ -2,11 +2,11 @@ package dev.mure.cli.command.access;
 
 import com.google.protobuf.ByteString;
 import dev.mure.cli.process.CliEnvironment;
+import dev.mure.features.ProtoTime;
 import dev.mure.v1.Label;
 import dev.mure.v1.LogLine;
 import dev.mure.v1.LogSource;
 import java.io.PrintStream;
-import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.HashMap;
@@ -59,7 +59,7 @@ final class LogPrinter {
             StringBuilder start = new StringBuilder();
             if (style.timestamps) {
                 start.append(TIMESTAMP_FORMAT
-                        .format(Instant.ofEpochSecond(line.getAt().getSeconds(), line.getAt().getNanos())))
+                        .format(ProtoTime.toInstant(line.getAt())))
                         .append(' ');
             }
             start.append(prefixes.getOrDefault(taskId, ""));

@@ -10,7 +10,7 @@ import dev.mure.cli.process.CliUsageException;
 import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.process.TimeSource;
-import dev.mure.docker.DockerText;
+import dev.mure.features.ProtoTime;
 import dev.mure.node.Deadline;
 import dev.mure.node.ShellQuoting;
 import dev.mure.spec.SpecDefaults;
@@ -108,7 +108,7 @@ final class DomainMove implements Command {
         String name = before.getSpec().getName();
         TimeSource time = invocation.environment().time();
         Deadline deadline = Deadline.after(
-                DockerText.of(SpecDefaults.complete(before.getSpec().getUpdate()).getProgressDeadline()),
+                ProtoTime.toDuration(SpecDefaults.complete(before.getSpec().getUpdate()).getProgressDeadline()),
                 time::nanoTime);
         String printed = "";
         while (true) {

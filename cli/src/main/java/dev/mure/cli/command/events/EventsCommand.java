@@ -8,6 +8,7 @@ import dev.mure.cli.command.FormatFlags;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.docker.EventDocument;
+import dev.mure.features.ProtoTime;
 import dev.mure.node.template.JsonTreeWriter;
 import dev.mure.node.template.Template;
 import dev.mure.v1.Event;
@@ -97,7 +98,7 @@ public final class EventsCommand implements Command {
     }
 
     private static String formatDefault(Event event) {
-        Instant time = Instant.ofEpochSecond(event.getAt().getSeconds(), event.getAt().getNanos());
+        Instant time = ProtoTime.toInstant(event.getAt());
         return TIME.format(time.atZone(ZoneId.systemDefault())) + ' ' + event.getType() + ' ' + event.getAction() + ' '
                 + event.getId() + event.getAttributesList().stream()
                         .map(attribute -> attribute.getKey() + '=' + attribute.getValue())

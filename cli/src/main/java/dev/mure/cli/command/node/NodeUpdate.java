@@ -10,7 +10,7 @@ import dev.mure.cli.format.HumanDuration;
 import dev.mure.cli.format.Table;
 import dev.mure.cli.process.CliUsageException;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.docker.DockerText;
+import dev.mure.features.ProtoTime;
 import dev.mure.v1.CertificateRole;
 import dev.mure.v1.Node;
 import dev.mure.v1.NodeView;
@@ -124,7 +124,8 @@ final class NodeUpdate implements Command {
                     .append(" would have to leave " + node + ".\n\n")
                     .append(table.print());
             if (plan.hasEstimate() && countBlocked(plan) < plan.getTasksCount()) {
-                text.append("\nEstimated time: " + HumanDuration.about(DockerText.of(plan.getEstimate())) + "\n");
+                text.append(
+                        "\nEstimated time: " + HumanDuration.about(ProtoTime.toDuration(plan.getEstimate())) + "\n");
             }
             return text.toString();
         }

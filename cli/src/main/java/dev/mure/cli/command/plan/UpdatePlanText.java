@@ -3,6 +3,7 @@ package dev.mure.cli.command.plan;
 import dev.mure.cli.format.HumanDuration;
 import dev.mure.cli.format.Table;
 import dev.mure.docker.DockerText;
+import dev.mure.features.ProtoTime;
 import dev.mure.node.template.GoDuration;
 import dev.mure.spec.release.ReleaseText;
 import dev.mure.v1.PlanUpdateResponse;
@@ -54,13 +55,13 @@ public final class UpdatePlanText {
             }
             text.append("\nExtra tasks at the peak: ").append(plan.getPeakExtraTasks()).append('\n');
             if (plan.hasEstimate()) {
-                text.append("Estimated time: ").append(HumanDuration.about(DockerText.of(plan.getEstimate())))
+                text.append("Estimated time: ").append(HumanDuration.about(ProtoTime.toDuration(plan.getEstimate())))
                         .append('\n');
             }
         }
         if (plan.hasShutdownDelay()) {
             text.append(plan.getWavesCount() > 0 ? "" : "\n").append("Shutdown delay: old tasks keep serving for ")
-                    .append(GoDuration.format(DockerText.of(plan.getShutdownDelay())))
+                    .append(GoDuration.format(ProtoTime.toDuration(plan.getShutdownDelay())))
                     .append(" before their stop signal\n");
         }
         appendLines(text, "Blockers:", plan.getBlockersList());

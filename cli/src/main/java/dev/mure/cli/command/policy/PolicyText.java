@@ -2,6 +2,7 @@ package dev.mure.cli.command.policy;
 
 import dev.mure.docker.DockerText;
 import dev.mure.docker.text.ShareText;
+import dev.mure.features.ProtoTime;
 import dev.mure.node.template.GoDuration;
 import dev.mure.v1.UpdateConfig;
 import java.time.Duration;
@@ -26,16 +27,17 @@ public final class PolicyText {
         text.append('\n').append(heading).append(':');
         text.append("\n Parallelism:\t")
                 .append(policy.hasParallelism() ? ShareText.format(policy.getParallelism()) : "1");
-        if (!DockerText.of(policy.getDelay()).isZero()) {
-            text.append("\n Delay:\t\t").append(GoDuration.format(DockerText.of(policy.getDelay())));
+        if (!ProtoTime.toDuration(policy.getDelay()).isZero()) {
+            text.append("\n Delay:\t\t").append(GoDuration.format(ProtoTime.toDuration(policy.getDelay())));
         }
         text.append("\n On failure:\t").append(DockerText.of(policy.getFailureAction()));
-        text.append("\n Monitoring Period: ").append(GoDuration.format(DockerText.of(policy.getMonitor())));
+        text.append("\n Monitoring Period: ").append(GoDuration.format(ProtoTime.toDuration(policy.getMonitor())));
         text.append("\n Max failure ratio: ").append(DockerText.decimal(policy.getMaxFailureRatio()).toPlainString());
         text.append("\n ").append(pad(orderPrefix + " order:")).append(DockerText.of(policy.getOrder()));
-        appendUnlessDefault(text, "Min healthy:", DockerText.of(policy.getMinHealthy()), Duration.ZERO);
-        appendUnlessDefault(text, "Start deadline:", DockerText.of(policy.getStartDeadline()), DEFAULT_START_DEADLINE);
-        appendUnlessDefault(text, "Progress deadline:", DockerText.of(policy.getProgressDeadline()),
+        appendUnlessDefault(text, "Min healthy:", ProtoTime.toDuration(policy.getMinHealthy()), Duration.ZERO);
+        appendUnlessDefault(text, "Start deadline:", ProtoTime.toDuration(policy.getStartDeadline()),
+                DEFAULT_START_DEADLINE);
+        appendUnlessDefault(text, "Progress deadline:", ProtoTime.toDuration(policy.getProgressDeadline()),
                 DEFAULT_PROGRESS_DEADLINE);
         if (policy.hasCanary()) {
             text.append("\n ").append(pad("Canary:")).append(ShareText.format(policy.getCanary()));
@@ -43,7 +45,7 @@ public final class PolicyText {
         if (policy.getSharesCount() > 0) {
             text.append("\n ").append(pad("Shares:")).append(ShareText.format(policy.getSharesList()));
         }
-        appendUnlessDefault(text, "Canary wait:", DockerText.of(policy.getCanaryWait()), Duration.ZERO);
+        appendUnlessDefault(text, "Canary wait:", ProtoTime.toDuration(policy.getCanaryWait()), Duration.ZERO);
         if (policy.getPauseAfterCount() > 0) {
             text.append("\n ").append(pad("Pause after:")).append(ShareText.format(policy.getPauseAfterList()));
         }
@@ -77,7 +79,7 @@ public final class PolicyText {
     }
 
     private static void appendUnlessZero(StringBuilder text, String name, com.google.protobuf.Duration duration) {
-        Duration value = DockerText.of(duration);
+        Duration value = ProtoTime.toDuration(duration);
         if (!value.isZero()) {
             text.append(", ").append(name).append(' ').append(GoDuration.format(value));
         }

@@ -7,6 +7,7 @@ import dev.mure.cli.format.Table;
 import dev.mure.cli.format.VerdictText;
 import dev.mure.docker.DockerText;
 import dev.mure.docker.text.ShareText;
+import dev.mure.features.ProtoTime;
 import dev.mure.node.template.GoDuration;
 import dev.mure.spec.release.ReleaseText;
 import dev.mure.v1.FailureKind;
@@ -65,7 +66,8 @@ final class PrettyRollout {
                 view.getDone() + " of " + view.getSlots() + " done, " + view.getInWork() + " in progress, "
                         + view.getFailed() + " failed");
         if (view.hasEstimate()) {
-            appendLine("Estimate", "about " + formatSeconds(DockerText.of(view.getEstimate()).toMillis()) + " left");
+            appendLine("Estimate",
+                    "about " + formatSeconds(ProtoTime.toDuration(view.getEstimate()).toMillis()) + " left");
         }
         String stages = formatStages();
         if (!stages.isEmpty()) {

@@ -2,7 +2,7 @@ package dev.mure.cli.command.rollout;
 
 import com.google.protobuf.Duration;
 import dev.mure.cli.format.Table;
-import dev.mure.docker.DockerText;
+import dev.mure.features.ProtoTime;
 import dev.mure.v1.GetTrafficResponse;
 import dev.mure.v1.RevisionTraffic;
 
@@ -32,6 +32,6 @@ final class TrafficTable {
     }
 
     private static String formatLatency(Duration latency) {
-        return Math.max(1, DockerText.of(latency).toMillis()) + "ms";
+        return Math.max(1, ProtoTime.toDuration(latency).toMillis()) + "ms";
     }
 }

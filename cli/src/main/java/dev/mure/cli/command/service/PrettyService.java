@@ -10,6 +10,7 @@ import dev.mure.docker.PortEntry;
 import dev.mure.docker.text.ByteSize;
 import dev.mure.docker.text.CpuAmount;
 import dev.mure.docker.text.ShareText;
+import dev.mure.features.ProtoTime;
 import dev.mure.node.template.GoDuration;
 import dev.mure.spec.ShutdownDelay;
 import dev.mure.spec.domain.DomainText;
@@ -104,7 +105,7 @@ final class PrettyService {
         text.append("\nEndpoint Mode:\t").append(EndpointDocument.mode(spec));
         if (spec.getEndpoint().hasDrainPeriod() || spec.getEndpoint().getDomainsCount() > 0) {
             text.append("\nDrain Period:\t")
-                    .append(GoDuration.format(DockerText.of(DrainPeriod.of(spec.getEndpoint()))))
+                    .append(GoDuration.format(ProtoTime.toDuration(DrainPeriod.of(spec.getEndpoint()))))
                     .append(spec.getEndpoint().hasDrainPeriod() ? "" : " (default with a domain)");
         }
         long delay = ShutdownDelay.millis(spec.getEndpoint(), spec.getLabelsList());
@@ -310,10 +311,10 @@ final class PrettyService {
             return;
         }
         text.append("\n Healthcheck:");
-        text.append("\n  Interval = ").append(GoDuration.format(DockerText.of(health.getInterval())));
+        text.append("\n  Interval = ").append(GoDuration.format(ProtoTime.toDuration(health.getInterval())));
         text.append("\n  Retries = ").append(health.getRetries());
-        text.append("\n  StartPeriod =\t").append(GoDuration.format(DockerText.of(health.getStartPeriod())));
-        text.append("\n  Timeout =\t").append(GoDuration.format(DockerText.of(health.getTimeout())));
+        text.append("\n  StartPeriod =\t").append(GoDuration.format(ProtoTime.toDuration(health.getStartPeriod())));
+        text.append("\n  Timeout =\t").append(GoDuration.format(ProtoTime.toDuration(health.getTimeout())));
         if (health.hasProbe()) {
             HealthProbe probe = health.getProbe();
             text.append("\n  Probe =\t").append(probe.getHttpPath().isEmpty() ? "TCP" : "GET " + probe.getHttpPath())

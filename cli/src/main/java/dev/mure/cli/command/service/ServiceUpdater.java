@@ -27,7 +27,8 @@ import java.util.concurrent.ThreadLocalRandom;
 public final class ServiceUpdater {
     /** Maximum time to retry while other clients change the same service. */
     private static final Duration RETRY_TIMEOUT = Duration.ofSeconds(30);
-    private static final ExponentialBackoff BACKOFF = new ExponentialBackoff(Duration.ofMillis(20), Duration.ofMillis(640));
+    private static final ExponentialBackoff BACKOFF =
+            new ExponentialBackoff(Duration.ofMillis(20), Duration.ofMillis(640));
 
     /** A change to a spec. Applied again to the newer spec after a version conflict. */
     @FunctionalInterface

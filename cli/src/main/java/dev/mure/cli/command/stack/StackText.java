@@ -2,7 +2,7 @@ package dev.mure.cli.command.stack;
 
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.docker.DockerText;
+import dev.mure.features.ProtoTime;
 import dev.mure.node.template.GoDuration;
 import dev.mure.spec.release.ReleaseText;
 import dev.mure.v1.StackChange;
@@ -83,7 +83,7 @@ final class StackText {
         change.getDifferencesList().forEach(difference -> lines.add("             " + difference));
         if (change.hasShutdownDelay()) {
             lines.add("             shutdown delay: old tasks keep serving for "
-                    + GoDuration.format(DockerText.of(change.getShutdownDelay())) + " while another is ready");
+                    + GoDuration.format(ProtoTime.toDuration(change.getShutdownDelay())) + " while another is ready");
         }
         return lines;
     }

@@ -1,7 +1,7 @@
 package dev.mure.cli.command.swarm;
 
 import dev.mure.cli.command.Invocation;
-import dev.mure.docker.DockerText;
+import dev.mure.features.ProtoTime;
 import dev.mure.v1.SetCertificateLifetimeRequest;
 import dev.mure.v1.SetCertificateLifetimeResponse;
 
@@ -12,7 +12,7 @@ final class CertificateLifetime {
     static void set(Invocation invocation) {
         invocation.client().call(SetCertificateLifetimeRequest.newBuilder()
                 .setRequest(invocation.newRequestId(0))
-                .setLifetime(DockerText.of(invocation.flags().duration("--cert-expiry")))
+                .setLifetime(ProtoTime.toProto(invocation.flags().duration("--cert-expiry")))
                 .build(), SetCertificateLifetimeResponse.getDefaultInstance());
     }
 }

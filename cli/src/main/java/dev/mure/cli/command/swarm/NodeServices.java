@@ -56,7 +56,8 @@ final class NodeServices {
     }
 
     static NodeServices ofThisHost() {
-        return new NodeServices(Path.of("/"), command -> CommandResult.run(new ProcessBuilder(command).redirectErrorStream(true)));
+        return new NodeServices(Path.of("/"),
+                command -> CommandResult.run(new ProcessBuilder(command).redirectErrorStream(true)));
     }
 
     boolean areInstalled() {

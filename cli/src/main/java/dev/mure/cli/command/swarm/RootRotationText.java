@@ -1,6 +1,6 @@
 package dev.mure.cli.command.swarm;
 
-import dev.mure.docker.DockerText;
+import dev.mure.features.ProtoTime;
 import dev.mure.node.template.GoDuration;
 import dev.mure.v1.AwaitedNode;
 import dev.mure.v1.NodeState;
@@ -58,7 +58,8 @@ final class RootRotationText {
         if (anyDown) {
             text.append("; waiting for down nodes for ")
                     .append(GoDuration
-                            .format(Duration.ofMinutes(DockerText.of(root.getAbsentGraceLeft()).toMinutes() + 1)))
+                            .format(Duration
+                                    .ofMinutes(ProtoTime.toDuration(root.getAbsentGraceLeft()).toMinutes() + 1)))
                     .append(" at most");
         }
         return text.toString();

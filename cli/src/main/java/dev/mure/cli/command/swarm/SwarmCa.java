@@ -9,7 +9,7 @@ import dev.mure.cli.context.PrivateFile;
 import dev.mure.cli.context.PrivateKeys;
 import dev.mure.cli.process.CliUsageException;
 import dev.mure.cli.process.ExitCode;
-import dev.mure.docker.DockerText;
+import dev.mure.features.ProtoTime;
 import dev.mure.node.Pem;
 import dev.mure.node.TextFile;
 import dev.mure.v1.GetRootRequest;
@@ -86,7 +86,7 @@ final class SwarmCa implements Command {
         Flags flags = invocation.flags();
         RotateRootRequest.Builder request = RotateRootRequest.newBuilder().setRequest(invocation.newRequestId(0));
         if (flags.has("--wait-for-down")) {
-            request.setAbsentGrace(DockerText.of(flags.duration("--wait-for-down")));
+            request.setAbsentGrace(ProtoTime.toProto(flags.duration("--wait-for-down")));
         }
         if (flags.has("--ca-cert") != flags.has("--ca-key")) {
             throw new CliUsageException("--ca-cert and --ca-key must be used together");

@@ -12,6 +12,7 @@ import dev.mure.cli.process.CliUsageException;
 import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.docker.DockerText;
+import dev.mure.features.ProtoTime;
 import dev.mure.node.Pem;
 import dev.mure.v1.ClientCertificate;
 import dev.mure.v1.GetClusterRequest;
@@ -110,7 +111,7 @@ final class SwarmClientCertificate implements Command {
                 .setRenewable(flags.isSet("--renewable"))
                 .setPublicKey(ByteString.copyFrom(keyPair.getPublic().getEncoded()));
         if (flags.has("--valid")) {
-            request.setValid(DockerText.of(flags.duration("--valid")));
+            request.setValid(ProtoTime.toProto(flags.duration("--valid")));
         }
         IssueClientCertificateResponse response =
                 invocation.client().call(request.build(), IssueClientCertificateResponse.getDefaultInstance());

@@ -9,6 +9,7 @@ import dev.mure.cli.format.HumanDuration;
 import dev.mure.cli.format.Listing;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.docker.DockerText;
+import dev.mure.features.ProtoTime;
 import dev.mure.node.template.GoDuration;
 import dev.mure.v1.GetSwarmStatusRequest;
 import dev.mure.v1.GetSwarmStatusResponse;
@@ -53,7 +54,7 @@ final class SwarmStatus implements Command {
         text.append("Leader:  ").append(leader(status, now)).append('\n');
         text.append("Quorum:  ").append(quorum(status)).append('\n');
         if (status.hasCertificateLifetime()) {
-            text.append("Expiry:  ").append(GoDuration.format(DockerText.of(status.getCertificateLifetime())))
+            text.append("Expiry:  ").append(GoDuration.format(ProtoTime.toDuration(status.getCertificateLifetime())))
                     .append(" for node certificates\n");
         }
         if (status.getFeatureLevel() > 0) {

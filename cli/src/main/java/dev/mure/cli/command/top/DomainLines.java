@@ -4,6 +4,7 @@ import com.google.protobuf.Duration;
 import dev.mure.cli.command.top.StyledLine.Style;
 import dev.mure.cli.format.CertificateText;
 import dev.mure.cli.format.VerdictText;
+import dev.mure.features.ProtoTime;
 import dev.mure.v1.DomainView;
 import dev.mure.v1.GetTrafficResponse;
 import dev.mure.v1.ListDomainsResponse;
@@ -38,7 +39,7 @@ final class DomainLines {
     }
 
     private void addDomains(ListDomainsResponse response) {
-        Instant now = Instant.ofEpochSecond(response.getNow().getSeconds(), response.getNow().getNanos());
+        Instant now = ProtoTime.toInstant(response.getNow());
         lines.add(StyledLine.EMPTY);
         lines.add(StyledLine.of("Domains", Style.BOLD).plus(" " + response.getDomainsCount(), Style.DIM));
         for (DomainView view : response.getDomainsList()) {

@@ -1,6 +1,7 @@
 package dev.mure.cli.command.top;
 
 import dev.mure.cli.command.top.StyledLine.Style;
+import dev.mure.features.ProtoTime;
 import dev.mure.node.template.GoDuration;
 import dev.mure.spec.release.ReleaseText;
 import dev.mure.v1.ClusterSummary;
@@ -171,7 +172,7 @@ final class TopText {
     }
 
     static String latency(com.google.protobuf.Duration latency) {
-        double seconds = latency.getSeconds() + latency.getNanos() / NANOS;
+        double seconds = ProtoTime.toNanos(latency) / NANOS;
         return seconds < 1 ? formatRounded(seconds * 1_000) + " ms" : formatRounded(seconds) + " s";
     }
 

@@ -32,7 +32,8 @@ class NodeServicesTest {
             }
             if (call.startsWith("journalctl")) {
                 return new CommandResult(0,
-                        "starting\nmure manager: 10.0.0.1:7370 refuses: a valid join token is necessary\nMain process exited\n", "");
+                        "starting\nmure manager: 10.0.0.1:7370 refuses: a valid join token is necessary\nMain process exited\n",
+                        "");
             }
             boolean fails = call.contains("is-active") || (!failing.isEmpty() && call.contains(failing));
             return new CommandResult(fails ? 1 : 0, "", "");

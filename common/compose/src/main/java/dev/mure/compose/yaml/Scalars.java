@@ -1,9 +1,9 @@
 package dev.mure.compose.yaml;
 
 import com.google.protobuf.Duration;
-import dev.mure.docker.DockerText;
 import dev.mure.docker.text.ByteSize;
 import dev.mure.docker.text.InvalidTextException;
+import dev.mure.features.ProtoTime;
 import dev.mure.node.template.GoDuration;
 import java.util.List;
 import java.util.Locale;
@@ -47,7 +47,7 @@ public final class Scalars {
     /** Parses a duration; a number without a unit is in seconds. */
     public static Duration parseDuration(YamlValue value) {
         return parse(value, GoDuration.EXPECTED,
-                text -> DockerText.of(GoDuration.parse(text.matches("[0-9.]+") ? text + 's' : text)));
+                text -> ProtoTime.toProto(GoDuration.parse(text.matches("[0-9.]+") ? text + 's' : text)));
     }
 
     /**

@@ -1,7 +1,7 @@
 package dev.mure.spec.domain;
 
 import com.google.protobuf.Duration;
-import com.google.protobuf.util.Durations;
+import dev.mure.features.ProtoTime;
 import dev.mure.node.template.GoDuration;
 import dev.mure.v1.Domain;
 import dev.mure.v1.Label;
@@ -113,7 +113,7 @@ public final class DomainLabels {
 
     private static Duration parseWait(String text) {
         try {
-            return Durations.fromNanos(GoDuration.parse(text).toNanos());
+            return ProtoTime.toProto(GoDuration.parse(text));
         } catch (IllegalArgumentException e) {
             throw new IllegalArgumentException(GoDuration.EXPECTED, e);
         }

@@ -2,6 +2,7 @@ package dev.mure.spec.domain;
 
 import com.google.protobuf.Duration;
 import com.google.protobuf.util.Durations;
+import dev.mure.features.ProtoTime;
 import dev.mure.node.template.GoDuration;
 import dev.mure.v1.Domain;
 import java.util.ArrayList;
@@ -110,7 +111,7 @@ public final class DomainText {
 
     private static Duration parseTimeout(String value) {
         try {
-            return Durations.fromNanos(GoDuration.parse(value).toNanos());
+            return ProtoTime.toProto(GoDuration.parse(value));
         } catch (IllegalArgumentException e) {
             throw new IllegalArgumentException("timeout with " + GoDuration.EXPECTED, e);
         }

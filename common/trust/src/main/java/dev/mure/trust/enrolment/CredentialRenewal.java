@@ -37,7 +37,8 @@ public final class CredentialRenewal {
     private static final Duration URGENT_RETRY_DELAY = Duration.ofMillis(500);
     /** Retry delay for problems that only an operator can fix. */
     private static final Duration SLOW_RETRY_DELAY = Duration.ofMinutes(1);
-    private static final ExponentialBackoff CONFIRMATION_BACKOFF = new ExponentialBackoff(URGENT_RETRY_DELAY, Duration.ofSeconds(64));
+    private static final ExponentialBackoff CONFIRMATION_BACKOFF =
+            new ExponentialBackoff(URGENT_RETRY_DELAY, Duration.ofSeconds(64));
 
     private final DataDirectory directory;
     private final CredentialFile file;

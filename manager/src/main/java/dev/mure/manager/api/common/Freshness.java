@@ -2,7 +2,7 @@ package dev.mure.manager.api.common;
 
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
-import com.google.protobuf.Timestamp;
+import dev.mure.features.ProtoTime;
 import dev.mure.manager.planning.StateTime;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Staleness;
@@ -23,7 +23,7 @@ public record Freshness(boolean stale, Staleness staleness) {
     public static Freshness stale(Optional<Instant> leaderlessSince) {
         Staleness.Builder staleness = Staleness.newBuilder();
         leaderlessSince.ifPresent(since -> staleness.setNoLeaderSince(
-                Timestamp.newBuilder().setSeconds(since.getEpochSecond()).setNanos(since.getNano())));
+                ProtoTime.toTimestamp(since)));
         return new Freshness(true, staleness.build());
     }
 

@@ -1,7 +1,7 @@
 package dev.mure.manager.api.dispatcher;
 
 import com.google.common.collect.Comparators;
-import com.google.protobuf.util.Durations;
+import dev.mure.features.ProtoTime;
 import dev.mure.manager.api.common.AgentQueries;
 import dev.mure.manager.api.common.AgentReporter;
 import dev.mure.manager.api.common.AppliedState;
@@ -125,7 +125,7 @@ public final class Dispatcher implements AgentQueries, AutoCloseable {
                         .withDescription("this manager has no session with node " + nodeId)
                         .asException());
         CompletableFuture<AgentResponse> response = session.query(
-                query.toBuilder().setTimeout(Durations.fromMillis(timeout.toMillis())).build());
+                query.toBuilder().setTimeout(ProtoTime.toProto(timeout)).build());
         try {
             return response.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
         } catch (ExecutionException e) {

@@ -51,7 +51,8 @@ final class ReportQueue {
 
     private static final Logger log = LoggerFactory.getLogger(ReportQueue.class);
     private static final Duration SEND_TIMEOUT = Duration.ofSeconds(5);
-    private static final ExponentialBackoff BACKOFF = new ExponentialBackoff(Duration.ofMillis(100), Duration.ofSeconds(1));
+    private static final ExponentialBackoff BACKOFF =
+            new ExponentialBackoff(Duration.ofMillis(100), Duration.ofSeconds(1));
     /** A report becomes one transaction, which must stay below 1 MiB. */
     private static final int MAX_BYTES = 512 << 10;
 
@@ -184,7 +185,8 @@ final class ReportQueue {
     void tick(boolean force) {
         lock.lock();
         try {
-            if (backingOff && (force || nanoTime.getAsLong() - backoffStartNanos >= BACKOFF.delay(failures - 1).toNanos())) {
+            if (backingOff
+                    && (force || nanoTime.getAsLong() - backoffStartNanos >= BACKOFF.delay(failures - 1).toNanos())) {
                 backingOff = false;
                 changed.signalAll();
             }

@@ -1,5 +1,6 @@
 package dev.mure.manager.api.docker;
 
+import dev.mure.features.ProtoTime;
 import dev.mure.v1.ControlGrpc;
 import dev.mure.v1.GetServiceRequest;
 import dev.mure.v1.Label;
@@ -15,7 +16,6 @@ import java.io.IOException;
 import java.net.URLEncoder;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
@@ -139,7 +139,7 @@ final class LogEndpoints {
     private static byte[] frame(LogLine line, String sourceDetails, LogOptions options) {
         byte[] text = line.getText().toByteArray();
         String time = options.timestamps
-                ? TIME_FORMAT.format(Instant.ofEpochSecond(line.getAt().getSeconds(), line.getAt().getNanos())) + ' '
+                ? TIME_FORMAT.format(ProtoTime.toInstant(line.getAt())) + ' '
                 : "";
         String details = options.details ? details(line, sourceDetails) + ' ' : "";
         byte[] prefix = (time + details).getBytes(StandardCharsets.UTF_8);

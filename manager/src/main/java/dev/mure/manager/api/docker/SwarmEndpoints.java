@@ -5,6 +5,7 @@ import dev.mure.docker.DockerText;
 import dev.mure.docker.InvalidFieldException;
 import dev.mure.docker.JsonObjectReader;
 import dev.mure.docker.SwarmSettings;
+import dev.mure.features.ProtoTime;
 import dev.mure.node.docker.SwarmMembership;
 import dev.mure.node.template.TemplateObject;
 import dev.mure.v1.CertificateRole;
@@ -97,9 +98,9 @@ final class SwarmEndpoints {
                         .put("Raft", new TemplateObject().put("ElectionTick", 10).put("HeartbeatTick", 1))
                         .put("Dispatcher",
                                 new TemplateObject().put("HeartbeatPeriod",
-                                        DockerText.of(cluster.getHeartbeatPeriod())))
+                                        ProtoTime.toDuration(cluster.getHeartbeatPeriod())))
                         .put("CAConfig",
-                                new TemplateObject().put("NodeCertExpiry", DockerText.of(lifetime)))
+                                new TemplateObject().put("NodeCertExpiry", ProtoTime.toDuration(lifetime)))
                         .put("TaskDefaults", new TemplateObject())
                         .put("EncryptionConfig", new TemplateObject().put("AutoLockManagers", state.getAutolock())),
                         cluster.getSentSettings()))
@@ -142,7 +143,7 @@ final class SwarmEndpoints {
         }
         long lifetime = caConfig.number("NodeCertExpiry");
         if (lifetime > 0) {
-            update.setCertificateLifetime(DockerText.of(java.time.Duration.ofNanos(lifetime)));
+            update.setCertificateLifetime(ProtoTime.toProto(java.time.Duration.ofNanos(lifetime)));
         }
         if (spec.has("EncryptionConfig")) {
             update.setAutolock(spec.object("EncryptionConfig").isTrue("AutoLockManagers"));

@@ -1,7 +1,7 @@
 package dev.mure.manager.api.enrolment;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.util.Durations;
+import dev.mure.features.ProtoTime;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.trust.CertificateAuthority;
@@ -98,7 +98,7 @@ public record ClusterAuthority(Cluster cluster) {
     /** Returns the validity period of newly issued node certificates. */
     Duration nodeCertificateLifetime() {
         return cluster.hasCertificateLifetime()
-                ? Duration.ofMillis(Durations.toMillis(cluster.getCertificateLifetime()))
+                ? ProtoTime.toDuration(cluster.getCertificateLifetime())
                 : CertificateAuthority.NODE_LIFETIME;
     }
 

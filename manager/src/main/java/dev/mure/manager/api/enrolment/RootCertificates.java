@@ -1,6 +1,7 @@
 package dev.mure.manager.api.enrolment;
 
 import com.google.protobuf.util.Durations;
+import dev.mure.features.ProtoTime;
 import dev.mure.manager.api.common.Statuses;
 import dev.mure.manager.operations.RequestChecks;
 import dev.mure.manager.replication.leader.RejectedException;
@@ -46,7 +47,7 @@ public record RootCertificates(RandomGenerator random, InstantSource wallTime) {
             return DEFAULT_GRACE;
         }
         RequestChecks.require(Durations.isValid(request.getAbsentGrace()), "absent grace: invalid duration");
-        Duration grace = Duration.ofMillis(Durations.toMillis(request.getAbsentGrace()));
+        Duration grace = ProtoTime.toDuration(request.getAbsentGrace());
         RequestChecks.require(!grace.isNegative() && grace.compareTo(MAX_GRACE) <= 0,
                 "absent grace: must be from 0s to " + MAX_GRACE.toHours() + "h (30 days)");
         return grace;

@@ -1,8 +1,7 @@
 package dev.mure.manager.lifecycle.cluster;
 
 import com.google.protobuf.Duration;
-import com.google.protobuf.Timestamp;
-import com.google.protobuf.util.Durations;
+import dev.mure.features.ProtoTime;
 import dev.mure.manager.api.common.KnownLeader;
 import dev.mure.manager.api.control.swarm.DescribeSwarm;
 import dev.mure.manager.api.enrolment.RootViews;
@@ -68,8 +67,8 @@ public final class SwarmView implements DescribeSwarm.LocalView {
                 .setFeatureLevel(state.featureLevel())
                 .setHostAccess(HostAccessPolicy.isEnabled(state))
                 .setHttpAddress(httpAddress);
-        member.leaderSince().ifPresent(since -> response.setLeaderSince(timestamp(since)));
-        quorum.leaderlessSince().ifPresent(since -> response.setNoLeaderSince(timestamp(since)));
+        member.leaderSince().ifPresent(since -> response.setLeaderSince(ProtoTime.toTimestamp(since)));
+        quorum.leaderlessSince().ifPresent(since -> response.setNoLeaderSince(ProtoTime.toTimestamp(since)));
         return response.build();
     }
 
@@ -77,7 +76,7 @@ public final class SwarmView implements DescribeSwarm.LocalView {
         return state.cluster()
                 .filter(Cluster::hasCertificateLifetime)
                 .map(Cluster::getCertificateLifetime)
-                .orElseGet(() -> Durations.fromMillis(CertificateAuthority.NODE_LIFETIME.toMillis()));
+                .orElseGet(() -> ProtoTime.toProto(CertificateAuthority.NODE_LIFETIME));
     }
 
     private List<ManagerStatus> managers(ClusterState state, String leaderId, Map<String, Long> lag) {
@@ -118,12 +117,8 @@ public final class SwarmView implements DescribeSwarm.LocalView {
                 .setReachable(unreachableSince.isEmpty())
                 .setMureVersion(node.getManager().getMureVersion())
                 .setFeatureLevel(node.getManager().getFeatureLevel());
-        unreachableSince.ifPresent(since -> status.setSilentSince(timestamp(since)));
+        unreachableSince.ifPresent(since -> status.setSilentSince(ProtoTime.toTimestamp(since)));
         Optional.ofNullable(lag.get(peerId)).ifPresent(status::setLag);
         return status.build();
-    }
-
-    private static Timestamp timestamp(Instant time) {
-        return Timestamp.newBuilder().setSeconds(time.getEpochSecond()).setNanos(time.getNano()).build();
     }
 }

@@ -1,5 +1,6 @@
 package dev.mure.manager.operations.domain;
 
+import dev.mure.features.ProtoTime;
 import dev.mure.manager.operations.NextState;
 import dev.mure.manager.operations.ObjectLookup;
 import dev.mure.manager.operations.RequestChecks;
@@ -7,7 +8,6 @@ import dev.mure.manager.planning.StateTime;
 import dev.mure.manager.planning.certificates.CertificateObjects;
 import dev.mure.manager.planning.certificates.CertificateProgress;
 import dev.mure.manager.planning.certificates.CertificateSource;
-import dev.mure.manager.planning.certificates.Instants;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
@@ -29,7 +29,7 @@ public record RenewDomain(String name) implements Decision<RenewDomainResponse> 
         requireRenewable(pending);
         DomainCertificate record = CertificateObjects.record(pending, name);
         DomainCertificate next =
-                new CertificateProgress(record, Instants.of(StateTime.wallTime(pending, nowMillis))).renewNow();
+                new CertificateProgress(record, ProtoTime.toInstant(StateTime.wallTime(pending, nowMillis))).renewNow();
         List<Mutation> mutations = CertificateObjects.putIfChanged(pending, name, next);
         return new DecisionResult<>(mutations, Optional.empty(),
                 RenewDomainResponse.newBuilder().setIndex(NextState.index(pending, mutations)).build());

@@ -1,11 +1,11 @@
 package dev.mure.manager.operations.domain;
 
+import dev.mure.features.ProtoTime;
 import dev.mure.manager.operations.RequestChecks;
 import dev.mure.manager.planning.StateTime;
 import dev.mure.manager.planning.certificates.CertificateObjects;
 import dev.mure.manager.planning.certificates.CertificateProgress;
 import dev.mure.manager.planning.certificates.CertificateSource;
-import dev.mure.manager.planning.certificates.Instants;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
@@ -89,7 +89,7 @@ public record SetDomainSettings(DomainSettingsUpdate update) implements Decision
 
     /** Cancels the backoffs, because the new settings may be the fix. An authority's delay binds no other one. */
     private static List<Mutation> retryFailed(ClusterState state, boolean sameAuthority, long nowMillis) {
-        Instant now = Instants.of(StateTime.wallTime(state, nowMillis));
+        Instant now = ProtoTime.toInstant(StateTime.wallTime(state, nowMillis));
         return CertificateObjects.all(state).stream().flatMap(object -> {
             DomainCertificate record = object.getCertificate();
             DomainCertificate next = new CertificateProgress(

@@ -1,6 +1,7 @@
 package dev.mure.manager.planning.certificates;
 
 import com.google.protobuf.Timestamp;
+import dev.mure.features.ProtoTime;
 import dev.mure.node.ExponentialBackoff;
 import dev.mure.v1.AcmeOrder;
 import dev.mure.v1.DomainCertificate;
@@ -12,8 +13,10 @@ import java.time.Instant;
 /** Computes a name's record after the outcome of a step, including its backoffs and its renewal time. */
 public record CertificateProgress(DomainCertificate record, Instant now) {
 
-    private static final ExponentialBackoff ATTEMPT_BACKOFF = new ExponentialBackoff(Duration.ofSeconds(10), Duration.ofMinutes(5));
-    private static final ExponentialBackoff ORDER_BACKOFF = new ExponentialBackoff(Duration.ofMinutes(5), Duration.ofHours(12));
+    private static final ExponentialBackoff ATTEMPT_BACKOFF =
+            new ExponentialBackoff(Duration.ofSeconds(10), Duration.ofMinutes(5));
+    private static final ExponentialBackoff ORDER_BACKOFF =
+            new ExponentialBackoff(Duration.ofMinutes(5), Duration.ofHours(12));
     private static final Duration MIN_POLL_INTERVAL = Duration.ofSeconds(1);
     private static final Duration SLOW_ORDER = Duration.ofMinutes(10);
     /** The longest window of a known rate limit. Keeps a faulty Retry-After from blocking a name for good. */
@@ -32,7 +35,7 @@ public record CertificateProgress(DomainCertificate record, Instant now) {
 
     /** Counts an order before it is sent, because the leader may fail before it learns the outcome. */
     public DomainCertificate orderAttempted() {
-        DomainCertificate.Builder next = record.toBuilder().addRecentOrders(Instants.toTimestamp(now));
+        DomainCertificate.Builder next = record.toBuilder().addRecentOrders(ProtoTime.toTimestamp(now));
         OrderLimits.prune(next, now);
         return next.build();
     }
@@ -45,14 +48,14 @@ public record CertificateProgress(DomainCertificate record, Instant now) {
     public DomainCertificate orderPending() {
         Instant placedAt = record.getRecentOrdersCount() == 0
                 ? now
-                : Instants.of(record.getRecentOrdersList().getLast());
+                : ProtoTime.toInstant(record.getRecentOrdersList().getLast());
         Duration age = Duration.between(placedAt, now);
         Instant next = Instants.min(now.plus(ATTEMPT_BACKOFF.max()),
                 Instants.max(now.plus(MIN_POLL_INTERVAL), now.plus(age.dividedBy(4))));
         DomainCertificate base = age.compareTo(SLOW_ORDER) < 0
                 ? record
                 : withProblem(DomainProblem.Kind.FAILED, "the authority has not finished the order yet");
-        return base.toBuilder().setNextAttempt(Instants.toTimestamp(next)).clearFailedAttempts().build();
+        return base.toBuilder().setNextAttempt(ProtoTime.toTimestamp(next)).clearFailedAttempts().build();
     }
 
     /** Counts the issuance before the order is finalized, once per order, and withdraws the challenge. */
@@ -60,7 +63,7 @@ public record CertificateProgress(DomainCertificate record, Instant now) {
         if (record.getOrder().getPublishedIndex() == 0) {
             return record;
         }
-        return record.toBuilder().addRecentIssuances(Instants.toTimestamp(now))
+        return record.toBuilder().addRecentIssuances(ProtoTime.toTimestamp(now))
                 .setOrder(record.getOrder().toBuilder().clearChallenge().clearPublishedIndex()).build();
     }
 
@@ -86,8 +89,8 @@ public record CertificateProgress(DomainCertificate record, Instant now) {
      */
     public DomainCertificate retryAfter(Instant time) {
         Instant until = Instants.min(time, now.plus(MAX_RETRY_AFTER));
-        return until.isAfter(now) && until.isAfter(Instants.of(record.getNextOrder()))
-                ? record.toBuilder().setNextOrder(Instants.toTimestamp(until)).clearFailedOrders().build()
+        return until.isAfter(now) && until.isAfter(ProtoTime.toInstant(record.getNextOrder()))
+                ? record.toBuilder().setNextOrder(ProtoTime.toTimestamp(until)).clearFailedOrders().build()
                 : record;
     }
 
@@ -103,7 +106,7 @@ public record CertificateProgress(DomainCertificate record, Instant now) {
     public DomainCertificate renewNow() {
         DomainCertificate.Builder next = retryNow().toBuilder();
         if (record.getCurrent().hasRenewAt()) {
-            next.getCurrentBuilder().setRenewAt(Instants.toTimestamp(now)).clearNextRenewalCheck();
+            next.getCurrentBuilder().setRenewAt(ProtoTime.toTimestamp(now)).clearNextRenewalCheck();
         }
         return next.build();
     }
@@ -116,16 +119,16 @@ public record CertificateProgress(DomainCertificate record, Instant now) {
     public DomainCertificate issued(ServerCertificate certificate) {
         ServerCertificate.Builder current = certificate.toBuilder();
         if (!certificate.getPem().isEmpty()) {
-            Instant notBefore = Instants.of(certificate.getNotBefore());
-            Duration lifetime = Duration.between(notBefore, Instants.of(certificate.getNotAfter()));
-            current.setRenewAt(Instants.toTimestamp(notBefore.plus(lifetime.compareTo(SHORT_LIFETIME) < 0
+            Instant notBefore = ProtoTime.toInstant(certificate.getNotBefore());
+            Duration lifetime = Duration.between(notBefore, ProtoTime.toInstant(certificate.getNotAfter()));
+            current.setRenewAt(ProtoTime.toTimestamp(notBefore.plus(lifetime.compareTo(SHORT_LIFETIME) < 0
                     ? lifetime.dividedBy(2)
                     : lifetime.multipliedBy(2).dividedBy(3))));
         }
         DomainCertificate.Builder next = DomainCertificate.newBuilder().setCurrent(current)
                 .addAllRecentOrders(record.getRecentOrdersList())
                 .addAllRecentIssuances(record.getRecentIssuancesList());
-        if (record.getFailedOrders() == 0 && Instants.of(record.getNextOrder()).isAfter(now)) {
+        if (record.getFailedOrders() == 0 && ProtoTime.toInstant(record.getNextOrder()).isAfter(now)) {
             next.setNextOrder(record.getNextOrder());
         }
         return next.build();
@@ -138,14 +141,14 @@ public record CertificateProgress(DomainCertificate record, Instant now) {
      */
     public DomainCertificate renewalWindow(Instant start, Instant end, double fraction) {
         ServerCertificate current = record.getCurrent();
-        Instant renewAt = Instants.of(current.getRenewAt());
-        Instant last = Instants.min(end, Instants.of(current.getNotAfter()));
+        Instant renewAt = ProtoTime.toInstant(current.getRenewAt());
+        Instant last = Instants.min(end, ProtoTime.toInstant(current.getNotAfter()));
         if (!current.hasNextRenewalCheck() || !start.isBefore(last)
                 || (!renewAt.isBefore(start) && !renewAt.isAfter(last))) {
             return record;
         }
         Instant chosen = start.plusMillis((long) (Duration.between(start, last).toMillis() * fraction));
-        return record.toBuilder().setCurrent(current.toBuilder().setRenewAt(Instants.toTimestamp(chosen))).build();
+        return record.toBuilder().setCurrent(current.toBuilder().setRenewAt(ProtoTime.toTimestamp(chosen))).build();
     }
 
     /**
@@ -160,7 +163,7 @@ public record CertificateProgress(DomainCertificate record, Instant now) {
         Instant next =
                 Instants.max(now.plus(RENEWAL_CHECK_INTERVAL), Instants.min(notBefore, now.plus(Duration.ofDays(1))));
         return record.toBuilder()
-                .setCurrent(record.getCurrent().toBuilder().setNextRenewalCheck(Instants.toTimestamp(next))).build();
+                .setCurrent(record.getCurrent().toBuilder().setNextRenewalCheck(ProtoTime.toTimestamp(next))).build();
     }
 
     /** Sets the problem. The message may come from another host, so it is reduced to one printable line. */
@@ -171,7 +174,7 @@ public record CertificateProgress(DomainCertificate record, Instant now) {
                 .setMessage(line.length() <= MAX_MESSAGE_LENGTH ? line : line.substring(0, MAX_MESSAGE_LENGTH) + '…')
                 .setSince(record.getProblem().getKind() == kind
                         ? record.getProblem().getSince()
-                        : Instants.toTimestamp(now)))
+                        : ProtoTime.toTimestamp(now)))
                 .build();
     }
 
@@ -182,6 +185,6 @@ public record CertificateProgress(DomainCertificate record, Instant now) {
     }
 
     private Timestamp retryAt(ExponentialBackoff backoff, int earlierFailures) {
-        return Instants.toTimestamp(now.plus(backoff.delay(earlierFailures)));
+        return ProtoTime.toTimestamp(now.plus(backoff.delay(earlierFailures)));
     }
 }

@@ -1,5 +1,6 @@
 package dev.mure.manager.planning.certificates;
 
+import dev.mure.features.ProtoTime;
 import dev.mure.manager.planning.certificates.CertificateStep.Action;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.DomainCertificate;
@@ -66,7 +67,8 @@ public final class CertificateSchedule {
             steps.add(new CertificateStep(name, Action.RECONCILE, expiringAt(current)));
         }
         if (termsAgreed && current.hasNextRenewalCheck() && !needsCertificate(record, source)) {
-            steps.add(new CertificateStep(name, Action.CHECK_RENEWAL, Instants.of(current.getNextRenewalCheck())));
+            steps.add(new CertificateStep(name, Action.CHECK_RENEWAL,
+                    ProtoTime.toInstant(current.getNextRenewalCheck())));
         }
         return steps.stream().min(Comparator.comparing(CertificateStep::at));
     }
@@ -87,7 +89,8 @@ public final class CertificateSchedule {
     }
 
     private CertificateStep acmeStep(String name, DomainCertificate record, Instant neededAt) {
-        Instant retryAt = Instants.max(Instants.of(record.getNextAttempt()), Instants.of(record.getNextOrder()));
+        Instant retryAt =
+                Instants.max(ProtoTime.toInstant(record.getNextAttempt()), ProtoTime.toInstant(record.getNextOrder()));
         return record.hasOrder()
                 ? new CertificateStep(name, Action.CONTINUE_ORDER, retryAt)
                 : new CertificateStep(name, Action.ORDER,
@@ -146,20 +149,21 @@ public final class CertificateSchedule {
     /** An order in progress counts as a need, so that a leader with a slower clock does not abandon it. */
     private static Instant neededAt(DomainCertificate record, CertificateSource source) {
         return source.issued(record) && !record.getOrder().getDirectory().equals(source.id())
-                ? Instants.of(record.getCurrent().getRenewAt())
+                ? ProtoTime.toInstant(record.getCurrent().getRenewAt())
                 : Instant.EPOCH;
     }
 
     private static Instant expiringAt(ServerCertificate certificate) {
-        Instant notAfter = Instants.of(certificate.getNotAfter());
-        Duration lifetime = Duration.between(Instants.of(certificate.getNotBefore()), notAfter);
+        Instant notAfter = ProtoTime.toInstant(certificate.getNotAfter());
+        Duration lifetime = Duration.between(ProtoTime.toInstant(certificate.getNotBefore()), notAfter);
         return Instants.max(notAfter.minus(MAX_EXPIRY_WARNING), notAfter.minus(lifetime.dividedBy(4)));
     }
 
     private static Instant deletableAt(DomainCertificate record) {
         Instant expiry = record.getCurrent().getPem().isEmpty()
                 ? Instant.EPOCH
-                : Instants.of(record.getCurrent().getNotAfter());
-        return Instants.max(Instants.max(expiry, Instants.of(record.getNextOrder())), OrderLimits.forgottenAt(record));
+                : ProtoTime.toInstant(record.getCurrent().getNotAfter());
+        return Instants.max(Instants.max(expiry, ProtoTime.toInstant(record.getNextOrder())),
+                OrderLimits.forgottenAt(record));
     }
 }

@@ -1,5 +1,6 @@
 package dev.mure.manager.planning.certificates;
 
+import dev.mure.features.ProtoTime;
 import dev.mure.manager.state.spec.DomainPorts;
 import dev.mure.manager.state.spec.ServiceDomain;
 import dev.mure.manager.state.store.ClusterState;
@@ -57,12 +58,13 @@ public final class DomainViews {
                     .setMessage(describeExpiry(record.getCurrent(), now));
         }
         schedule.nextAttempt(domain.getName()).filter(step -> !step.isDue(now))
-                .ifPresent(step -> view.setNextAttempt(Instants.toTimestamp(step.at())));
+                .ifPresent(step -> view.setNextAttempt(ProtoTime.toTimestamp(step.at())));
         return view.build();
     }
 
     public static String describeExpiry(ServerCertificate certificate, Instant now) {
-        return "the certificate " + (Instants.of(certificate.getNotAfter()).isAfter(now) ? "expires" : "expired")
+        return "the certificate "
+                + (ProtoTime.toInstant(certificate.getNotAfter()).isAfter(now) ? "expires" : "expired")
                 + " at " + Instants.format(certificate.getNotAfter());
     }
 }

@@ -1,6 +1,7 @@
 package dev.mure.manager.planning.certificates;
 
 import com.google.protobuf.Timestamp;
+import dev.mure.features.ProtoTime;
 import dev.mure.v1.DomainCertificate;
 import dev.mure.v1.DomainCertificateOrBuilder;
 import dev.mure.v1.NamedObject;
@@ -20,12 +21,13 @@ final class OrderLimits {
 
         /** Returns the earliest time of another event. */
         Instant allowedAt(List<Timestamp> events) {
-            return events.stream().map(Instants::of).sorted(Comparator.reverseOrder()).skip(count - 1L).findFirst()
+            return events.stream().map(ProtoTime::toInstant).sorted(Comparator.reverseOrder()).skip(count - 1L)
+                    .findFirst()
                     .map(oldest -> oldest.plus(window)).orElse(Instant.EPOCH);
         }
 
         List<Timestamp> stillCounted(List<Timestamp> events, Instant now) {
-            return events.stream().filter(time -> Instants.of(time).plus(window).isAfter(now)).toList();
+            return events.stream().filter(time -> ProtoTime.toInstant(time).plus(window).isAfter(now)).toList();
         }
     }
 

@@ -1,9 +1,9 @@
 package dev.mure.manager.planning.explain;
 
+import dev.mure.features.ProtoTime;
 import dev.mure.manager.planning.StateTime;
 import dev.mure.manager.planning.certificates.CertificateSource;
 import dev.mure.manager.planning.certificates.DomainViews;
-import dev.mure.manager.planning.certificates.Instants;
 import dev.mure.manager.planning.explain.Remediation.Advice;
 import dev.mure.manager.state.spec.DomainPorts;
 import dev.mure.manager.state.spec.ServiceDomain;
@@ -36,7 +36,7 @@ final class DomainCauses {
 
     DomainCauses(ClusterState state, long nowMillis) {
         this.state = state;
-        this.now = Instants.of(StateTime.wallTime(state, nowMillis));
+        this.now = ProtoTime.toInstant(StateTime.wallTime(state, nowMillis));
     }
 
     List<Cause> of(Service service) {
@@ -104,7 +104,7 @@ final class DomainCauses {
 
     /** A name with a valid certificate still works, but its renewal needs an operator. */
     static Urgency urgency(Cause.Uncertified cause) {
-        if (!Instants.of(cause.view().getCertificate().getNotAfter()).isAfter(cause.now())) {
+        if (!ProtoTime.toInstant(cause.view().getCertificate().getNotAfter()).isAfter(cause.now())) {
             return Urgency.URGENCY_BROKEN;
         }
         return cause.problem() == ProblemKind.CERTIFICATE_RATE_LIMITED ? Urgency.URGENCY_NOTE : Urgency.URGENCY_WAITS;

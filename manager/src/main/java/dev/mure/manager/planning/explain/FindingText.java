@@ -2,10 +2,10 @@ package dev.mure.manager.planning.explain;
 
 import com.google.protobuf.util.Durations;
 import com.google.protobuf.util.Timestamps;
+import dev.mure.features.ProtoTime;
 import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.NodeUnavailability;
 import dev.mure.manager.planning.PlacementFailure;
-import dev.mure.manager.planning.certificates.Instants;
 import dev.mure.manager.planning.judging.Verdicts;
 import dev.mure.manager.planning.schedule.ScheduledRuns;
 import dev.mure.manager.planning.scheduler.FailingNodes;
@@ -77,7 +77,7 @@ final class FindingText {
             description.setNextTry(Durations.fromMillis(failed.nextRetryMillis() - nowMillis));
         }
         if (cause instanceof Cause.Uncertified(var _, var view, var now) && view.hasNextAttempt()) {
-            description.setNextTry(Timestamps.between(Instants.toTimestamp(now), view.getNextAttempt()));
+            description.setNextTry(Timestamps.between(ProtoTime.toTimestamp(now), view.getNextAttempt()));
         }
         return description.build();
     }

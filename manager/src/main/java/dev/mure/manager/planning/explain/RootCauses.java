@@ -2,6 +2,7 @@ package dev.mure.manager.planning.explain;
 
 import com.google.protobuf.Timestamp;
 import com.google.protobuf.util.Timestamps;
+import dev.mure.features.ProtoTime;
 import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.NodeUnavailability;
 import dev.mure.manager.planning.OutageMessage;
@@ -38,8 +39,8 @@ final class RootCauses {
     /** Returns the time at which the problem began; empty if the state does not record it. */
     Optional<Timestamp> since(Cause cause) {
         return switch (cause) {
-            case Cause.Leaderless _ -> managers.leaderlessSince().map(RootCauses::timestamp);
-            case Cause.UnreachableManager(var _, Instant since) -> Optional.of(timestamp(since));
+            case Cause.Leaderless _ -> managers.leaderlessSince().map(ProtoTime::toTimestamp);
+            case Cause.UnreachableManager(var _, Instant since) -> Optional.of(ProtoTime.toTimestamp(since));
             case Cause.UnavailableNode(Node node, var _) -> downSince(node);
             case Cause.NodeDown(Task task) -> state.node(task.getNodeId()).flatMap(RootCauses::downSince);
             case Cause.RunBlocked(Task task) -> state.node(task.getNodeId()).flatMap(RootCauses::downSince);
@@ -81,14 +82,10 @@ final class RootCauses {
 
     private static Optional<Timestamp> downSince(Node node) {
         try {
-            return OutageMessage.since(node).map(Instant::parse).map(RootCauses::timestamp);
+            return OutageMessage.since(node).map(Instant::parse).map(ProtoTime::toTimestamp);
         } catch (DateTimeParseException e) {
             return Optional.empty(); // The message came from an agent.
         }
-    }
-
-    private static Timestamp timestamp(Instant time) {
-        return Timestamp.newBuilder().setSeconds(time.getEpochSecond()).setNanos(time.getNano()).build();
     }
 
     List<Origin> of(Cause cause) {

@@ -145,7 +145,8 @@ final class RestartPolicyRule {
     }
 
     private static long backoff(long delayMillis, int doublings, long maxMillis) {
-        return new ExponentialBackoff(Duration.ofMillis(delayMillis), Duration.ofMillis(maxMillis)).delay(doublings).toMillis();
+        return new ExponentialBackoff(Duration.ofMillis(delayMillis), Duration.ofMillis(maxMillis)).delay(doublings)
+                .toMillis();
     }
 
     private static long maxDelayMillis(RestartPolicy policy) {

@@ -21,7 +21,8 @@ public final class FailureRule {
 
     /** The number of infrastructure failures that are tolerated per slot. Further ones count like any other failure. */
     private static final int MAX_INFRASTRUCTURE_FAILURES = 3;
-    private static final ExponentialBackoff INFRASTRUCTURE_BACKOFF = new ExponentialBackoff(Duration.ofSeconds(1), Duration.ofSeconds(4));
+    private static final ExponentialBackoff INFRASTRUCTURE_BACKOFF =
+            new ExponentialBackoff(Duration.ofSeconds(1), Duration.ofSeconds(4));
 
     private final ClusterState state;
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.TextFormat;
+import dev.mure.features.ProtoTime;
 import dev.mure.manager.certificates.DomainFixture;
 import dev.mure.v1.DomainCertificate;
 import dev.mure.v1.ServerCertificate;
@@ -81,9 +82,10 @@ class CertificateScheduleTest {
     void renewsShortLivedCertificatesEarlier(int lifetimeHours, int renewalHours) {
         DomainCertificate issued = new CertificateProgress(DomainCertificate.getDefaultInstance(), now)
                 .issued(ServerCertificate.newBuilder().setPem(ByteString.copyFromUtf8("key"))
-                        .setNotBefore(Instants.toTimestamp(now))
-                        .setNotAfter(Instants.toTimestamp(now.plus(Duration.ofHours(lifetimeHours)))).build());
+                        .setNotBefore(ProtoTime.toTimestamp(now))
+                        .setNotAfter(ProtoTime.toTimestamp(now.plus(Duration.ofHours(lifetimeHours)))).build());
 
-        assertThat(Instants.of(issued.getCurrent().getRenewAt())).isEqualTo(now.plus(Duration.ofHours(renewalHours)));
+        assertThat(ProtoTime.toInstant(issued.getCurrent().getRenewAt()))
+                .isEqualTo(now.plus(Duration.ofHours(renewalHours)));
     }
 }

@@ -175,7 +175,8 @@ public final class SharedPulls {
     }
 
     private long backoffNanos(int registryFailures) {
-        return new ExponentialBackoff(retryPolicy.initialDelay(), retryPolicy.maxDelay()).delay(registryFailures - 1).toNanos();
+        return new ExponentialBackoff(retryPolicy.initialDelay(), retryPolicy.maxDelay()).delay(registryFailures - 1)
+                .toNanos();
     }
 
     /** Gives each task its own exception instance. */

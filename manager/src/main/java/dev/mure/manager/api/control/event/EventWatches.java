@@ -3,6 +3,7 @@ package dev.mure.manager.api.control.event;
 import com.google.protobuf.Timestamp;
 import com.google.protobuf.util.Timestamps;
 import dev.mure.docker.EventDocument;
+import dev.mure.features.ProtoTime;
 import dev.mure.manager.api.common.AppliedState;
 import dev.mure.manager.api.common.ClusterReads;
 import dev.mure.manager.api.common.Statuses;
@@ -144,7 +145,8 @@ public final class EventWatches implements ControlMethods.MethodGroup, AutoClose
             snapshot = lastPass ? latestState() : state.current();
             for (Map.Entry<Long, List<Event>> entry : snapshot.eventsAfter(sentIndex).entrySet()) {
                 List<Event> matching = entry.getValue().stream()
-                        .filter(event -> !toInstant(event).isBefore(since) && !toInstant(event).isAfter(until))
+                        .filter(event -> !ProtoTime.toInstant(event.getAt()).isBefore(since)
+                                && !ProtoTime.toInstant(event.getAt()).isAfter(until))
                         .filter(filter::matches)
                         .toList();
                 if (!matching.isEmpty()) {
@@ -169,11 +171,7 @@ public final class EventWatches implements ControlMethods.MethodGroup, AutoClose
 
     private static Instant toInstant(String field, Timestamp time) throws RejectedException {
         RequestChecks.require(Timestamps.isValid(time), field + ": must be a time between the years 1 and 9999");
-        return Instant.ofEpochSecond(time.getSeconds(), time.getNanos());
-    }
-
-    private static Instant toInstant(Event event) {
-        return Instant.ofEpochSecond(event.getAt().getSeconds(), event.getAt().getNanos());
+        return ProtoTime.toInstant(time);
     }
 
     /** Returns the result of a linearizable read, or the local state if no leader confirms it soon. */

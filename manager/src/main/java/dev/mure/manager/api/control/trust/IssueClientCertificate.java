@@ -3,6 +3,7 @@ package dev.mure.manager.api.control.trust;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.util.Durations;
 import com.google.protobuf.util.Timestamps;
+import dev.mure.features.ProtoTime;
 import dev.mure.manager.api.common.Caller;
 import dev.mure.manager.api.enrolment.ClusterAuthority;
 import dev.mure.manager.operations.NextState;
@@ -78,7 +79,7 @@ record IssueClientCertificate(IssueClientCertificateRequest request, ByteString 
                 .setRole(request.getRole())
                 .setGivenBy(caller.operator());
         if (request.getRenewable()) {
-            entry.setRenewableFor(Durations.fromMillis(validity.toMillis()));
+            entry.setRenewableFor(ProtoTime.toProto(validity));
         }
         List<Mutation> mutations = List.of(Mutation.newBuilder()
                 .setPutCluster(authority.cluster()
@@ -105,7 +106,7 @@ record IssueClientCertificate(IssueClientCertificateRequest request, ByteString 
                 && certificate.hasRenewableFor() == request.getRenewable(),
                 "public key: already has a certificate: generate a new key");
         Duration remaining =
-                Duration.between(now, Instant.ofEpochMilli(Timestamps.toMillis(certificate.getNotAfter())));
+                Duration.between(now, ProtoTime.toInstant(certificate.getNotAfter()));
         RequestChecks.require(remaining.isPositive(), "public key: its certificate has expired: generate a new key");
         return remaining;
     }
@@ -124,7 +125,7 @@ record IssueClientCertificate(IssueClientCertificateRequest request, ByteString 
             return DEFAULT_VALIDITY;
         }
         RequestChecks.require(Durations.isValid(request.getValid()), "valid: invalid duration");
-        Duration validity = Duration.ofSeconds(request.getValid().getSeconds(), request.getValid().getNanos());
+        Duration validity = ProtoTime.toDuration(request.getValid());
         RequestChecks.require(validity.compareTo(MIN_VALIDITY) >= 0 && validity.compareTo(MAX_VALIDITY) <= 0,
                 "valid: must be from " + MIN_VALIDITY.toHours() + "h to " + MAX_VALIDITY.toHours() + "h (400 days)");
         return validity;

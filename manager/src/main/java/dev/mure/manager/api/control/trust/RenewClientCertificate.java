@@ -1,8 +1,7 @@
 package dev.mure.manager.api.control.trust;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.util.Durations;
-import com.google.protobuf.util.Timestamps;
+import dev.mure.features.ProtoTime;
 import dev.mure.manager.api.common.Caller;
 import dev.mure.manager.api.enrolment.ClusterAuthority;
 import dev.mure.manager.operations.NextState;
@@ -41,7 +40,7 @@ record RenewClientCertificate(ByteString keyDigest, Caller caller, Instant now)
                 .orElseThrow(() -> rejection(RejectedException.Kind.NOT_FOUND,
                         "is not known to this cluster, or belongs to another client"));
         Duration remaining =
-                Duration.between(now, Instant.ofEpochMilli(Timestamps.toMillis(certificate.getNotAfter())));
+                Duration.between(now, ProtoTime.toInstant(certificate.getNotAfter()));
         require(!certificate.getRevoked(), "was revoked");
         require(!certificate.getOutgoing(), "expires with the root that is being rotated");
         require(certificate.hasRenewableFor(), "is not renewable");
@@ -49,7 +48,7 @@ record RenewClientCertificate(ByteString keyDigest, Caller caller, Instant now)
         OperatorIdentity holder =
                 new OperatorIdentity(certificate.getName(), IssueClientCertificate.role(certificate.getRole()),
                         authority.clusterId());
-        Duration validity = Duration.ofMillis(Durations.toMillis(certificate.getRenewableFor()));
+        Duration validity = ProtoTime.toDuration(certificate.getRenewableFor());
         // Write nothing until a third of the validity has passed, so that a retry is harmless and read-only operators
         // cannot fill the log.
         if (remaining.compareTo(validity.minus(validity.dividedBy(3))) > 0) {

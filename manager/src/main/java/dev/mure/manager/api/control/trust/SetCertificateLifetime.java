@@ -2,6 +2,7 @@ package dev.mure.manager.api.control.trust;
 
 import com.google.protobuf.Duration;
 import com.google.protobuf.util.Durations;
+import dev.mure.features.ProtoTime;
 import dev.mure.manager.api.enrolment.ClusterAuthority;
 import dev.mure.manager.operations.NextState;
 import dev.mure.manager.operations.RequestChecks;
@@ -21,7 +22,7 @@ record SetCertificateLifetime(Duration lifetime) implements Decision<SetCertific
 
     private static final Duration MIN_LIFETIME = Durations.fromHours(1);
     /** Removed nodes and revoked keys are retained for one day longer than this. */
-    private static final Duration MAX_LIFETIME = Durations.fromMillis(CertificateAuthority.NODE_LIFETIME.toMillis());
+    private static final Duration MAX_LIFETIME = ProtoTime.toProto(CertificateAuthority.NODE_LIFETIME);
 
     @Override
     public DecisionResult<SetCertificateLifetimeResponse> decide(ClusterState pending, long nowMillis)

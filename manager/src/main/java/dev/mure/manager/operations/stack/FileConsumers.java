@@ -2,9 +2,7 @@ package dev.mure.manager.operations.stack;
 
 import dev.mure.features.NewFields;
 import dev.mure.manager.operations.service.PinnedFiles;
-import dev.mure.manager.operations.service.ResolvedImage;
 import dev.mure.manager.operations.service.ServiceViews;
-import dev.mure.manager.operations.service.UpdateService;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.spec.FileReference;
 import dev.mure.manager.state.store.ClusterState;
@@ -12,6 +10,7 @@ import dev.mure.v1.NamedObject;
 import dev.mure.v1.Revision;
 import dev.mure.v1.Service;
 import dev.mure.v1.ServiceSpec;
+import dev.mure.v1.ServiceVersion;
 import java.util.Comparator;
 import java.util.List;
 
@@ -69,7 +68,7 @@ final class FileConsumers {
             return false;
         }
         ServiceSpec spec = withCurrentVersions(new ServiceViews(transaction.state()).spec(job));
-        transaction.add(new UpdateService(StepApplier.request(job, spec).build(), ResolvedImage.NONE, true));
+        new ServiceChanges(transaction).updateWithoutRun(job, ServiceVersion.newBuilder().setSpec(spec).build());
         return true;
     }
 

@@ -1,7 +1,6 @@
 package dev.mure.manager.operations.stack;
 
 import dev.mure.manager.operations.service.ServiceViews;
-import dev.mure.manager.operations.service.UpdateService;
 import dev.mure.manager.planning.images.PushedImages;
 import dev.mure.manager.planning.rollout.Rollback;
 import dev.mure.manager.planning.stack.JobRuns;
@@ -90,9 +89,7 @@ record ImageRollback(TransactionBuilder transaction) {
         ServiceSpec.Builder spec = new ServiceViews(transaction.state()).spec(job).toBuilder();
         spec.clearLabels().addAllLabels(before.getSpec().getLabelsList());
         spec.getTaskBuilder().setContainer(before.getSpec().getTask().getContainer());
-        transaction.add(
-                new UpdateService(StepApplier.request(job, spec.build()).setMessage(before.getMessage()).build(),
-                        StepApplier.image(before), true));
+        new ServiceChanges(transaction).updateWithoutRun(job, before.toBuilder().setSpec(spec).build());
     }
 
     /** Makes the earlier revision current if that starts nothing: its completed tasks must still be retained. */

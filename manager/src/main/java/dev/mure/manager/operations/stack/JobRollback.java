@@ -44,7 +44,7 @@ record JobRollback(TransactionBuilder transaction, Service job) {
         if (spec.hasReplicatedJob()) {
             spec.getReplicatedJobBuilder().setTotalCompletions(attempted);
         }
-        transaction.add(new UpdateService(StepApplier.request(job, spec.build()).build(), ResolvedImage.NONE));
+        transaction.add(new UpdateService(ServiceChanges.request(job, spec.build()).build(), ResolvedImage.NONE));
         transaction.add(slots.stream().flatMap(slot -> cancel(slot).stream()).toList());
         step.setDeployed(ManualChanges.record(spec.build(), false).toBuilder()
                 .setUnfinishedRevision(job.getRevision()));

@@ -5,7 +5,6 @@ import dev.mure.manager.operations.service.ServiceViews;
 import dev.mure.manager.operations.service.UpdateDifferences;
 import dev.mure.manager.planning.CurrentSpec;
 import dev.mure.manager.planning.EffectiveTaskState;
-import dev.mure.manager.planning.IdSource;
 import dev.mure.manager.planning.stack.JobRuns;
 import dev.mure.manager.planning.stack.ManualChanges;
 import dev.mure.manager.replication.leader.DecisionResult;
@@ -30,7 +29,7 @@ import java.util.stream.Collectors;
  *
  * @param warnings receives the warnings about the service
  */
-record ServiceUpdateDryRun(TransactionBuilder dryRun, IdSource ids, Service service, Consumer<List<String>> warnings) {
+record ServiceUpdateDryRun(TransactionBuilder dryRun, Service service, Consumer<List<String>> warnings) {
 
     /** Completes the step's next version, and returns true if the service has to be updated. */
     boolean run(StackStep.Builder step, StackChange.Builder change) throws RejectedException {
@@ -46,7 +45,7 @@ record ServiceUpdateDryRun(TransactionBuilder dryRun, IdSource ids, Service serv
             next.setDeployed(step.getDeployed());
             return false;
         }
-        DecisionResult<UpdateServiceResponse> updated = new StepApplier(dryRun, ids).update(service, next.build());
+        DecisionResult<UpdateServiceResponse> updated = new ServiceChanges(dryRun).update(service, next.build(), false);
         Effect effect = updated.response().getEffect();
         Service after = dryRun.state().service(service.getId()).orElseThrow();
         ServiceSpec stored = new ServiceViews(dryRun.state()).spec(after);
@@ -100,7 +99,7 @@ record ServiceUpdateDryRun(TransactionBuilder dryRun, IdSource ids, Service serv
         }
         ServiceVersion.Builder unscaled = step.getNext().toBuilder();
         keepReplicas(unscaled, oldSpec);
-        return new StepApplier(dryRun.branch(), ids).update(service, unscaled.build()).response()
+        return new ServiceChanges(dryRun.branch()).update(service, unscaled.build(), false).response()
                 .getEffect() == Effect.UNCHANGED;
     }
 

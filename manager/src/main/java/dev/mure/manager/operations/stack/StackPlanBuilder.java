@@ -201,7 +201,7 @@ final class StackPlanBuilder {
         if (consumer.isEmpty()) {
             return draft;
         }
-        new StepApplier(dryRun, ids).updateFiles(draft.toBuilder(), consumers, StackRollout.getDefaultInstance());
+        new StepApplier(dryRun, ids, StackRollout.getDefaultInstance()).updateFiles(draft.toBuilder(), consumers);
         response.addChangesBuilder().setKind("service").setName(draft.getServiceName()).setEffect(Effect.CHANGED)
                 .setReason(usageReason(consumer.get()))
                 .addAllDifferences(UpdateDifferences.asLines(before, consumer.get(),
@@ -291,7 +291,7 @@ final class StackPlanBuilder {
             return draft;
         } else if (current.isEmpty()) {
             applyResolvedImage(step);
-            warn(step, new StepApplier(dryRun, ids).create(step.getNext()).getWarningsList());
+            warn(step, new ServiceChanges(dryRun).create(ids.next(), step.getNext()).getWarningsList());
             if (step.hasDeployed()) {
                 warn(step, List.of("was removed by hand, and the deployment creates it again"));
             }
@@ -326,10 +326,10 @@ final class StackPlanBuilder {
                     .ifPresent(revision -> keepImage(revision, step.getNextBuilder()));
         }
         boolean hasChanges =
-                new ServiceUpdateDryRun(dryRun, ids, current, lines -> warn(step, lines)).run(step, change);
+                new ServiceUpdateDryRun(dryRun, current, lines -> warn(step, lines)).run(step, change);
 
         // New registry credentials do not change the service, and are not rolled back.
-        RequestLogin login = StepApplier.login(step.getNext());
+        RequestLogin login = ServiceChanges.login(step.getNext());
         login.validateFor(task);
         transaction.add(login.storeMutations(current.getId()));
         step.getNextBuilder().clearRegistryLogin();

@@ -154,7 +154,7 @@ record StackRolloutRound(TransactionBuilder transaction, IdSource ids, StackRoll
             for (StackStep.Builder next : starting) {
                 try {
                     if (next.getFilesOnly()) {
-                        new StepApplier(transaction, ids).updateFiles(next, consumers, rollout);
+                        new StepApplier(transaction, ids, rollout).updateFiles(next, consumers);
                     } else {
                         apply(next);
                     }
@@ -185,11 +185,11 @@ record StackRolloutRound(TransactionBuilder transaction, IdSource ids, StackRoll
     private void apply(StackStep.Builder step) throws RejectedException {
         boolean rollingBack = StackStates.isRollback(rollout);
         StackDomains domains = new StackDomains(transaction, rollingBack);
-        StepApplier applier = new StepApplier(transaction, ids);
+        StepApplier applier = new StepApplier(transaction, ids, rollout);
         StackStep waiting = step.build();
         List<Domain> passing = rollout.getStepsList().stream()
                 .flatMap(other -> domains.passing(waiting, other).stream()).distinct().toList();
-        applier.apply(step, rollout);
+        applier.apply(step);
         domains.retain(step.getServiceName(), passing);
         List<String> previousOwners = domains.previousOwners(step.getServiceName());
         for (StackStep.Builder other : rollout.getStepsBuilderList()) {

@@ -75,7 +75,7 @@ class DomainHandoverTest {
     private void move(String service, String domain) throws RejectedException {
         ServiceSpec spec = DomainFixture.with(shop.spec(service).toBuilder().clearEndpoint(), domain).build();
         shop.decide(new UpdateService(
-                StepApplier.request(shop.storedService(service), spec).setTakeOverDomains(true).build(),
+                ServiceChanges.request(shop.storedService(service), spec).setTakeOverDomains(true).build(),
                 ResolvedImage.NONE));
     }
 

@@ -72,7 +72,7 @@ class ScheduledJobTest {
 
     private UpdateServiceResponse update(UnaryOperator<ServiceSpec.Builder> change) throws RejectedException {
         ServiceSpec spec = change.apply(stack.spec("backup").toBuilder()).build();
-        return stack.decide(new UpdateService(StepApplier.request(job(), spec).build(), ResolvedImage.NONE));
+        return stack.decide(new UpdateService(ServiceChanges.request(job(), spec).build(), ResolvedImage.NONE));
     }
 
     private UpdateServiceResponse force() throws RejectedException {
@@ -450,7 +450,7 @@ class ScheduledJobTest {
         create();
         ServiceSpec spec = scheduled("5 * * * *").apply(image("backup:2").apply(stack.spec("backup").toBuilder()))
                 .build();
-        List<Mutation> update = new UpdateService(StepApplier.request(job(), spec).build(), ResolvedImage.NONE)
+        List<Mutation> update = new UpdateService(ServiceChanges.request(job(), spec).build(), ResolvedImage.NONE)
                 .decide(stack.state(), cluster.now()).mutations();
 
         assertThat(Forecast.of(stack.state(), job().getId(), update, cluster.now(), () -> true))

@@ -95,7 +95,7 @@ final class StackScenario {
     /** Updates a service directly, as {@code service update} does. */
     StackScenario updateManually(String service, UnaryOperator<ServiceSpec.Builder> change) throws RejectedException {
         ServiceSpec spec = change.apply(spec(service).toBuilder()).build();
-        decide(new UpdateService(StepApplier.request(storedService(service), spec).build(), ResolvedImage.NONE));
+        decide(new UpdateService(ServiceChanges.request(storedService(service), spec).build(), ResolvedImage.NONE));
         return this;
     }
 

@@ -4,13 +4,10 @@ import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.NamedObject;
-import dev.mure.v1.Revision;
 import dev.mure.v1.SlotKey;
 import dev.mure.v1.Task;
-import dev.mure.v1.TaskSpec;
 import dev.mure.v1.TaskState;
 import dev.mure.v1.VolumeHolder;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -22,84 +19,46 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.ToIntFunction;
+import java.util.stream.Stream;
 
 /**
- * Locates the data of tasks in one snapshot of the state. A slot returns to the node on which it last ran with the
- * volume. A slot that never ran with the volume takes over data that no slot of its service uses, such as that of an
- * earlier or another service. Only if there is no such data does it start with an empty volume.
+ * Decides on which nodes a task may run, given where the data of its local volumes is. For each volume, the first rule
+ * that applies decides:
  *
- * <p>Lookups are cached per volume and revision, because thousands of tasks may be pending.
+ * <ol>
+ * <li><b>Own data.</b> The task's slot has used the volume on a node, and must return there.
+ * <li><b>Inherited data.</b> Some nodes have data that only other services used, for example a removed one. The task
+ * must run on one of them.
+ * <li><b>No data.</b> The task may start anywhere, with an empty volume.
+ * </ol>
+ *
+ * <p>The rules ignore a node from which a user has released the slot. An instance serves one snapshot of the state.
  */
 public final class DataLocator {
 
-    private record RevisionId(String serviceId, long number) {}
-
-    /** A spec's node-local volumes, and whether its tasks may start away from their data. */
-    private record VolumeNeeds(List<String> volumes, boolean mayStartElsewhere) {
-        private static final VolumeNeeds NONE = new VolumeNeeds(List.of(), true);
-    }
-
-    /** Indexes the slots that ran with one volume, and their nodes. */
-    private static final class VolumeLocations {
-        private final Map<SlotKey, String> nodeBySlot = new HashMap<>();
-        private final Map<String, Set<String>> servicesByNode = new HashMap<>();
-        private final Map<SlotKey, Set<String>> releasedFrom = new HashMap<>();
-        private final SortedSet<String> deleting = new TreeSet<>();
-
-        VolumeLocations(List<VolumeHolder> holders) {
-            for (VolumeHolder holder : holders) {
-                if (holder.getDeleting()) {
-                    deleting.add(holder.getNodeId());
-                }
-                holder.getReleasedSlotsList()
-                        .forEach(slot -> releasedFrom.computeIfAbsent(slot, key -> new HashSet<>())
-                                .add(holder.getNodeId()));
-                holder.getSlotsList()
-                        .stream()
-                        .filter(slot -> binds(holder.getNodeId(), slot))
-                        .forEach(slot -> nodeBySlot.put(slot, holder.getNodeId()));
-                VolumeRecords.users(holder)
-                        .forEach(slot -> servicesByNode.computeIfAbsent(holder.getNodeId(), key -> new HashSet<>())
-                                .add(slot.getServiceId()));
-            }
-            // A node on which the slot ran takes precedence over one on which it may have run.
-            holders.forEach(holder -> holder.getStartingSlotsList()
-                    .stream()
-                    .filter(slot -> binds(holder.getNodeId(), slot))
-                    .forEach(slot -> nodeBySlot.putIfAbsent(slot, holder.getNodeId())));
-        }
-
-        /** True unless a user has released the slot from the node. */
-        boolean binds(String node, SlotKey slot) {
-            return !releasedFrom.getOrDefault(slot, Set.of()).contains(node);
-        }
-    }
-
     private final ClusterState state;
-    private final Map<RevisionId, VolumeNeeds> needsByRevision = new HashMap<>();
-    private final Map<String, VolumeLocations> volumes = new HashMap<>();
+    private final Map<String, VolumeIndex> indexes = new HashMap<>();
 
     public DataLocator(ClusterState state) {
         this.state = state;
     }
 
-    /** Returns the nodes on which the task's data allows it to run. */
+    /** Returns the nodes that all of the task's volumes allow. */
     public DataNodes of(Task task) {
-        return of(task, node -> state.liveTasksByNode(task.getServiceId()).getOrDefault(node, 0));
+        return of(task, liveTasksInState(task));
     }
 
     /**
-     * Like {@link #of(Task)}, for use while other tasks are being placed.
+     * Like {@link #of(Task)}, for the scheduler, whose latest placements are not in the state yet.
      *
      * @param liveTasks returns the number of the service's live tasks on a node
      */
     public DataNodes of(Task task, ToIntFunction<String> liveTasks) {
-        boolean anywhere = mayStartAnywhere(task);
         DataNodes allowed = DataNodes.ANY;
-        for (String volume : volumesOf(task)) {
-            VolumeLocations locations = volumes.computeIfAbsent(volume, this::locate);
-            allowed = allowed.intersect(new DataNodes(
-                    anywhere ? Optional.empty() : nodesWithData(volume, task, liveTasks), locations.deleting));
+        for (String volume : LocalVolumes.of(state, task)) {
+            Optional<SortedSet<String>> required =
+                    followsItsData(task) ? requiredNodes(volume, task, liveTasks) : Optional.empty();
+            allowed = allowed.intersect(new DataNodes(required, index(volume).deletingNodes));
         }
         return allowed;
     }
@@ -111,106 +70,118 @@ public final class DataLocator {
 
     /** True if the task's slot has data of its own on a node other than the task's, and must return to it. */
     boolean isAwayFromItsData(Task task) {
-        return !mayStartAnywhere(task) && volumesOf(task).stream()
+        return followsItsData(task) && LocalVolumes.of(state, task).stream()
                 .flatMap(volume -> nodeWithOwnData(volume, task).stream())
                 .anyMatch(node -> !node.equals(task.getNodeId()));
     }
 
-    /** Returns the volumes that tie the task to nodes, each with the ids of the nodes that have it. */
+    /** Returns the volumes to which rule 1 or 2 applies, each with the nodes that it requires. */
     public SortedMap<String, SortedSet<String>> bindingVolumes(Task task) {
         SortedMap<String, SortedSet<String>> nodesByVolume = new TreeMap<>();
-        for (String volume : volumesOf(task)) {
-            nodesWithData(volume, task,
-                    node -> state.liveTasksByNode(task.getServiceId()).getOrDefault(node, 0))
-                    .ifPresent(nodes -> nodesByVolume.put(volume, nodes));
+        for (String volume : LocalVolumes.of(state, task)) {
+            requiredNodes(volume, task, liveTasksInState(task)).ifPresent(nodes -> nodesByVolume.put(volume, nodes));
         }
         return nodesByVolume;
     }
 
-    private Optional<SortedSet<String>> nodesWithData(String volume, Task task, ToIntFunction<String> liveTasks) {
+    /** False for a task that is pinned to a node, or whose service has opted out with {@code --volume-elsewhere}. */
+    private boolean followsItsData(Task task) {
+        return task.getOnlyNodeId().isEmpty() && state.revision(task.getServiceId(), task.getRevision())
+                .filter(revision -> !revision.getTask().getPlacement().getVolumesElsewhere()).isPresent();
+    }
+
+    /** Applies the rules to one volume; empty if any node will do. */
+    private Optional<SortedSet<String>> requiredNodes(String volume, Task task, ToIntFunction<String> liveTasks) {
         Optional<String> ownNode = nodeWithOwnData(volume, task);
         if (ownNode.isPresent()) {
             return Optional.of(new TreeSet<>(Set.of(ownNode.get())));
         }
-        VolumeLocations locations = volumes.computeIfAbsent(volume, this::locate);
-        SortedSet<String> unused = new TreeSet<>();
-        locations.servicesByNode.forEach((node, services) -> {
-            if (!services.contains(task.getServiceId()) && locations.binds(node, slotOf(task))
-                    && liveTasks.applyAsInt(node) <= countLiveInSlot(task, node)) {
-                unused.add(node);
+        SortedSet<String> inheritable = new TreeSet<>();
+        for (String node : index(volume).nodesUsedOnlyByOthers(task.getServiceId())) {
+            boolean takenByAnotherSlot = liveTasks.applyAsInt(node) > liveTasksOfSlot(task, node);
+            if (!takenByAnotherSlot && !index(volume).isReleased(task, node)) {
+                inheritable.add(node);
             }
-        });
-        return unused.isEmpty() ? Optional.empty() : Optional.of(unused);
+        }
+        return inheritable.isEmpty() ? Optional.empty() : Optional.of(inheritable);
     }
 
-    /** A pinned task has its data on its own node or nowhere. */
-    private boolean mayStartAnywhere(Task task) {
-        return needsOf(task).mayStartElsewhere || !task.getOnlyNodeId().isEmpty();
-    }
-
-    /** Returns the node on which the task's slot has written to the volume, unless a user has released it. */
+    /** The volume's record lags behind a slot's first start, so until it names the slot, the slot's tasks decide. */
     private Optional<String> nodeWithOwnData(String volume, Task task) {
-        VolumeLocations locations = volumes.computeIfAbsent(volume, this::locate);
-        return Optional.ofNullable(locations.nodeBySlot.get(slotOf(task)))
-                .or(() -> nodeOfActiveTask(volume, task).filter(node -> locations.binds(node, slotOf(task))));
+        String recorded = index(volume).nodeBySlot.get(VolumeRecords.slotOf(task));
+        if (recorded != null) {
+            return Optional.of(recorded);
+        }
+        List<Task> writers = tasksOfSlot(task).filter(other -> mayBeWriting(other, volume)).toList().reversed();
+        // The newest task that was observed starting, or else the newest that was allowed to start.
+        return Stream.concat(writers.stream().filter(DataLocator::wasObservedStarting), writers.stream()).findFirst()
+                .map(Task::getNodeId).filter(node -> !index(volume).isReleased(task, node));
     }
 
-    /**
-     * Returns the node on which another task of the slot may be writing to the volume for the first time, without that
-     * having been recorded yet. The newest task that was observed starting takes precedence.
-     */
-    private Optional<String> nodeOfActiveTask(String volume, Task task) {
-        return state.tasksOfSlot(task.getServiceId(), task.getSlot())
-                .stream()
-                .filter(other -> TaskStates.occupiesNode(other) && !EffectiveTaskState.isLost(state, other)
-                        && mayHaveStarted(other)
-                        && volumesOf(other).contains(volume))
-                .reduce((older, newer) -> wasObservedStarting(older) && !wasObservedStarting(newer) ? older : newer)
-                .map(Task::getNodeId);
-    }
-
-    /** A task that was only prepared and then cancelled was never allowed to start. */
-    private static boolean mayHaveStarted(Task task) {
-        return switch (task.getDesired().getState()) {
+    private boolean mayBeWriting(Task task, String volume) {
+        boolean mayHaveStarted = switch (task.getDesired().getState()) {
             case TASK_STATE_READY -> false;
-            case TASK_STATE_REMOVE -> wasObservedStarting(task);
+            case TASK_STATE_REMOVE -> wasObservedStarting(task); // Otherwise it was cancelled while only prepared.
             default -> true;
         };
+        return mayHaveStarted && TaskStates.occupiesNode(task) && !EffectiveTaskState.isLost(state, task)
+                && LocalVolumes.of(state, task).contains(volume);
     }
 
     private static boolean wasObservedStarting(Task task) {
         return !TaskStates.isBefore(task.getStatus().getState(), TaskState.TASK_STATE_STARTING);
     }
 
-    private int countLiveInSlot(Task task, String node) {
-        return (int) state.tasksOfSlot(task.getServiceId(), task.getSlot())
-                .stream()
-                .filter(other -> TaskStates.isLive(other) && other.getNodeId().equals(node))
-                .count();
+    private ToIntFunction<String> liveTasksInState(Task task) {
+        return node -> state.liveTasksByNode(task.getServiceId()).getOrDefault(node, 0);
     }
 
-    private List<String> volumesOf(Task task) {
-        return LocalVolumes.expand(needsOf(task).volumes, state, task);
+    private long liveTasksOfSlot(Task task, String node) {
+        return tasksOfSlot(task).filter(other -> TaskStates.isLive(other) && other.getNodeId().equals(node)).count();
     }
 
-    private VolumeNeeds needsOf(Task task) {
-        return needsByRevision.computeIfAbsent(new RevisionId(task.getServiceId(), task.getRevision()),
-                id -> state.revision(id.serviceId, id.number).map(Revision::getTask).map(DataLocator::needsIn)
-                        .orElse(VolumeNeeds.NONE));
+    private Stream<Task> tasksOfSlot(Task task) {
+        return state.tasksOfSlot(task.getServiceId(), task.getSlot()).stream();
     }
 
-    private static VolumeNeeds needsIn(TaskSpec spec) {
-        List<String> local = LocalVolumes.in(spec);
-        return local.isEmpty() ? VolumeNeeds.NONE : new VolumeNeeds(local, spec.getPlacement().getVolumesElsewhere());
+    private VolumeIndex index(String volume) {
+        return indexes.computeIfAbsent(volume,
+                _ -> new VolumeIndex(state.objectNamed(NamedObject.KindCase.VOLUME, volume)
+                        .map(object -> object.getVolume().getHoldersList()).orElse(List.of())));
     }
 
-    private VolumeLocations locate(String volume) {
-        return new VolumeLocations(state.objectNamed(NamedObject.KindCase.VOLUME, volume)
-                .map(object -> object.getVolume().getHoldersList())
-                .orElse(Collections.emptyList()));
-    }
+    /** A volume's record, indexed because thousands of pending tasks may look it up. */
+    private static final class VolumeIndex {
+        final Map<SlotKey, String> nodeBySlot = new HashMap<>();
+        final SortedSet<String> deletingNodes = new TreeSet<>();
+        private final Map<String, Set<String>> servicesByNode = new HashMap<>();
+        private final Map<String, Set<SlotKey>> releasedByNode = new HashMap<>();
 
-    static SlotKey slotOf(Task task) {
-        return SlotKey.newBuilder().setServiceId(task.getServiceId()).setSlot(task.getSlot()).build();
+        VolumeIndex(List<VolumeHolder> holders) {
+            for (VolumeHolder holder : holders) {
+                String node = holder.getNodeId();
+                Set<SlotKey> released = Set.copyOf(holder.getReleasedSlotsList());
+                releasedByNode.put(node, released);
+                VolumeRecords.users(holder).forEach(
+                        slot -> servicesByNode.computeIfAbsent(node, _ -> new HashSet<>()).add(slot.getServiceId()));
+                // A node on which the slot ran takes precedence over one on which it was only about to start.
+                holder.getSlotsList().stream().filter(slot -> !released.contains(slot))
+                        .forEach(slot -> nodeBySlot.put(slot, node));
+                holder.getStartingSlotsList().stream().filter(slot -> !released.contains(slot))
+                        .forEach(slot -> nodeBySlot.putIfAbsent(slot, node));
+                if (holder.getDeleting()) {
+                    deletingNodes.add(node);
+                }
+            }
+        }
+
+        List<String> nodesUsedOnlyByOthers(String serviceId) {
+            return servicesByNode.entrySet().stream().filter(node -> !node.getValue().contains(serviceId))
+                    .map(Map.Entry::getKey).toList();
+        }
+
+        boolean isReleased(Task task, String node) {
+            return releasedByNode.getOrDefault(node, Set.of()).contains(VolumeRecords.slotOf(task));
+        }
     }
 }

@@ -51,25 +51,13 @@ public final class LocalVolumes {
 
     /** Returns the names of a task's local volumes, with templates expanded. */
     static List<String> of(ClusterState state, Task task) {
-        return state.revision(task.getServiceId(), task.getRevision())
-                .map(revision -> expand(in(revision.getTask()), state, task))
-                .orElse(List.of());
-    }
-
-    /**
-     * Expands templates in volume names for a task.
-     *
-     * @param names the names as written in the spec
-     */
-    static List<String> expand(List<String> names, ClusterState state, Task task) {
-        return names.stream().noneMatch(TaskTemplate::isTemplated)
-                ? names
-                : names.stream()
-                        .map(name -> ExpandedSpec.expand(state, task, name))
-                        .filter(name -> !VolumeNames.requiresPlugin(name))
-                        .distinct()
-                        .sorted()
-                        .toList();
+        List<String> names = state.revision(task.getServiceId(), task.getRevision())
+                .map(revision -> in(revision.getTask())).orElse(List.of());
+        if (names.stream().noneMatch(TaskTemplate::isTemplated)) {
+            return names;
+        }
+        return names.stream().map(name -> ExpandedSpec.expand(state, task, name))
+                .filter(name -> !VolumeNames.requiresPlugin(name)).distinct().sorted().toList();
     }
 
     /** True if the spec mounts a named volume, which outlives the task. */

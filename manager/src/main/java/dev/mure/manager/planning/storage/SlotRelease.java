@@ -39,7 +39,7 @@ public final class SlotRelease {
                                 .orElseGet(Set::of);
                 holders.replaceAll(holder -> nodes.contains(holder.getNodeId())
                         && VolumeRecords.users(holder).findAny().isPresent()
-                                ? VolumeRecords.withReleased(holder, DataLocator.slotOf(task))
+                                ? VolumeRecords.withReleased(holder, VolumeRecords.slotOf(task))
                                 : holder);
             }
         }

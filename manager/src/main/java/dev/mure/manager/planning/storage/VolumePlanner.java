@@ -95,11 +95,11 @@ public final class VolumePlanner implements Planner {
     /** Records that the task's slot has its data on the task's node. */
     static void recordUse(ClusterState state, String volume, Task task, Map<String, NamedObject> updated) {
         updated.put(volume, VolumeRecords.with(recordOf(state, volume, task, updated), task.getNodeId(),
-                DataLocator.slotOf(task), service -> state.service(service).isEmpty()));
+                VolumeRecords.slotOf(task), service -> state.service(service).isEmpty()));
     }
 
     private static void recordStart(ClusterState state, Task task, Map<String, NamedObject> updated) {
-        SlotKey slot = DataLocator.slotOf(task);
+        SlotKey slot = VolumeRecords.slotOf(task);
         for (String name : volumesToRecord(state, task)) {
             if (task.getStatus().getState() == TaskState.TASK_STATE_STARTING) {
                 updated.put(name,

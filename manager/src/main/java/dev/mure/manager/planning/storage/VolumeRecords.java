@@ -4,6 +4,7 @@ import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Mount;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.SlotKey;
+import dev.mure.v1.Task;
 import dev.mure.v1.TaskSpec;
 import dev.mure.v1.VolumeData;
 import dev.mure.v1.VolumeHolder;
@@ -160,6 +161,10 @@ public final class VolumeRecords {
                 .stream()
                 .filter(holder -> holder.getNodeId().equals(nodeId))
                 .findFirst();
+    }
+
+    static SlotKey slotOf(Task task) {
+        return SlotKey.newBuilder().setServiceId(task.getServiceId()).setSlot(task.getSlot()).build();
     }
 
     /** Returns the slots whose data is, or may be, on the holder's node. */

@@ -307,7 +307,7 @@ class VolumePlannerTest {
         Scenario web = database(2, 1).update(task -> task.setContainer(task.getContainer().toBuilder().clearMounts()))
                 .settleFor(60_000);
         VolumeHolder released = VolumeHolder.newBuilder().setNodeId("n1")
-                .addReleasedSlots(DataLocator.slotOf(web.newest(1))).build();
+                .addReleasedSlots(VolumeRecords.slotOf(web.newest(1))).build();
         web.observe(1, TaskState.TASK_STATE_FAILED).put(VolumeRecords.with(volume(web), List.of(released)));
         assertThat(volume(web).getVolume().getHoldersList()).containsExactly(released);
 

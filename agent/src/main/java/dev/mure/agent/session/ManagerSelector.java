@@ -44,7 +44,8 @@ final class ManagerSelector {
         if (round.isEmpty()) {
             List<String> shuffled = new ArrayList<>(known);
             Collections.shuffle(shuffled, random);
-            lastConnected.filter(shuffled::remove).ifPresent(preferred -> shuffled.addFirst(preferred));
+            lastConnected.filter(shuffled::contains)
+                    .ifPresent(preferred -> Collections.swap(shuffled, 0, shuffled.indexOf(preferred)));
             round.addAll(shuffled);
         }
         return round.removeFirst();

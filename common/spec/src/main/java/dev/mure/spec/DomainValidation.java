@@ -36,7 +36,13 @@ final class DomainValidation {
         checkLabels(spec, problems);
         List<LocatedDomain> domains = locate(spec, problems);
         if (!domains.isEmpty() && checkService(spec, domains, problems)) {
-            checkConsistency(domains.stream().filter(domain -> check(domain.domain(), domain.problems())).toList());
+            List<LocatedDomain> valid = new ArrayList<>();
+            for (LocatedDomain domain : domains) {
+                if (check(domain.domain(), domain.problems())) {
+                    valid.add(domain);
+                }
+            }
+            checkConsistency(valid);
         }
         if (DomainLabels.apply(spec).getUpdate().getSharesCount() > 0) {
             checkShareRequirements(spec, domains, problems.field("update.shares", "update-shares"));

@@ -85,11 +85,13 @@ public record UpdateConfigValidation(String flagPrefix) {
                 "stages go either by shares of requests or by tasks: remove the shares, or " + problems.spelling(
                         "give --" + flagPrefix + "canary 0 and --" + flagPrefix + "pause-after ''",
                         "canary and pause_after"));
-        if (shares.stream().allMatch(share -> problems.require(
-                share.getPercent() >= 1 && share.getPercent() <= MAX_SHARE_PERCENT,
-                format(share) + " is not a share of the requests: use 1% to " + MAX_SHARE_PERCENT + "%"))) {
-            checkStages(shares, problems);
+        for (Share share : shares) {
+            if (share.getPercent() < 1 || share.getPercent() > MAX_SHARE_PERCENT) {
+                problems.fail(format(share) + " is not a share of the requests: use 1% to " + MAX_SHARE_PERCENT + "%");
+                return;
+            }
         }
+        checkStages(shares, problems);
     }
 
     /**

@@ -87,7 +87,10 @@ final class StackFollower {
     }
 
     private List<String> takeNewWarnings(StackView stack) {
-        return stack.getWarningsList().stream().filter(printedWarnings::add).toList();
+        List<String> unprinted = stack.getWarningsList().stream().filter(warning -> !printedWarnings.contains(warning))
+                .distinct().toList();
+        printedWarnings.addAll(unprinted);
+        return unprinted;
     }
 
     private StackView watch(long rolloutIndex) {

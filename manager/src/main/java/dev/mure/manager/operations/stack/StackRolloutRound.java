@@ -23,6 +23,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -139,8 +140,11 @@ record StackRolloutRound(TransactionBuilder transaction, IdSource ids, StackRoll
                         && readySteps.awaitedServices(steps.get(i)).isEmpty())
                 .boxed()
                 .toList();
-        if (!waitForJobs(jobs,
-                due.stream().flatMap(i -> jobs.blockingJob(steps.get(i)).stream()).collect(Collectors.toSet()))) {
+        Optional<StackStep.Builder> overdue = updateJobDeadlines(jobs,
+                due.stream().flatMap(i -> jobs.blockingJob(steps.get(i)).stream()).collect(Collectors.toSet()));
+        if (overdue.isPresent()) {
+            fail(overdue.get(),
+                    new StepStatus(StepStatus.Kind.FAILED, JobWarnings.overdueMessage(overdue.get().getServiceName())));
             return;
         }
         FileConsumers consumers = new FileConsumers(transaction.state(), rollout.getReplacedFileIdsList());
@@ -200,10 +204,10 @@ record StackRolloutRound(TransactionBuilder transaction, IdSource ids, StackRoll
     }
 
     /**
-     * Maintains a deadline for each job that blocks a step. Returns false if a deadline has passed and failed the
-     * deployment. That deadline stays in the step, so that the rollback does not wait a second time.
+     * Maintains a deadline for each job that blocks a step. Returns the first job whose deadline has passed.
+     * That deadline stays in the step, so that the rollback does not wait a second time.
      */
-    private boolean waitForJobs(JobWaits jobs, Set<String> awaited) {
+    private Optional<StackStep.Builder> updateJobDeadlines(JobWaits jobs, Set<String> awaited) {
         boolean rollingBack = StackStates.isRollback(rollout);
         for (StackStep.Builder step : rollout.getStepsBuilderList()) {
             boolean overdue = JobWaits.isOverdue(step, transaction.nowMillis());
@@ -212,13 +216,12 @@ record StackRolloutRound(TransactionBuilder transaction, IdSource ids, StackRoll
                     step.clearWaitDeadlineClockMillis();
                 }
             } else if (overdue) {
-                fail(step, new StepStatus(StepStatus.Kind.FAILED, JobWarnings.overdueMessage(step.getServiceName())));
-                return false;
+                return Optional.of(step);
             } else if (step.getWaitDeadlineClockMillis() == 0) {
                 step.setWaitDeadlineClockMillis(jobs.deadline(step.build(), transaction.nowMillis()));
             }
         }
-        return true;
+        return Optional.empty();
     }
 
     /** Starts the rollback. During a rollback, only this step fails and the others continue. */

@@ -84,13 +84,16 @@ final class MoveLog {
                 .filter(current -> RolloutStates.isInProgress(current) || RolloutStates.isPaused(current));
         Map<Integer, SlotProgress> progress = new HashMap<>();
         rollout.ifPresent(current -> current.getSlotsList().forEach(slot -> progress.put(slot.getSlot(), slot)));
-        progress.values()
-                .stream()
+        List<SlotProgress> newlyStarted = progress.values().stream()
                 .filter(slot -> slot.getStartedClockMillis() > 0 && needsReplacement(target, slot.getSlot()))
-                .filter(slot -> started.add(slot.getSlot()))
+                .filter(slot -> !started.contains(slot.getSlot()))
                 .sorted(Comparator.comparingLong(SlotProgress::getStartedClockMillis)
                         .thenComparingInt(SlotProgress::getSlot))
-                .forEach(slot -> add(slot, progress));
+                .toList();
+        for (SlotProgress slot : newlyStarted) {
+            started.add(slot.getSlot());
+            add(slot, progress);
+        }
         rollout.map(Forecast::pauseOf).filter(pause -> pause != Pause.NONE && !waves.isEmpty()).ifPresent(
                 pause -> waves.getLast().pause = pause);
         rollout.filter(current -> current.getShareSinceClockMillis() > 0 && !waves.isEmpty())

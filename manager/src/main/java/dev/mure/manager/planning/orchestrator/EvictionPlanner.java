@@ -113,7 +113,13 @@ final class EvictionPlanner implements Planner {
 
         void run() {
             List<Slot> slots = Slot.existingOf(state, service.getId());
-            if (slots.stream().filter(this::movePreparedTasks).count() > 0) {
+            List<Task> misplaced = slots.stream().flatMap(slot -> slot.desiredTasks().stream())
+                    .filter(this::isPreparedOnWrongNode).toList();
+            for (Task task : misplaced) {
+                plan.create(NewTask.replacing(ids, task, task.getRevision()).build());
+                plan.cancel(task);
+            }
+            if (!misplaced.isEmpty()) {
                 // The slots have changed, so they are re-evaluated in the next pass.
                 return;
             }
@@ -138,7 +144,14 @@ final class EvictionPlanner implements Planner {
                         budgetLeft -= TaskStates.isRunning(old) && !TaskStates.isRunning(successor.get()) ? 1 : 0;
                     }
                 } else if (freeLanes > 0 && hasSingleTask(slot)) {
-                    freeLanes -= startEviction(slot, old) ? 1 : 0;
+                    Optional<Task> failed = lastFailedSuccessor(slot, old);
+                    long retryAt = failed.map(this::retryAtMillis).orElse(0L);
+                    if (nowMillis < retryAt) {
+                        plan.wakeAt(TimerKey.service(service.getId()), retryAt);
+                    } else if (!mayStartFirst(old) || slot.hasNoStoppingTasks(state)) {
+                        plan.create(newSuccessor(slot, old, failed));
+                        freeLanes--;
+                    }
                 }
             }
         }
@@ -209,42 +222,31 @@ final class EvictionPlanner implements Planner {
                             .isPresent();
         }
 
-        /**
-         * Creates the successor and returns true, unless the slot has to wait. A failed successor is retried with the
-         * backoff of the restart policy.
-         */
-        private boolean startEviction(Slot slot, Task old) {
-            Optional<Task> failed = slot.tasks()
-                    .stream()
+        private Optional<Task> lastFailedSuccessor(Slot slot, Task old) {
+            return slot.tasks().stream()
                     .filter(task -> task.getPredecessorId().equals(old.getId()) && TaskStates.isTerminal(task)
                             && task.getStatus().getState() != TaskState.TASK_STATE_SHUTDOWN)
                     .reduce((older, newer) -> newer);
-            int consecutiveRestarts = failed.map(task -> task.getRestart().getInARow() + 1).orElse(0);
-            long notBefore = failed.map(task -> task.getStatus().getClockMillis()
-                    + Math.max(1_000, RestartPolicyRule.delayMillis(
-                            EffectiveTaskState.restartPolicy(state, task), consecutiveRestarts)))
-                    .orElse(0L);
-            if (nowMillis < notBefore) {
-                plan.wakeAt(TimerKey.service(service.getId()), notBefore);
-                return false;
-            }
-            boolean mayStartFirst =
-                    TaskStates.isRunning(old) && allowsStartFirst() && !dataLocator.isTiedToItsNode(old);
-            if (mayStartFirst && !slot.hasNoStoppingTasks(state)) {
-                return false;
-            }
-            // Checked last, because the result also changes with nodes that are unrelated to the service.
-            boolean startFirst = mayStartFirst && choosesStartFirst(old);
+        }
+
+        /** A failed successor is retried with the backoff of the restart policy. */
+        private long retryAtMillis(Task failed) {
+            return failed.getStatus().getClockMillis() + Math.max(1_000, RestartPolicyRule
+                    .delayMillis(EffectiveTaskState.restartPolicy(state, failed), failed.getRestart().getInARow() + 1));
+        }
+
+        private Task newSuccessor(Slot slot, Task old, Optional<Task> failed) {
             Task.Builder successor = NewTask.heldBack(ids, slot.id(), revisionFor(old), Optional.of(old));
-            if (consecutiveRestarts > 0) {
-                successor.setRestart(Restart.newBuilder().setInARow(consecutiveRestarts)
-                        .setAttempts(old.getRestart().getAttempts()));
-            }
-            if (startFirst) {
+            failed.ifPresent(task -> successor.setRestart(Restart.newBuilder()
+                    .setInARow(task.getRestart().getInARow() + 1).setAttempts(old.getRestart().getAttempts())));
+            if (mayStartFirst(old) && choosesStartFirst(old)) {
                 successor.getDesiredBuilder().setState(TaskState.TASK_STATE_RUNNING);
             }
-            plan.create(successor.build());
-            return true;
+            return successor.build();
+        }
+
+        private boolean mayStartFirst(Task old) {
+            return TaskStates.isRunning(old) && allowsStartFirst() && !dataLocator.isTiedToItsNode(old);
         }
 
         /** True if the service's update order lets a new task run alongside the old one, given enough capacity. */
@@ -260,7 +262,8 @@ final class EvictionPlanner implements Planner {
 
         /**
          * True if the new task should start first. START_FIRST waits for capacity if necessary; AUTO falls back to
-         * stopping the old task first.
+         * stopping the old task first. The result also changes with nodes that are unrelated to the service, so no slot
+         * may wait because of it.
          */
         private boolean choosesStartFirst(Task old) {
             return service.getUpdate().getOrder() == UpdateConfig.Order.START_FIRST
@@ -270,17 +273,9 @@ final class EvictionPlanner implements Planner {
                             .isPresent();
         }
 
-        private boolean movePreparedTasks(Slot slot) {
-            boolean moved = false;
-            for (Task task : slot.desiredTasks()) {
-                boolean prepared = task.getDesired().getState() == TaskState.TASK_STATE_READY;
-                if (prepared && EffectiveTaskState.holdsSlot(state, task) && Eviction.isDue(state, task)) {
-                    plan.create(NewTask.replacing(ids, task, task.getRevision()).build());
-                    plan.cancel(task);
-                    moved = true;
-                }
-            }
-            return moved;
+        private boolean isPreparedOnWrongNode(Task task) {
+            return task.getDesired().getState() == TaskState.TASK_STATE_READY
+                    && EffectiveTaskState.holdsSlot(state, task) && Eviction.isDue(state, task);
         }
 
         /**

@@ -171,7 +171,9 @@ final class RolloutRound {
     /** Pauses at or passes the first stage that the rollout has reached. */
     private void endReachedStage(List<Stages> kinds) {
         for (Stages stages : kinds) {
-            if (stages.updateReached()) {
+            boolean reached = stages.isReached();
+            stages.updateTimers(reached);
+            if (reached) {
                 OptionalLong nextCheck = stages.pauseOrPass();
                 nextCheck.ifPresent(this::wakeAt);
                 return;

@@ -149,11 +149,15 @@ final class ShareStages implements Stages {
 
     /** The current stage's share is in effect once its slots have settled, provided that an old task is left. */
     @Override
-    public boolean updateReached() {
-        Rollout.Builder rollout = progress.rollout();
-        boolean reached = remain() && transitions.stream().anyMatch(SlotTransition::isDirty)
+    public boolean isReached() {
+        return remain() && transitions.stream().anyMatch(SlotTransition::isDirty)
                 && transitions.stream().noneMatch(transition -> progress.isInProgress(transition.number()))
                 && hasStartedSlotsFor(currentShare());
+    }
+
+    @Override
+    public void updateTimers(boolean reached) {
+        Rollout.Builder rollout = progress.rollout();
         if (reached && rollout.getShareSinceClockMillis() == 0) {
             rollout.setShareSinceClockMillis(Math.max(1, nowMillis));
         } else if (!reached && rollout.getShareSinceClockMillis() > 0) {
@@ -162,7 +166,6 @@ final class ShareStages implements Stages {
             progress.excludeFromDeadline(rollout.getShareSinceClockMillis(), nowMillis, policy);
             rollout.clearShareSinceClockMillis().clearCanaryUntilClockMillis();
         }
-        return reached;
     }
 
     private boolean hasStartedSlotsFor(int percent) {

@@ -50,11 +50,14 @@ final class SlotOutcomes {
                 continue;
             }
             SlotProgress.Builder slot = progress.getOrCreate(transition.number());
-            boolean tolerated = failureRule.isFailure(terminated)
-                    && FailureRule.tolerate(terminated, slot, !transition.serving().isEmpty());
-            if (failureRule.isFailure(terminated) && !tolerated
-                    && countFailure(terminated, terminated.getStatus().getError(), slot, progress)) {
-                firstFailed = firstFailed.or(() -> Optional.of(terminated));
+            boolean tolerated = false;
+            if (failureRule.isFailure(terminated)) {
+                tolerated = FailureRule.tolerate(terminated, slot, !transition.serving().isEmpty());
+                if (!tolerated) {
+                    Optional<Task> counted =
+                            countFailure(terminated, terminated.getStatus().getError(), slot, progress);
+                    firstFailed = firstFailed.or(() -> counted);
+                }
             }
             if (!transition.serving().isEmpty()) {
                 slot.setRetryClockMillis(
@@ -64,8 +67,12 @@ final class SlotOutcomes {
         Optional<SlotProgress.Builder> slot = progress.find(transition.number());
         if (slot.isPresent() && progress.isInProgress(transition.number())) {
             settleIfDone(transition, slot.get(), progress, plan);
-            if (slot.get().getSettledClockMillis() == 0 && isOverdue(transition, slot.get(), plan)) {
-                firstFailed = firstFailed.or(() -> failOverdue(transition, slot.get(), progress));
+            if (isDeadlineRunning(transition, slot.get())) {
+                long deadline = slot.get().getDeadlineClockMillis();
+                plan.wakeAt(TimerKey.service(service.getId()), deadline);
+                if (nowMillis >= deadline && firstFailed.isEmpty()) {
+                    firstFailed = failOverdue(transition, slot.get(), progress);
+                }
             }
         }
         slot.ifPresent(entry -> cancelIfGivenUp(transition, entry, plan));
@@ -94,15 +101,15 @@ final class SlotOutcomes {
                 || runningSince >= progress.rollout().getStartedClockMillis();
     }
 
-    /** Counts a failure, at most once per slot. Returns true if this call counted it. */
-    private boolean countFailure(Task failed, String error, SlotProgress.Builder slot, RolloutDraft progress) {
+    /** Counts a failure, at most once per slot. Returns the task if this call counted it. */
+    private Optional<Task> countFailure(Task failed, String error, SlotProgress.Builder slot, RolloutDraft progress) {
         slot.setGood(false);
         if (!slot.getFailedTaskId().isEmpty()) {
-            return false;
+            return Optional.empty();
         }
         slot.setFailedTaskId(failed.getId());
         progress.rollout().setFailure(failureRule.report(failed, error));
-        return true;
+        return Optional.of(failed);
     }
 
     /**
@@ -152,19 +159,11 @@ final class SlotOutcomes {
         progress.recordProgress(healthyAt, policy);
     }
 
-    /**
-     * True if the slot's deadline has passed. A slot that only waits for the disruption budget to stop its old task is
-     * not overdue.
-     */
-    private boolean isOverdue(SlotTransition transition, SlotProgress.Builder slot, Plan.Builder plan) {
-        boolean waitsForBudget =
-                slot.getOrder() != UpdateConfig.Order.START_FIRST && transition.isReadyToSwap()
-                        && transition.isRunning();
-        if (waitsForBudget || slot.getDeadlineClockMillis() == 0) {
-            return false;
-        }
-        plan.wakeAt(TimerKey.service(service.getId()), slot.getDeadlineClockMillis());
-        return nowMillis >= slot.getDeadlineClockMillis();
+    /** A slot that only waits for the disruption budget to stop its old task cannot become overdue. */
+    private static boolean isDeadlineRunning(SlotTransition transition, SlotProgress.Builder slot) {
+        boolean waitsForBudget = slot.getOrder() != UpdateConfig.Order.START_FIRST && transition.isReadyToSwap()
+                && transition.isRunning();
+        return slot.getSettledClockMillis() == 0 && slot.getDeadlineClockMillis() != 0 && !waitsForBudget;
     }
 
     /** Counts an overdue slot as failed. If the old task still serves, the slot is retried later with a new task. */
@@ -173,7 +172,7 @@ final class SlotOutcomes {
         String error = overdue.getStatus().getError().isEmpty()
                 ? overdue.getStatus().getMessage()
                 : overdue.getStatus().getError();
-        boolean counted = countFailure(overdue,
+        Optional<Task> counted = countFailure(overdue,
                 "not running within " + RolloutTransitions.formatDuration(policy.startDeadlineMillis())
                         + (error.isEmpty() ? "" : ": " + error),
                 slot, progress);
@@ -181,6 +180,6 @@ final class SlotOutcomes {
             slot.setRetryClockMillis(Math.max(nowMillis + 1, failureRule.retryAt(overdue)));
         }
         progress.settle(slot, nowMillis, policy);
-        return counted ? Optional.of(overdue) : Optional.empty();
+        return counted;
     }
 }

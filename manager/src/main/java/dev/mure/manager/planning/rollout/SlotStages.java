@@ -32,16 +32,19 @@ final class SlotStages implements Stages {
 
     /** A stage after which no slots remain is never reached. */
     @Override
-    public boolean updateReached() {
-        boolean reached = nextStage().filter(next -> next.percent() == 0 && progress.started() >= next.slots())
+    public boolean isReached() {
+        return nextStage().filter(next -> next.percent() == 0 && progress.started() >= next.slots())
                 .isPresent()
                 && transitions.stream().noneMatch(transition -> progress.isInProgress(transition.number()))
                 && transitions.stream().anyMatch(SlotTransition::isDirty);
+    }
+
+    @Override
+    public void updateTimers(boolean reached) {
         if (!reached) {
             // A canary that is being monitored may have grown because the service was scaled up.
             progress.rollout().clearCanaryUntilClockMillis();
         }
-        return reached;
     }
 
     /** A canary with a wait time is passed automatically after that time; every other stage pauses. */

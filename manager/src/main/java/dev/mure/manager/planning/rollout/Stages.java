@@ -5,8 +5,11 @@ import java.util.OptionalLong;
 /** The planned pauses of one kind in a rollout: by number of slots, or by share of requests. */
 interface Stages {
 
-    /** Records in the rollout whether it has reached its next stage of this kind, and returns true if it has. */
-    boolean updateReached();
+    /** True if the rollout has reached its next stage of this kind. */
+    boolean isReached();
+
+    /** Starts or resets the stage's timers in the rollout. */
+    void updateTimers(boolean reached);
 
     /**
      * Ends the stage that has been reached, if its time is up: pauses the rollout, or lets it continue.

@@ -118,26 +118,25 @@ final class Mutations {
     }
 
     private boolean leaderElected() {
-        return draft.cluster().filter(cluster -> putCluster(
-                cluster.toBuilder().setLeaderSinceClockMillis(draft.clockMillis()).build())).isPresent();
+        return updateCluster(_ -> true, cluster -> cluster.setLeaderSinceClockMillis(draft.clockMillis()));
     }
 
     private boolean raiseFeatureLevel(int level) {
-        return draft.cluster()
-                .filter(cluster -> cluster.getFeatureLevel() < level)
-                .filter(cluster -> putCluster(cluster.toBuilder().setFeatureLevel(level).build()))
-                .isPresent();
+        return updateCluster(cluster -> cluster.getFeatureLevel() < level, cluster -> cluster.setFeatureLevel(level));
     }
 
     private boolean beginDataKey(BeginDataKey begin) {
-        return begin.getKey().size() == DATA_KEY_BYTES && draft.cluster()
-                .filter(cluster -> Integer.compareUnsigned(cluster.getEncryption().getDataKeyId(), begin.getId()) < 0)
-                .filter(cluster -> putCluster(cluster.toBuilder()
-                        .setEncryption(cluster.getEncryption().toBuilder()
-                                .setDataKeyId(begin.getId())
-                                .setDataKeySinceClockMillis(draft.clockMillis()))
-                        .build()))
-                .isPresent();
+        return updateCluster(
+                cluster -> begin.getKey().size() == DATA_KEY_BYTES
+                        && Integer.compareUnsigned(cluster.getEncryption().getDataKeyId(), begin.getId()) < 0,
+                cluster -> cluster.setEncryption(cluster.getEncryption().toBuilder().setDataKeyId(begin.getId())
+                        .setDataKeySinceClockMillis(draft.clockMillis())));
+    }
+
+    private boolean updateCluster(Predicate<Cluster> guard, UnaryOperator<Cluster.Builder> change) {
+        Optional<Cluster> cluster = draft.cluster().filter(guard);
+        cluster.ifPresent(old -> putCluster(change.apply(old.toBuilder()).build()));
+        return cluster.isPresent();
     }
 
     private boolean putNode(PutNode put) {

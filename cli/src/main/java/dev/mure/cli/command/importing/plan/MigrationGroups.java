@@ -59,8 +59,11 @@ final class MigrationGroups {
             List<SwarmService> group = new ArrayList<>(List.of(ungrouped.removeFirst()));
             for (int i = 0; i < group.size(); i++) {
                 for (SwarmNetwork network : swarm.overlaysOf(List.of(group.get(i)))) {
-                    unvisited.getOrDefault(network.name(), List.of()).stream().filter(ungrouped::remove)
-                            .forEach(group::add);
+                    for (SwarmService member : unvisited.getOrDefault(network.name(), List.of())) {
+                        if (ungrouped.remove(member)) {
+                            group.add(member);
+                        }
+                    }
                     unvisited.remove(network.name());
                 }
             }

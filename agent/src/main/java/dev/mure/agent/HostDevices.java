@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.LongSupplier;
@@ -24,6 +25,7 @@ final class HostDevices {
     /** Deep enough for {@code /dev/bus/usb/001/002}. */
     private static final int MAX_DEPTH = 5;
     private static final Pattern GPU_UUID = Pattern.compile("(?m)^GPU UUID:\\s*(GPU-[0-9a-f-]+)");
+    private static final Pattern GPU_EXCLUDED = Pattern.compile("(?m)^GPU Excluded:\\s*Yes");
 
     private final Path root;
     private final LongSupplier nanoTime;
@@ -58,7 +60,7 @@ final class HostDevices {
 
     private synchronized List<String> cachedDevices() {
         if (nextScan.isExpired()) {
-            devices = Stream.concat(devicePaths(root.resolve("dev"), MAX_DEPTH), gpuUuids()).toList();
+            devices = Stream.concat(devicePaths(root.resolve("dev"), MAX_DEPTH), nvidiaGpus()).toList();
             nextScan = Deadline.after(SCAN_INTERVAL, nanoTime);
         }
         return devices;
@@ -78,10 +80,17 @@ final class HostDevices {
         });
     }
 
-    private Stream<String> gpuUuids() {
-        return list(root.resolve("proc/driver/nvidia/gpus")).stream()
-                .flatMap(gpu -> GPU_UUID.matcher(read(gpu.resolve("information"))).results())
-                .map(match -> match.group(1));
+    /** Returns the driver's directory for each usable GPU, and its UUID, which may be unknown until the first use. */
+    private Stream<String> nvidiaGpus() {
+        List<String> names = new ArrayList<>();
+        for (Path gpu : list(root.resolve(DeviceNames.NVIDIA_GPUS.substring(1)))) {
+            String information = read(gpu.resolve("information"));
+            if (!GPU_EXCLUDED.matcher(information).find()) {
+                names.add(DeviceNames.NVIDIA_GPUS + gpu.getFileName());
+                GPU_UUID.matcher(information).results().forEach(match -> names.add(match.group(1)));
+            }
+        }
+        return names.stream();
     }
 
     /** Ignores errors, because a device may be unplugged at any time. */

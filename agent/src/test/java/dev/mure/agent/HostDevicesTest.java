@@ -48,7 +48,17 @@ class HostDevicesTest {
         write("proc/driver/nvidia/gpus/0000:01:00.0/information", "Model: \t A\nGPU UUID: \t GPU-1a-2b\n");
 
         assertThat(inventory()).isEqualTo(ENGINE.toBuilder()
-                .addAllDevices(List.of("/dev/bus/usb/001/002", "/dev/ttyUSB0", "/dev/zigbee", "GPU-1a-2b")).build());
+                .addAllDevices(List.of("/dev/bus/usb/001/002", "/dev/ttyUSB0", "/dev/zigbee", "/proc/driver/nvidia/gpus/0000:01:00.0", "GPU-1a-2b")).build());
+    }
+
+    @Test
+    void listsTheUsableGpusOfAServerThatHasNotUsedThemYet() throws IOException {
+        write("proc/driver/nvidia/gpus/0000:01:00.0/information", "Model: \t\t A\nGPU Excluded:\t No\n");
+        write("proc/driver/nvidia/gpus/0000:02:00.0/information", "GPU UUID: \t GPU-????????-????\n");
+        write("proc/driver/nvidia/gpus/0000:03:00.0/information", "GPU UUID: \t GPU-3c\nGPU Excluded:\t Yes\n");
+
+        assertThat(inventory().getDevicesList()).containsExactly("/proc/driver/nvidia/gpus/0000:01:00.0",
+                "/proc/driver/nvidia/gpus/0000:02:00.0");
     }
 
     @Test

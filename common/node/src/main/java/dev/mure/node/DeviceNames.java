@@ -4,6 +4,12 @@ import java.util.regex.Pattern;
 
 /** The naming rules for devices that agents and the scheduler share. */
 public final class DeviceNames {
+    /**
+     * NVIDIA's driver has a directory here for each GPU as soon as it is loaded, whereas a headless server creates
+     * {@code /dev/nvidia0} only at the first use.
+     */
+    public static final String NVIDIA_GPUS = "/proc/driver/nvidia/gpus/";
+
     private static final Pattern CDI_NAME = Pattern.compile("[A-Za-z][\\w.-]*/[A-Za-z][\\w.-]*=[\\w.:-]+");
     /** Parts of {@code /dev} that every host has, or that change too often to be reported. */
     private static final Pattern UNLISTED = Pattern.compile(

@@ -9,6 +9,7 @@ import dev.mure.spec.placement.RequiredDevices;
 import dev.mure.v1.Node;
 import dev.mure.v1.Revision;
 import dev.mure.v1.ServiceSpec;
+import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -109,5 +110,26 @@ class HostSettingsTest {
         Revision revision = Revision.newBuilder().setTask(spec(container).getTask()).build();
 
         assertThat(RequiredDevices.of(revision).firstUnmetBy(node)).isEqualTo(Optional.ofNullable(unmet));
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '~', textBlock = """
+            device_requests { count: 2 capabilities: 'gpu' }          |               |
+            device_requests { count: 2 capabilities: 'gpu' }          | /dev/nvidia0  |
+            device_requests { count: 3 capabilities: 'gpu' }          | /dev/nvidia0  | only 2 of 3 GPUs
+            device_requests { driver: 'nvidia' device_ids: '1' }      |               |
+            device_requests { driver: 'nvidia' device_ids: 'GPU-ff' } | GPU-1a        |
+            device_requests { driver: 'nvidia' device_ids: 'GPU-ff' } | GPU-1a GPU-2b | no GPU GPU-ff
+            devices { source: '/dev/nvidia0' }                        |               | no device /dev/nvidia0
+            """)
+    void countsGpusThatHaveNoDeviceFileYet(String container, @Nullable String others, @Nullable String unmet)
+            throws Exception {
+        Node.Builder node = Node.newBuilder();
+        node.getDescriptionBuilder().getDevicesBuilder().addDevices("/proc/driver/nvidia/gpus/0000:01:00.0")
+                .addDevices("/proc/driver/nvidia/gpus/0000:02:00.0")
+                .addAllDevices(others == null ? List.of() : List.of(others.split(" ")));
+
+        assertThat(RequiredDevices.of(spec(container).getTask()).firstUnmetBy(node.build()))
+                .isEqualTo(Optional.ofNullable(unmet));
     }
 }

@@ -22,6 +22,7 @@ public record RequiredDevices(List<DeviceMapping> devices, List<DeviceRequest> r
     public static final RequiredDevices NONE = new RequiredDevices(List.of(), List.of(), "");
     private static final Pattern NVIDIA_GPU = Pattern.compile("/dev/nvidia\\d+");
     private static final Pattern GPU_INDEX = Pattern.compile("\\d{1,4}");
+    private static final String UUID_PREFIX = "GPU-";
     private static final String AMD_COMPUTE_DEVICE = "/dev/kfd";
 
     public static RequiredDevices of(Revision revision) {
@@ -95,7 +96,9 @@ public record RequiredDevices(List<DeviceMapping> devices, List<DeviceRequest> r
     }
 
     private static Optional<String> missingNvidiaGpus(DeviceRequest request, List<String> present) {
-        long gpus = present.stream().filter(NVIDIA_GPU.asMatchPredicate()).count();
+        long inDriver = countWithPrefix(DeviceNames.NVIDIA_GPUS, present);
+        // Older agents report only the device files.
+        long gpus = inDriver > 0 ? inDriver : present.stream().filter(NVIDIA_GPU.asMatchPredicate()).count();
         if (gpus == 0) {
             return Optional.of("no NVIDIA GPU");
         }
@@ -106,11 +109,19 @@ public record RequiredDevices(List<DeviceMapping> devices, List<DeviceRequest> r
                 .map(id -> "no GPU " + id);
     }
 
-    /** A UUID may be abbreviated. Inventories do not list the partitions of a GPU. */
+    /**
+     * A UUID may be abbreviated, and may belong to a GPU whose UUID the driver has not read yet. Inventories do not
+     * list the partitions of a GPU.
+     */
     private static boolean hasGpu(String id, long gpus, List<String> present) {
         if (GPU_INDEX.matcher(id).matches()) {
             return Integer.parseInt(id) < gpus;
         }
-        return !id.startsWith("GPU-") || present.stream().anyMatch(device -> device.startsWith(id));
+        return !id.startsWith(UUID_PREFIX) || countWithPrefix(id, present) > 0
+                || countWithPrefix(UUID_PREFIX, present) < countWithPrefix(DeviceNames.NVIDIA_GPUS, present);
+    }
+
+    private static long countWithPrefix(String prefix, List<String> present) {
+        return present.stream().filter(device -> device.startsWith(prefix)).count();
     }
 }

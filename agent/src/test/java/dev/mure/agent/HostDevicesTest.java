@@ -48,7 +48,9 @@ class HostDevicesTest {
         write("proc/driver/nvidia/gpus/0000:01:00.0/information", "Model: \t A\nGPU UUID: \t GPU-1a-2b\n");
 
         assertThat(inventory()).isEqualTo(ENGINE.toBuilder()
-                .addAllDevices(List.of("/dev/bus/usb/001/002", "/dev/ttyUSB0", "/dev/zigbee", "/proc/driver/nvidia/gpus/0000:01:00.0", "GPU-1a-2b")).build());
+                .addAllDevices(List.of("/dev/bus/usb/001/002", "/dev/ttyUSB0", "/dev/zigbee",
+                        "/proc/driver/nvidia/gpus/0000:01:00.0", "GPU-1a-2b"))
+                .build());
     }
 
     @Test

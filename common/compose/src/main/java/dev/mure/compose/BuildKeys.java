@@ -5,6 +5,7 @@ import dev.mure.compose.yaml.InputQuoting;
 import dev.mure.compose.yaml.Scalars;
 import dev.mure.compose.yaml.YamlValue;
 import dev.mure.docker.ImageBuild;
+import dev.mure.node.registry.ImageName;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -83,7 +84,7 @@ final class BuildKeys {
     private final StackNamespace namespace;
     private final Function<YamlValue, ReadContext> contexts;
     private final YamlValue services;
-    /** The builds by image name, each after the builds whose images it uses. */
+    /** The builds by fully qualified image name, each after the builds whose images it uses. */
     private final Map<String, ImageBuild> builds = new LinkedHashMap<>();
     /** The services whose builds are being read, for cycle detection. */
     private final Set<String> reading = new HashSet<>();
@@ -188,7 +189,7 @@ final class BuildKeys {
         }
         try {
             ImageBuild build = readBuild(key, service);
-            ImageBuild other = builds.putIfAbsent(build.image(), build);
+            ImageBuild other = builds.putIfAbsent(ImageName.parse(build.image()).fullyQualified(), build);
             if (other != null && !other.equals(build)) {
                 throw service.get(BUILD).error("another service builds " + InputQuoting.quote(build.image())
                         + " differently: give each its own image");
@@ -200,7 +201,7 @@ final class BuildKeys {
 
     private ImageBuild readBuild(String key, YamlValue service) {
         YamlValue build = service.get(BUILD);
-        String image = imageName(key, service, namespace);
+        String image = builtName(key);
         if (image.contains("@")) {
             throw service.get("image").error("a built image cannot be named by a digest: leave out @ and what follows");
         }
@@ -209,12 +210,26 @@ final class BuildKeys {
         requireDirectory(build.get(CONTEXT));
         List<String> options = new ArrayList<>(dockerfileOption(build));
         options.addAll(commonOptions(build));
-        build.get(ADDITIONAL_CONTEXTS).entries()
-                .forEach((name, context) -> options.add("--build-context=" + name + '=' + additionalContext(context)));
+        Map<String, String> serviceContexts = new LinkedHashMap<>();
+        build.get(ADDITIONAL_CONTEXTS).entries().forEach((name, context) -> {
+            if (context.text().startsWith(SERVICE_PREFIX)) {
+                serviceContexts.put(name, serviceImage(context));
+            } else {
+                options.add("--build-context=" + name + '=' + additionalContext(context));
+            }
+        });
         Map<String, String> secretVariables = new HashMap<>();
         build.get("secrets").items().forEach(secret -> options.add(secretOption(secret, secretVariables)));
-        return new ImageBuild(image, build.get(CONTEXT).text(), options, build.get(INLINE).text(), secretVariables,
+        return new ImageBuild(image, build.get(CONTEXT).text(), options, serviceContexts, build.get(INLINE).text(),
+                secretVariables,
                 build.get("platforms").strings());
+    }
+
+    /** Returns a service's image as its first build spells it: {@code app} and {@code app:latest} are one image. */
+    private String builtName(String key) {
+        String image = imageName(key, services.get(key), namespace);
+        ImageBuild first = builds.get(ImageName.parse(image).fullyQualified());
+        return first == null ? image : first.image();
     }
 
     private void requireDirectory(YamlValue context) {
@@ -268,10 +283,12 @@ final class BuildKeys {
         if (context.text().isEmpty()) {
             throw context.error("is missing: give it a directory, a URL or service:NAME");
         }
-        if (!context.text().startsWith(SERVICE_PREFIX)) {
-            requireDirectory(context);
-            return context.text();
-        }
+        requireDirectory(context);
+        return context.text();
+    }
+
+    /** Adds the build of the service that a context names, and returns its image. */
+    private String serviceImage(YamlValue context) {
         String key = context.text().substring(SERVICE_PREFIX.length());
         if (!services.get(key).has(BUILD)) {
             throw context.error("there is no enabled service " + InputQuoting.quote(key) + " with build: "
@@ -279,7 +296,7 @@ final class BuildKeys {
                             "add one, or enable its profile"));
         }
         addBuild(key);
-        return "docker-image://" + imageName(key, services.get(key), namespace);
+        return builtName(key);
     }
 
     /** Returns the option for a secret, and adds the secret to the variables if it is not a file. */

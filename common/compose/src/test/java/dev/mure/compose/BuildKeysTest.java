@@ -68,7 +68,7 @@ class BuildKeysTest {
                         "--pull", "--add-host=db:10.0.0.2", "--ulimit=nofile=1024:1024",
                         "--build-context=shared=" + path("parts"), "--build-context=base=docker-image://base:1",
                         "--secret=id=npmrc,src=" + path("npmrc"), "--secret=id=github,env=TOKEN"),
-                "", Map.of("TOKEN", "hunter2"), List.of("linux/arm64")));
+                Map.of(), "", Map.of("TOKEN", "hunter2"), List.of("linux/arm64")));
         assertThat(build.toString()).doesNotContain("hunter2");
     }
 
@@ -108,14 +108,14 @@ class BuildKeysTest {
         ComposeProject project = load("""
                 services:
                   web: {image: app, build: {context: web, additional_contexts: ["base=service:base"]}}
-                  worker: {image: app, build: {context: web, additional_contexts: ["base=service:base"]}}
+                  worker: {image: "app:latest", build: {context: web, additional_contexts: ["base=service:base"]}}
                   base: {build: .}
                 """);
 
         List<ImageBuild> builds = project.stackWithBuilds("shop").builds();
 
         assertThat(builds).map(ImageBuild::image).containsExactly("shop_base", "app");
-        assertThat(builds.getLast().options()).contains("--build-context=base=docker-image://shop_base");
+        assertThat(builds.getLast().serviceContexts()).isEqualTo(Map.of("base", "shop_base"));
     }
 
     @Test
@@ -172,6 +172,7 @@ class BuildKeysTest {
             {build: {additional_contexts: ["a=service:no"]}} | there is no enabled service "no" with build
             {build: {additional_contexts: ["a=service:web"]}} | is a circular reference
             {build: web, image: api}                         | another service builds "api" differently
+            {build: web, image: "api:latest"}                | another service builds "api" differently
             {build: web, image: "a@sha256:0123456789abcdef0123456789abcdef"} | cannot be named by a digest
             {build: web, ports: [http]}                      | web.ports
             """)

@@ -38,7 +38,7 @@ final class ImagePush implements Command {
         ImageSender sender = new ImageSender(invocation, LocalDocker.find(invocation.environment()));
         NodePlatforms nodes = NodePlatforms.fetch(invocation.client());
         PutImageRequest upload;
-        try (SavedImage image = sender.save(name, nodes, requested)) {
+        try (SavedImage image = sender.save(name, name, nodes, requested)) {
             invocation.warn(nodes.warnings(name, image.description().getContent().getPlatform()));
             upload = sender.upload(image);
         }

@@ -26,10 +26,11 @@ record ImageSender(Invocation invocation, LocalDocker docker) {
     /**
      * Saves the platform of a local image that suits the nodes best.
      *
+     * @param source the name or id of the image in the engine
      * @param requested the platform to save regardless of the nodes; null for none
      */
-    SavedImage save(String name, NodePlatforms nodes, @Nullable ImagePlatform requested) {
-        return SavedImage.save(docker, name, images -> {
+    SavedImage save(String name, String source, NodePlatforms nodes, @Nullable ImagePlatform requested) {
+        return SavedImage.save(docker, name, source, images -> {
             List<ImagePlatform> available = images.stream().map(ImageArchive.Image::platform).toList();
             ImagePlatform platform = requested != null
                     ? requested

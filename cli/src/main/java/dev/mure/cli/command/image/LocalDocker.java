@@ -4,7 +4,7 @@ import dev.mure.cli.process.CliEnvironment;
 import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.process.InterruptHooks;
-import dev.mure.docker.ImageBuild;
+import dev.mure.node.CommandResult;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.lang.ProcessBuilder.Redirect;
@@ -13,9 +13,10 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
@@ -41,32 +42,43 @@ final class LocalDocker {
                         + " built and read"));
     }
 
-    /** Builds an image. Docker's progress and errors go to this process's standard error. */
-    void build(ImageBuild build, String platform, boolean quiet) {
-        List<String> arguments = new ArrayList<>(List.of("build", "--tag=" + build.image(), "--platform=" + platform));
-        if (quiet) {
-            arguments.add("--quiet");
-        }
-        arguments.addAll(build.options());
-        arguments.add(build.context());
+    /**
+     * Runs a build. Docker's progress and errors go to this process's standard error.
+     *
+     * @return true if it succeeded
+     */
+    boolean build(List<String> arguments, Map<String, String> variables, String input) {
         ProcessBuilder command = command(arguments).redirectError(Redirect.INHERIT);
-        command.environment().putAll(build.secretVariables());
+        command.environment().putAll(variables);
+        // Bake would otherwise reject the paths that the compose file names outside the working directory.
+        command.environment().putIfAbsent("BUILDX_BAKE_ENTITLEMENTS_FS", "0");
         // Attestations are not sent to the cluster, so they need not be created.
         command.environment().putIfAbsent("BUILDX_NO_DEFAULT_ATTESTATIONS", "1");
         try {
             Process process = command.start();
             try (InterruptHooks.Registration _ = environment.interrupts().register(process::destroy)) {
-                writeInput(process, build.inlineDockerfile());
+                writeInput(process, input);
                 // The legacy builder reports its progress on standard output.
                 copyToStandardError(process);
-                if (process.onExit().join().exitValue() != 0) {
-                    throw failure("the build of " + build.image() + " failed, see above; nothing was changed");
-                }
+                return process.onExit().join().exitValue() == 0;
             } finally {
                 process.destroy();
             }
         } catch (IOException e) {
             throw failure("cannot run " + program + ": " + e.getMessage());
+        }
+    }
+
+    /** Runs a short command, and returns its output; empty if it failed. */
+    Optional<String> output(List<String> arguments) {
+        try {
+            CommandResult result = CommandResult.run(command(arguments));
+            return result.exitCode() == 0 ? Optional.of(result.output()) : Optional.empty();
+        } catch (IOException e) {
+            throw failure("cannot run " + program + ": " + e.getMessage());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw failure("interrupted while running " + program);
         }
     }
 

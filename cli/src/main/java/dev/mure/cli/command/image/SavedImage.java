@@ -46,13 +46,13 @@ final class SavedImage implements AutoCloseable {
     /**
      * Saves an image.
      *
-     * @param name with a tag, because Docker would otherwise save all tags of the repository
+     * @param source an id, or a name with a tag, because Docker would otherwise save all tags of the repository
      * @param selector picks one of the image's platforms, of which there is at least one
      */
-    static SavedImage save(LocalDocker docker, String name,
+    static SavedImage save(LocalDocker docker, String name, String source,
             Function<List<ImageArchive.Image>, ImageArchive.Image> selector) {
         try {
-            ImageArchive archive = docker.save(name);
+            ImageArchive archive = docker.save(source);
             try {
                 List<ImageArchive.Image> images = archive.images();
                 if (images.isEmpty()) {

@@ -1,6 +1,7 @@
 package dev.mure.cli.command.image;
 
 import dev.mure.cli.command.Invocation;
+import dev.mure.cli.command.image.ImageBuilder.Target;
 import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.docker.ImageBuild;
@@ -17,7 +18,9 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 
 /** Builds the images of a stack with the user's {@code docker}, pushes them, and pins the services to them. */
 public final class StackImages {
@@ -25,9 +28,6 @@ public final class StackImages {
 
     /** A stack whose services are pinned to their images, and the requests that give those images their names. */
     public record BuiltStack(StackSpec stack, List<PutImageRequest> pushes) {}
-
-    /** A build, its platform as {@code docker build} takes it, and its origin from before the build started. */
-    private record Target(ImageBuild build, String platform, ImageOrigin origin) {}
 
     private final Invocation invocation;
     private final StackSpec stack;
@@ -65,15 +65,18 @@ public final class StackImages {
     private BuiltStack buildAnd(Function<SavedImage, PutImageRequest> action) {
         NodePlatforms nodes = NodePlatforms.fetch(invocation.client());
         List<Target> targets =
-                builds.stream().map(build -> new Target(build, platform(build, nodes), origin(build))).toList();
-        targets.forEach(this::runBuild);
+                builds.stream().map(build -> new Target(build, platform(build, nodes))).toList();
+        // Read before the builds, during which the user may go on working.
+        Map<String, ImageOrigin> origins = builds.stream().collect(Collectors.toMap(ImageBuild::image, this::origin));
+        Map<String, String> ids = new ImageBuilder(invocation, sender.docker()).build(targets);
         Map<String, String> digests = new HashMap<>();
         List<PutImageRequest> pushes = new ArrayList<>();
         for (Target target : targets) {
             String name = target.build().image();
             try (SavedImage image =
-                    sender.save(ImageSender.withTag(name), nodes, NodePlatforms.parse(target.platform()))) {
-                pushes.add(action.apply(image).toBuilder().setOrigin(target.origin()).build());
+                    sender.save(ImageSender.withTag(name), Objects.requireNonNull(ids.get(name)), nodes,
+                            NodePlatforms.parse(target.platform()))) {
+                pushes.add(action.apply(image).toBuilder().setOrigin(origins.get(name)).build());
                 digests.put(key(name), image.description().getContent().getDigest());
             }
         }
@@ -85,14 +88,6 @@ public final class StackImages {
         ImageOrigin.Builder origin = ImageOrigin.newBuilder().addStacks(stack.getName());
         LocalGit.commitOf(invocation.environment(), build.context()).ifPresent(origin::setCommit);
         return origin.build();
-    }
-
-    private void runBuild(Target target) {
-        boolean quiet = invocation.flags().isSet("--quiet");
-        if (!quiet) {
-            invocation.err().append("Building " + target.build().image() + " for " + target.platform() + "\n").flush();
-        }
-        sender.docker().build(target.build(), target.platform(), quiet);
     }
 
     /** Returns the candidate that suits most of the nodes that may run the image. */

@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import com.google.gson.JsonParser;
 import com.google.protobuf.ByteString;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.testing.CliRun;
@@ -61,8 +62,11 @@ class ImageCommandsTest extends TestWithManager {
             cd "$(dirname "$0")"
             echo "$@" >>calls
             case "$*" in
+                'build --help') cat help ;;
                 build*broken*) echo 'no such file'; exit 1 ;;
+                build*unloaded*) touch unloaded ;;
                 build*) cat >>input ;;
+                'image inspect'*) [ ! -e unloaded ] && echo sha256:built ;;
                 'save -- gone:latest') echo 'Error response from daemon: reference does not exist' >&2; exit 1 ;;
                 'save -- down:latest') printf 'Cannot connect to the Docker daemon\\nRun docker --help\\n' >&2; exit 1 ;;
                 'save -- text:latest') echo text ;;
@@ -78,6 +82,7 @@ class ImageCommandsTest extends TestWithManager {
                 PosixFilePermissions.fromString("rwx------"));
         Files.createDirectory(directory.resolve("tmp"));
         Files.writeString(directory.resolve("calls"), "");
+        Files.writeString(directory.resolve("help"), "Usage:  docker build [OPTIONS] PATH");
         Files.writeString(directory.resolve("Dockerfile"), "FROM scratch");
         SampleArchive.legacy("linux/amd64", "base", APP).writeTo(directory.resolve("image.tar"));
         manager.respond("GetSwarmStatus", GetSwarmStatusResponse.getDefaultInstance())
@@ -226,8 +231,9 @@ class ImageCommandsTest extends TestWithManager {
                 """);
 
         assertThat(run.exitCode()).as(run.toString()).isEqualTo(ExitCode.OK);
-        assertThat(dockerCalls()).containsExactly("build --tag=app --platform=linux/amd64 --file=- " + directory,
-                "save -- app:latest");
+        assertThat(dockerCalls()).containsExactly(
+                "build --tag=app --tag=TEMPORARY --platform=linux/amd64 --file=- " + directory,
+                "image inspect --format={{.Id}} TEMPORARY", "image rm --no-prune TEMPORARY", "save -- sha256:built");
         assertThat(directory.resolve("input")).hasContent("FROM base");
         assertThat(pins(DeployStackRequest.parseFrom(manager.bodies("DeployStack").getFirst()).getStack()))
                 .containsExactly(digest(CONFIG), digest(CONFIG), "");
@@ -277,7 +283,7 @@ class ImageCommandsTest extends TestWithManager {
         assertThat(PlanStackRequest.parseFrom(manager.bodies("PlanStack").get(1)).getPushes(0).getOrigin())
                 .isEqualTo(origin.build());
         assertThat(dockerCalls().getFirst()).as("the commit is no input of the build")
-                .isEqualTo("build --tag=shop_web --platform=linux/amd64 --file=%1$s/Dockerfile %1$s",
+                .isEqualTo("build --tag=shop_web --tag=TEMPORARY --platform=linux/amd64 --file=%1$s/Dockerfile %1$s",
                         directory.resolve("web"));
     }
 
@@ -325,6 +331,92 @@ class ImageCommandsTest extends TestWithManager {
         assertThat(run.err())
                 .endsWith("no such file\nmure: the build of shop_broken failed, see above; nothing was changed\n");
         assertNothingWasSent();
+    }
+
+    @Test
+    void hasBuildxLoadTheResult() throws IOException {
+        installBuildx();
+
+        assertThat(deploy("web: {build: .}", "--plan").exitCode()).isEqualTo(ExitCode.OK);
+
+        assertThat(dockerCalls().getFirst()).startsWith("build --load --tag=shop_web ");
+    }
+
+    @Test
+    void neverDeploysTheEarlierImageOfTheSameName() throws IOException {
+        installBuildx();
+
+        CliRun run = deploy("unloaded: {build: .}", "--quiet");
+
+        assertThat(run.exitCode()).isEqualTo(ExitCode.FAILURE);
+        assertThat(run.err()).startsWith("mure: shop_unloaded was built, but did not arrive in docker's engine")
+                .hasLineCount(1);
+        assertNothingWasSent();
+    }
+
+    @Test
+    void bakesOnlyTheBuildsThatAServiceContextLinks() throws IOException {
+        installBuildx();
+
+        CliRun run = deploy("""
+                other: {build: .}
+                base: {build: {dockerfile_inline: "FROM $${BASE}", no_cache: true, privileged: true}}
+                web:
+                  build:
+                    additional_contexts: {base: "service:base", logo: "docker-image://logo"}
+                    pull: true
+                    target: runtime
+                    args: {MODE: a=b}
+                    labels: {team: shop}
+                    tags: [web:1]
+                    network: host
+                    shm_size: 64m
+                    cache_from: [web:cache]
+                    cache_to: [type=inline]
+                    no_cache_filter: [fetch]
+                    ssh: [default]
+                    extra_hosts: [db=10.0.0.2, "db=::1"]
+                    ulimits: {nofile: 1024}
+                    entitlements: [device]
+                """, "--plan");
+
+        assertThat(run.exitCode()).as(run.toString()).isEqualTo(ExitCode.OK);
+        assertThat(dockerCalls()).filteredOn(call -> call.startsWith("build")).satisfiesExactly(
+                call -> assertThat(call).isEqualTo("builder bake --file=- --load --allow=security.insecure"
+                        + " --allow=network.host --allow=device shop_base shop_web"),
+                call -> assertThat(call).startsWith("build --load --tag=shop_other "));
+        String file = Files.readString(directory.resolve("input")).replace(directory.toString(), "/src")
+                .replaceAll("mure.invalid/build:[^\"]+", "TEMPORARY");
+        assertThat(JsonParser.parseString(file)).isEqualTo(JsonParser.parseString("""
+                {"target": {
+                  "shop_base": {"context": "/src", "dockerfile-inline": "FROM ${\\"$\\"}{BASE}", "no-cache": true,
+                    "tags": ["shop_base", "TEMPORARY"], "platforms": ["linux/amd64"],
+                    "entitlements": ["security.insecure"]},
+                  "shop_web": {"context": "/src", "dockerfile": "/src/Dockerfile", "pull": true, "target": "runtime",
+                    "contexts": {"base": "target:shop_base", "logo": "docker-image://logo"},
+                    "tags": ["shop_web", "TEMPORARY", "web:1"], "platforms": ["linux/amd64"],
+                    "args": {"MODE": "a=b"}, "labels": {"team": "shop"}, "network": "host", "shm-size": "64M",
+                    "cache-from": ["web:cache"], "cache-to": ["type=inline"], "no-cache-filter": ["fetch"],
+                    "ssh": ["default"], "extra-hosts": {"db": "10.0.0.2,::1"}, "ulimits": ["nofile=1024:1024"],
+                    "entitlements": ["device"]}}}
+                """));
+    }
+
+    @Test
+    void aServiceContextNeedsBuildx() throws IOException {
+        stubNodes("x86_64");
+        manager.respond("PlanStack", PlanStackResponse.getDefaultInstance());
+
+        CliRun run = deploy("base: {build: .}\nweb: {build: {additional_contexts: [base=service:base]}}");
+
+        assertThat(run.err()).contains("install Docker's buildx plugin").hasLineCount(1);
+        assertThat(dockerCalls()).isEmpty();
+    }
+
+    private void installBuildx() throws IOException {
+        Files.writeString(directory.resolve("help"), "Usage:  docker buildx build [OPTIONS] PATH\n      --load");
+        stubNodes("x86_64");
+        manager.respond("PlanStack", PlanStackResponse.getDefaultInstance());
     }
 
     @Test
@@ -376,7 +468,8 @@ class ImageCommandsTest extends TestWithManager {
     }
 
     private List<String> dockerCalls() throws IOException {
-        return Files.readAllLines(directory.resolve("calls"));
+        return Files.readAllLines(directory.resolve("calls")).stream().filter(call -> !call.equals("build --help"))
+                .map(call -> call.replaceAll("mure.invalid/build:\\S+", "TEMPORARY")).toList();
     }
 
     private void assertNothingWasSent() {

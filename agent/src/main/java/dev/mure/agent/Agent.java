@@ -188,7 +188,7 @@ final class Agent {
                     new RouteAssembler(ingress, networks, overlays),
                     address -> dial(sslContext, address), settings, new Random(),
                     desired -> onDesiredState(desired, renewal, leaver), engine::problem, networks::containers);
-            Thread renewalThread = Thread.ofVirtual().name("certificate-renewal").start(() -> runRenewalLoop(renewal));
+            Thread renewalThread = renewal.start();
             Optional<Thread> starterThread =
                     managerStarter.map(starter -> Thread.ofVirtual().name("manager-starter").start(starter::run));
             ingressToDrain = Optional.of(ingress);
@@ -291,14 +291,6 @@ final class Agent {
                     joinResult.index()));
             cluster.flush();
             log.info("Joined cluster {}", clusterId);
-        }
-    }
-
-    private static void runRenewalLoop(CredentialRenewal renewal) {
-        try {
-            renewal.run();
-        } catch (InterruptedException e) {
-            log.debug("Ended");
         }
     }
 

@@ -70,7 +70,7 @@ import dev.mure.manager.lifecycle.cluster.RaftMembership;
 import dev.mure.manager.lifecycle.cluster.RaftView;
 import dev.mure.manager.lifecycle.cluster.ReachableLeader;
 import dev.mure.manager.lifecycle.cluster.SwarmView;
-import dev.mure.manager.lifecycle.join.MembershipWatcher;
+import dev.mure.manager.lifecycle.join.ManagerRenewal;
 import dev.mure.manager.lifecycle.join.NewCluster;
 import dev.mure.manager.lifecycle.start.ManagerOptions;
 import dev.mure.manager.lifecycle.unlock.Autolock;
@@ -80,18 +80,14 @@ import dev.mure.manager.replication.leader.Decisions;
 import dev.mure.manager.replication.leader.FeatureLevelGate;
 import dev.mure.manager.replication.leader.RouteAcks;
 import dev.mure.manager.replication.leader.TermDecisions;
+import dev.mure.manager.replication.raft.LeaderTerm;
+import dev.mure.manager.replication.raft.LeadershipListener;
 import dev.mure.manager.replication.raft.RaftMember;
 import dev.mure.manager.state.limits.HttpTimeouts;
 import dev.mure.node.DataDirectory;
 import dev.mure.node.RandomId;
 import dev.mure.trust.NodeTls;
-import dev.mure.trust.enrolment.CertificateEnroller;
-import dev.mure.trust.enrolment.CredentialRenewal;
-import dev.mure.trust.enrolment.UnknownKeyException;
-import dev.mure.trust.grpc.ConfirmationCall;
 import dev.mure.trust.grpc.GrpcTls;
-import dev.mure.trust.grpc.ReissueCall;
-import dev.mure.trust.grpc.RenewalCall;
 import dev.mure.v1.ReleaseManagerRequest;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
@@ -109,7 +105,10 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Wires the components of a manager around its Raft member: leader tasks, APIs, dispatcher and servers. */
+/**
+ * Assembles the components of a manager around its Raft member, and starts and stops them. There are four groups, each
+ * built on the ones before it: {@link ClusterAccess}, {@link AgentAccess}, the background work, and the servers.
+ */
 final class ManagerServer {
 
     private static final Logger log = LoggerFactory.getLogger(ManagerServer.class);
@@ -125,210 +124,178 @@ final class ManagerServer {
 
     private final RaftMember member;
     private final ManagerChannels channels;
-    /** Channels without a client certificate. */
-    private final ManagerChannels anonymousChannels;
-    private final Supplier<List<String>> otherManagers;
-    private final TermDecisions leadership = new TermDecisions();
-    private final LeaderChangeSignal leaderChanges = new LeaderChangeSignal();
+    private final SecureRandom random;
+    private final String nodeId;
+    private final IdSource ids;
+    private final Metrics metrics = new Metrics();
+    private final CallLogger callLogger = new CallLogger(new RequestMetrics(metrics), System::nanoTime);
+    private final ClusterAccess cluster;
+    private final AgentAccess agents;
     private final LeaderTasks leaderTasks;
-    private final PeerHealthMonitor peerHealth;
     private final Autolock autolock;
-    private final CompletableFuture<Void> departed = new CompletableFuture<>();
-    private volatile boolean leaving;
-    private volatile boolean demoted;
-    private final ServiceWatches watches;
-    private final EventWatches events;
-    private final ClusterWatches overview;
-    private final Dispatcher dispatcher;
+    private final ManagerRenewal renewal;
     private final GrpcServer grpc;
     private final InProcessChannel inProcess;
     private final HttpApiServer http;
-    private final CredentialRenewal renewal;
-    private final MembershipWatcher membershipWatcher;
+    private final CompletableFuture<Void> departed = new CompletableFuture<>();
+    private volatile boolean leaving;
+    private volatile boolean demoted;
     private volatile boolean stopping;
-    private final Thread renewalThread = Thread.ofVirtual().name("certificate-renewal").unstarted(this::runRenewal);
 
-    /**
-     * @param otherManagers supplies HOST:PORT of the other known managers
-     */
+    /** Creates all components without starting them. The other managers are given as HOST:PORT. */
     ManagerServer(ManagerOptions options, DataDirectory directory, NodeTls tls, DataKeys keys, RaftMember member,
             ManagerChannels channels, Supplier<List<String>> otherManagers, SecureRandom random) throws IOException {
         this.member = member;
         this.channels = channels;
-        this.otherManagers = otherManagers;
-        anonymousChannels = new ManagerChannels(GrpcTls.anonymousClient(tls), System::nanoTime);
-        String nodeId = tls.credentials().identity().nodeId();
-        IdSource ids = () -> RandomId.next(random);
-        Metrics metrics = new Metrics();
-        ProposalMetrics proposals = new ProposalMetrics(metrics, leadership, System::nanoTime);
-        RouteAcks routeAcks = new RouteAcks();
+        this.random = random;
+        nodeId = tls.credentials().identity().nodeId();
+        ids = () -> RandomId.next(random);
+        cluster = new ClusterAccess();
+        agents = new AgentAccess();
+
+        // Background work.
+        leaderTasks = new LeaderTasks(member, cluster.leadership, ids,
+                new NewCluster(directory, options.name(), options.autolock(), random),
+                new ProposalMetrics(metrics, cluster.leadership, System::nanoTime)::instrument, keys,
+                cluster.leaderChanges, agents.routeAcks, agents.traffic::count, random);
         autolock = new Autolock(member.feed(), keys);
-        FeedAppliedState state = new FeedAppliedState(member.feed());
-        GrpcTermProbe termProbe = new GrpcTermProbe(member.feed(), channels);
-        Decisions decisions = new FeatureLevelGate(leadership,
-                new FeatureLevelQuery(member.peerId(), member::voters, member.feed(), termProbe));
-        peerHealth = new PeerHealthMonitor(member.peerId(), member::voters, member::leaderPeerId,
-                () -> member.timeUntilSilentFor(PeerHealthMonitor.MAX_SILENCE), member.feed(), termProbe,
-                this::onLeaderKnownChanged);
-        RaftView raft = new RaftView(member, member.readBarrier(termProbe));
-        CallLogger callLogger = new CallLogger(new RequestMetrics(metrics), System::nanoTime);
-        LeaderClient leader = new LeaderClient(nodeId, raft, state, channels);
-        LeaderReads reads =
-                new LeaderReads(leadership, raft, leader, leaderChanges, state, peerHealth, LEADER_WAIT_TIMEOUT);
-        watches = new ServiceWatches(state, reads, peerHealth);
-        overview = new ClusterWatches(nodeId, reads, raft, peerHealth, ClusterWatches.REFRESH_INTERVAL);
-        events = new EventWatches(state, reads, InstantSource.system());
-        RaftMembership membership = new RaftMembership(member, decisions);
-        LeaveSwarm leaveSwarm =
-                new LeaveSwarm(releaseRequest(nodeId, member), new LocalLeaveActions(),
-                        leadership.withoutConfirmation(), state, leader,
-                        peerHealth);
-        LeaderReporter reporter = new LeaderReporter(leadership.withoutConfirmation(), leader, routeAcks);
-        dispatcher =
-                new Dispatcher(nodeId, state, new ReachableLeader(raft, peerHealth), reporter, ids, System::nanoTime);
-        AgentQueryRouter agents = new AgentQueryRouter(nodeId, state, dispatcher, channels);
-        AgentStreams streams = new AgentStreams(nodeId, state, agents, ids);
-        UsageQuery usage = new UsageQuery(state, agents, System::nanoTime);
-        TrafficQuery traffic = new TrafficQuery(agents, System::nanoTime);
-        leaderTasks = new LeaderTasks(member, leadership, ids,
-                new NewCluster(directory, options.name(), options.autolock(), random), proposals::instrument, keys,
-                leaderChanges, routeAcks, traffic::count, random);
-        Forecaster forecaster = new Forecaster(decisions);
-        ServerServiceDefinition control = ServerInterceptors.intercept(withForwarding(callLogger, leader,
-                ControlMethods.of(
-                        decisions, reads,
-                        new ServiceCalls(forecaster, reads, ids, state::nowMillis, watches, agents),
-                        new ImportCalls(ids, state::nowMillis),
-                        new StackCalls(decisions, reads, ids, state::nowMillis, agents),
-                        new FileCalls(ids),
-                        new VolumeCalls(),
-                        new UsageCalls(state, usage, traffic),
-                        new NetworkCalls(ids, state),
-                        new ImageCalls(state, streams),
-                        new DomainCalls(InstantSource.system()),
-                        new NodeCalls(decisions, forecaster, new NodeViews(nodeId, raft, leader, peerHealth), raft,
-                                membership,
-                                leaveSwarm),
-                        new SwarmCalls(reads, raft, leaveSwarm,
-                                new DescribeSwarm(leader,
-                                        new SwarmView(nodeId, options.httpAddress(), member, raft, peerHealth))),
-                        new TrustCalls(decisions, state::nowMillis, new JoinTokens(nodeId, random),
-                                new ClientCertificates(random, InstantSource.system()),
-                                new EncryptionKeys(keys::ring, random)),
-                        new StreamCalls(state, streams), events, overview,
-                        new ExplainCalls(reads, state::nowMillis, peerHealth))),
-                new RequestLimits());
-        ServerServiceDefinition peer = withForwarding(callLogger, leader,
-                new PeerService(decisions, state, raft, membership, keys::ring, dispatcher, reporter).bindService());
-        EnrolmentService enrolmentService = new EnrolmentService(decisions, random, InstantSource.system());
-        ServerServiceDefinition enrolment = withForwarding(callLogger, leader, enrolmentService.bindService());
-        AccessControl access = new AccessControl(state, InstantSource.system(), System::nanoTime);
+        EnrolmentService enrolment = new EnrolmentService(cluster.decisions, random, InstantSource.system());
+        renewal = new ManagerRenewal(directory, tls, cluster.state, cluster.leadership::isLeader, enrolment,
+                () -> channels.to(options.grpcAddress()), otherManagers, random);
+
+        // The servers. The HTTP server turns its requests into calls of the Control service.
+        AccessControl access = new AccessControl(cluster.state, InstantSource.system(), System::nanoTime);
+        ServerServiceDefinition control = controlService(options, keys);
         grpc = new GrpcServer(new InetSocketAddress(options.bindHost(), options.grpcPort()), GrpcTls.server(tls),
                 access, this::notReadyReason,
-                List.of(control, peer, enrolment,
-                        dispatcher.service(streams::accept, new BlobRelay(state, streams)::fetch).bindService()));
+                List.of(control, peerService(keys), withForwarding(enrolment.bindService()), agents.service()));
         inProcess =
                 new InProcessChannel(List.of(ServerInterceptors.intercept(control, AccessControl.callerFromHeader())));
-        renewal = new CredentialRenewal(directory, tls,
-                request -> leadership.isLeader()
-                        ? enrolmentService.renewOwn(request, tls.credentials().identity())
-                        : RenewalCall.send(channels.to(options.grpcAddress()), request),
-                request -> leadership.isLeader()
-                        ? enrolmentService.renewOwn(request, tls.credentials().identity())
-                        : reissueViaOtherManager(nodeId, request),
-                root -> {
-                    if (leadership.isLeader()) {
-                        enrolmentService.confirmOwn(root, tls.credentials().identity());
-                    } else {
-                        ConfirmationCall.send(channels.to(options.grpcAddress()), root);
-                    }
-                }, random);
-        membershipWatcher = new MembershipWatcher(nodeId, state, renewal::setDesired);
-        HttpAuthentication authentication = new HttpAuthentication(access);
-        http = new HttpApiServer(new HttpApiServer.Socket(options.socketPath(), options.socketGroup()),
-                options.httpPort().map(port -> new HttpApiServer.Tcp(new InetSocketAddress(options.bindHost(), port),
-                        tls.serverContext())),
+        http = httpServer(options, tls, new HttpAuthentication(access));
+        registerMetrics();
+    }
+
+    /** The components that read and change the cluster's state, whichever manager is the leader. */
+    private final class ClusterAccess {
+        final FeedAppliedState state = new FeedAppliedState(member.feed());
+        final GrpcTermProbe termProbe = new GrpcTermProbe(member.feed(), channels);
+        final RaftView raft = new RaftView(member, member.readBarrier(termProbe));
+        final PeerHealthMonitor peerHealth = new PeerHealthMonitor(member.peerId(), member::voters,
+                member::leaderPeerId, () -> member.timeUntilSilentFor(PeerHealthMonitor.MAX_SILENCE), member.feed(),
+                termProbe, ManagerServer.this::onLeaderKnownChanged);
+        /** Commits decisions while this manager is the leader. */
+        final TermDecisions leadership = new TermDecisions();
+        /** The same, but only with features that all managers support. */
+        final Decisions decisions = new FeatureLevelGate(leadership,
+                new FeatureLevelQuery(member.peerId(), member::voters, member.feed(), termProbe));
+        final RaftMembership membership = new RaftMembership(member, decisions);
+        /** Calls the leader while this manager is a follower. */
+        final LeaderClient leader = new LeaderClient(nodeId, raft, state, channels);
+        final LeaderChangeSignal leaderChanges = new LeaderChangeSignal();
+        final LeaderReads reads =
+                new LeaderReads(leadership, raft, leader, leaderChanges, state, peerHealth, LEADER_WAIT_TIMEOUT);
+        final ServiceWatches serviceWatches = new ServiceWatches(state, reads, peerHealth);
+        final EventWatches eventWatches = new EventWatches(state, reads, InstantSource.system());
+        final ClusterWatches clusterWatches =
+                new ClusterWatches(nodeId, reads, raft, peerHealth, ClusterWatches.REFRESH_INTERVAL);
+    }
+
+    /** The components that hold the sessions of this manager's agents, and that query the agents of any manager. */
+    private final class AgentAccess {
+        final RouteAcks routeAcks = new RouteAcks();
+        final LeaderReporter reporter =
+                new LeaderReporter(cluster.leadership.withoutConfirmation(), cluster.leader, routeAcks);
+        final Dispatcher dispatcher = new Dispatcher(nodeId, cluster.state,
+                new ReachableLeader(cluster.raft, cluster.peerHealth), reporter, ids, System::nanoTime);
+        final AgentQueryRouter queries = new AgentQueryRouter(nodeId, cluster.state, dispatcher, channels);
+        final AgentStreams streams = new AgentStreams(nodeId, cluster.state, queries, ids);
+        final UsageQuery usage = new UsageQuery(cluster.state, queries, System::nanoTime);
+        final TrafficQuery traffic = new TrafficQuery(queries, System::nanoTime);
+
+        ServerServiceDefinition service() {
+            return dispatcher.service(streams::accept, new BlobRelay(cluster.state, streams)::fetch).bindService();
+        }
+    }
+
+    /** Builds the Control API, which serves clients. */
+    private ServerServiceDefinition controlService(ManagerOptions options, DataKeys keys) {
+        FeedAppliedState state = cluster.state;
+        Forecaster forecaster = new Forecaster(cluster.decisions);
+        ReleaseManagerRequest release = ReleaseManagerRequest.newBuilder().setClusterId(member.identity().clusterId())
+                .setNodeId(nodeId).setRaftPeerId(member.peerId()).build();
+        LeaveSwarm leave = new LeaveSwarm(release, new LocalLeaveActions(), cluster.leadership.withoutConfirmation(),
+                state, cluster.leader, cluster.peerHealth);
+        NodeViews nodeViews = new NodeViews(nodeId, cluster.raft, cluster.leader, cluster.peerHealth);
+        SwarmView swarmView = new SwarmView(nodeId, options.httpAddress(), member, cluster.raft, cluster.peerHealth);
+        ServerServiceDefinition methods = ControlMethods.of(cluster.decisions, cluster.reads,
+                new ServiceCalls(forecaster, cluster.reads, ids, state::nowMillis, cluster.serviceWatches,
+                        agents.queries),
+                new ImportCalls(ids, state::nowMillis),
+                new StackCalls(cluster.decisions, cluster.reads, ids, state::nowMillis, agents.queries),
+                new FileCalls(ids),
+                new VolumeCalls(),
+                new UsageCalls(state, agents.usage, agents.traffic),
+                new NetworkCalls(ids, state),
+                new ImageCalls(state, agents.streams),
+                new DomainCalls(InstantSource.system()),
+                new NodeCalls(cluster.decisions, forecaster, nodeViews, cluster.raft, cluster.membership, leave),
+                new SwarmCalls(cluster.reads, cluster.raft, leave, new DescribeSwarm(cluster.leader, swarmView)),
+                new TrustCalls(cluster.decisions, state::nowMillis, new JoinTokens(nodeId, random),
+                        new ClientCertificates(random, InstantSource.system()), new EncryptionKeys(keys::ring, random)),
+                new StreamCalls(state, agents.streams), cluster.eventWatches, cluster.clusterWatches,
+                new ExplainCalls(cluster.reads, state::nowMillis, cluster.peerHealth));
+        return ServerInterceptors.intercept(withForwarding(methods), new RequestLimits());
+    }
+
+    /** Builds the service that the other managers call. */
+    private ServerServiceDefinition peerService(DataKeys keys) {
+        return withForwarding(new PeerService(cluster.decisions, cluster.state, cluster.raft, cluster.membership,
+                keys::ring, agents.dispatcher, agents.reporter).bindService());
+    }
+
+    /** Logs the service's calls, and forwards those that only the leader can handle. */
+    private ServerServiceDefinition withForwarding(ServerServiceDefinition service) {
+        return ServerInterceptors.interceptForward(service, callLogger, new LeaderForwarding(cluster.leadership,
+                cluster.leader, cluster.leaderChanges, cluster.peerHealth, LEADER_WAIT_TIMEOUT));
+    }
+
+    private HttpApiServer httpServer(ManagerOptions options, NodeTls tls, HttpAuthentication authentication)
+            throws IOException {
+        Optional<HttpApiServer.Tcp> tcp = options.httpPort().map(
+                port -> new HttpApiServer.Tcp(new InetSocketAddress(options.bindHost(), port), tls.serverContext()));
+        return new HttpApiServer(new HttpApiServer.Socket(options.socketPath(), options.socketGroup()), tcp,
                 HttpTimeouts.DEFAULT,
                 List.of(new ConnectBridge(inProcess, authentication, HttpTimeouts.DEFAULT),
                         new DockerApiHandler(inProcess, authentication, new DockerApi(random), HttpTimeouts.DEFAULT),
                         new HealthHandler(this::notReadyReason), new MetricsHandler("/metrics", () -> metrics),
-                        new MetricsHandler("/metrics/usage",
-                                () -> TrafficMetrics.addTo(UsageMetrics.ofTotals(usage.measureAll().totals()),
-                                        traffic.report(state.current(), state.current().services()).totals())),
+                        new MetricsHandler("/metrics/usage", this::usageMetrics),
                         new MetricsHandler("/metrics/usage/tasks",
-                                () -> UsageMetrics.ofTasks(usage.measureAll().tasks().toList()))));
-        registerMetrics(metrics);
+                                () -> UsageMetrics.ofTasks(agents.usage.measureAll().tasks().toList()))));
     }
 
-    /**
-     * Requests a certificate from the other managers in order, without presenting one. This manager's own server is
-     * unusable while its certificate is not valid, as are the servers of other managers that have no valid certificate
-     * yet.
-     */
-    private CertificateEnroller.IssuedCertificate reissueViaOtherManager(String nodeId, byte[] request)
-            throws IOException {
-        String lastFailure = "no other manager is known";
-        for (String manager : otherManagers.get()) {
-            try {
-                return ReissueCall.send(anonymousChannels.to(manager), nodeId, request);
-            } catch (UnknownKeyException e) {
-                throw e;
-            } catch (IOException e) {
-                lastFailure = manager + ": " + e.getMessage();
-            }
-        }
-        throw new IOException(lastFailure);
+    private Metrics usageMetrics() throws InterruptedException {
+        return TrafficMetrics.addTo(UsageMetrics.ofTotals(agents.usage.measureAll().totals()),
+                agents.traffic.report(cluster.state.current(), cluster.state.current().services()).totals());
     }
 
-    /**
-     * Returns a future that completes with the reason when the cluster rejects a replacement for this manager's invalid
-     * certificate.
-     */
-    CompletableFuture<String> keyRejected() {
-        return renewal.keyRejected();
-    }
-
-    private void registerMetrics(Metrics metrics) {
+    private void registerMetrics() {
         HealthMetrics.register(metrics, this::notReadyReason);
         RaftMetrics.register(metrics, member);
         StateMetrics.register(metrics, member.feed()::current);
         StateMetrics.registerDisk(metrics, member);
         DomainMetrics.register(metrics, member.feed()::current, InstantSource.system());
-        SessionMetrics.register(metrics, dispatcher);
+        SessionMetrics.register(metrics, agents.dispatcher);
         metrics.registerProcessMetrics();
-    }
-
-    private static ReleaseManagerRequest releaseRequest(String nodeId, RaftMember member) {
-        return ReleaseManagerRequest.newBuilder()
-                .setClusterId(member.identity().clusterId())
-                .setNodeId(nodeId)
-                .setRaftPeerId(member.peerId())
-                .build();
-    }
-
-    private void runRenewal() {
-        try {
-            renewal.run();
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
-    }
-
-    private ServerServiceDefinition withForwarding(CallLogger callLogger, LeaderClient leader,
-            ServerServiceDefinition service) {
-        return ServerInterceptors.interceptForward(service, callLogger,
-                new LeaderForwarding(leadership, leader, leaderChanges, peerHealth, LEADER_WAIT_TIMEOUT));
     }
 
     void start() throws IOException {
         member.addLeadershipListener(leaderTasks);
-        member.addLeadershipListener(new RaftEventRelay(peerHealth, dispatcher));
-        dispatcher.start();
+        member.addLeadershipListener(new RaftEventRelay(cluster.peerHealth, agents.dispatcher));
+        agents.dispatcher.start();
         grpc.start();
-        peerHealth.start();
+        cluster.peerHealth.start();
         http.start();
-        renewalThread.start();
-        membershipWatcher.start();
+        renewal.start();
         autolock.start();
     }
 
@@ -345,20 +312,18 @@ final class ManagerServer {
         stopping = true;
         grpc.setServing(false);
         transferLeadership();
-        membershipWatcher.close();
-        renewalThread.interrupt();
+        renewal.close();
         autolock.close();
-        watches.close();
-        events.close();
-        overview.close();
-        dispatcher.close();
+        cluster.serviceWatches.close();
+        cluster.eventWatches.close();
+        cluster.clusterWatches.close();
+        agents.dispatcher.close();
         http.stop(SHUTDOWN_GRACE);
         inProcess.close();
         grpc.stop(SHUTDOWN_GRACE);
-        leadership.endTerm();
-        peerHealth.close();
+        cluster.leadership.endTerm();
+        cluster.peerHealth.close();
         channels.close();
-        anonymousChannels.close();
         member.close();
     }
 
@@ -370,7 +335,7 @@ final class ManagerServer {
 
     private void transferLeadership() throws InterruptedException {
         if (member.openTerm().isPresent() && member.voters().size() > 1) {
-            leadership.drain(COMMIT_DRAIN_TIMEOUT);
+            cluster.leadership.drain(COMMIT_DRAIN_TIMEOUT);
             long lastIndex = member.feed().current().index();
             boolean transferred = member.transferLeadership(TRANSFER_TIMEOUT);
             log.info("Leadership {}", transferred ? "transferred" : "not transferred; an election will follow");
@@ -395,6 +360,11 @@ final class ManagerServer {
     /** Returns a future that completes when this manager has left its cluster and the process should exit. */
     CompletableFuture<Void> departed() {
         return departed;
+    }
+
+    /** Completes with the reason when the cluster refuses to replace this manager's invalid certificate. */
+    CompletableFuture<String> keyRejected() {
+        return renewal.keyRejected();
     }
 
     /** True if this process has received a request to leave, so the manager may be about to leave. */
@@ -438,13 +408,38 @@ final class ManagerServer {
 
     private void onLeaderKnownChanged(boolean known) {
         grpc.setServing(known && notReadyReason().isEmpty());
-        dispatcher.checkLeader();
+        agents.dispatcher.checkLeader();
     }
 
     /** Returns the reason why this manager cannot serve; empty if it is ready. */
     private Optional<String> notReadyReason() {
-        return new Readiness(stopping, member.isVoter(member.peerId()), peerHealth.lossReason(),
-                peerHealth.leaderlessSince(),
+        return new Readiness(stopping, member.isVoter(member.peerId()), cluster.peerHealth.lossReason(),
+                cluster.peerHealth.leaderlessSince(),
                 member.commitIndex() - member.feed().logIndex()).notReadyReason();
+    }
+
+    /** Wakes the components that sleep while the leader and the other managers are healthy. */
+    private record RaftEventRelay(PeerHealthMonitor peerHealth, Dispatcher dispatcher) implements LeadershipListener {
+
+        @Override
+        public void onTermOpened(LeaderTerm term) {
+            // Already handled by onLeaderFound.
+        }
+
+        @Override
+        public void onTermClosed(LeaderTerm term) {
+            peerHealth.wakeUp();
+        }
+
+        @Override
+        public void onLeaderFound() {
+            peerHealth.wakeUp();
+            dispatcher.checkLeader();
+        }
+
+        @Override
+        public void onConnectionClosed() {
+            peerHealth.wakeUp();
+        }
     }
 }

@@ -25,7 +25,7 @@ import org.slf4j.event.Level;
  * host name, or is not currently valid. Manager and agent of a node share the certificate: the first one renews it, and
  * the other loads the result from the data directory.
  *
- * <p>{@link #run} is for a single thread; {@link #setDesired} is thread-safe.
+ * <p>{@link #setDesired} is thread-safe.
  */
 public final class CredentialRenewal {
 
@@ -77,12 +77,18 @@ public final class CredentialRenewal {
         jitter = random.nextDouble();
     }
 
-    /** Runs until the thread is interrupted. */
-    public void run() throws InterruptedException {
-        while (true) {
-            boolean _ = wakeUps.tryAcquire(step(Instant.now()).toMillis(), TimeUnit.MILLISECONDS);
-            wakeUps.drainPermits();
-        }
+    /** Starts the loop on its own thread, which runs until it is interrupted. */
+    public Thread start() {
+        return Thread.ofVirtual().name("certificate-renewal").start(() -> {
+            try {
+                while (true) {
+                    boolean _ = wakeUps.tryAcquire(step(Instant.now()).toMillis(), TimeUnit.MILLISECONDS);
+                    wakeUps.drainPermits();
+                }
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+            }
+        });
     }
 
     /** Sets the desired credentials and wakes the loop. */

@@ -98,7 +98,7 @@ public final class StandbyManager {
                             request),
                     root -> ConfirmationCall.send(channels.to(managers.get(random.nextInt(managers.size()))), root),
                     random);
-            Thread renewalThread = Thread.ofVirtual().name("certificate-renewal").start(() -> runRenewal(renewal));
+            Thread renewalThread = renewal.start();
             try {
                 return awaitPromotion(tls, channels, renewal);
             } finally {
@@ -209,13 +209,5 @@ public final class StandbyManager {
         Set<String> all = new LinkedHashSet<>(first);
         all.addAll(second);
         return List.copyOf(all);
-    }
-
-    private static void runRenewal(CredentialRenewal renewal) {
-        try {
-            renewal.run();
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
     }
 }

@@ -101,6 +101,27 @@ class LabIT {
         awaitCleanup(started);
     }
 
+    @Test
+    void restoresAndClonesNodes() {
+        json("start --managers 1 --agents 1");
+        assertThat(lab("restore m1").err()).contains("m1 has no snapshot");
+
+        assertThat(script("clone a1\nstatus --wait").succeeded()).contains("clone running");
+        assertThat(lab("clone a1").err()).contains("a1 already has a clone");
+        String transcript = script("""
+                heal
+                snapshot m1
+                echo x | mure config create later -
+                mure config inspect later
+                restore m1
+                status --wait
+                """).succeeded();
+
+        assertThat(transcript).contains("acknowledged writes may be lost").doesNotContain("clone running");
+        await().atMost(ClusterHarness.CONVERGENCE_TIMEOUT).untilAsserted(
+                () -> assertThat(script("mure config ls").succeeded()).contains("NAME").doesNotContain("later"));
+    }
+
     private void awaitCleanup(JsonObject started) {
         await().atMost(ClusterHarness.CONVERGENCE_TIMEOUT).untilAsserted(() -> assertThat(SystemProcess.all())
                 .filteredOn(process -> process.mentions(name)).extracting(SystemProcess::commandLine).isEmpty());

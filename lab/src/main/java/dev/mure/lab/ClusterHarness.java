@@ -43,6 +43,9 @@ public final class ClusterHarness implements AutoCloseable {
     private final TaskControl taskControl;
     private final Map<String, ManagerNode> managers = new LinkedHashMap<>();
     private final Map<String, MureProcess> agents = new LinkedHashMap<>();
+    /** The clones by their names. They are not members: nothing waits for them or restarts them. */
+    private final Map<String, MureProcess> clones = new LinkedHashMap<>();
+    private int snapshotCount;
     private int lastManagerNumber;
 
     private ClusterHarness(ClusterShape shape, AgentRuntime runtime, Network network, Distribution distribution,
@@ -258,13 +261,58 @@ public final class ClusterHarness implements AutoCloseable {
         cut(List.of(manager.name()), nodeNames().stream().filter(name -> !name.equals(manager.name())).toList());
     }
 
+    public NodeSnapshot snapshot(String node) {
+        return NodeSnapshot.take(node, processesOf(node), directory.subdirectory(node),
+                directory.subdirectory("snapshots/" + ++snapshotCount));
+    }
+
+    public void restore(NodeSnapshot snapshot) {
+        List<MureProcess> running = processesOf(snapshot.node()).stream().filter(MureProcess::isAlive).toList();
+        running.forEach(MureProcess::kill);
+        snapshot.writeTo(directory.subdirectory(snapshot.node()));
+        running.forEach(MureProcess::start);
+    }
+
+    public MureProcess cloneNode(NodeSnapshot snapshot) {
+        String name = snapshot.node() + "-clone";
+        for (int number = 2; clones.containsKey(name); number++) {
+            name = snapshot.node() + "-clone" + number;
+        }
+        snapshot.writeTo(directory.subdirectory(name));
+        MureProcess clone = nodeFactory.createClone(snapshot.node(), name);
+        clones.put(name, clone);
+        clone.start();
+        return clone;
+    }
+
+    private void removeClones() {
+        for (MureProcess clone : clones.values()) {
+            clone.kill();
+            NodeSnapshot.killTasks(directory.subdirectory(clone.name()));
+        }
+        clones.clear();
+    }
+
+    private List<MureProcess> processesOf(String node) {
+        requireNode(node);
+        if (clones.containsKey(node)) {
+            throw new IllegalArgumentException(node + " is a clone: take a snapshot of its original");
+        }
+        return processes().stream().filter(process -> process.name().equals(node)).toList();
+    }
+
+    private List<MureProcess> processesAndClones() {
+        return Stream.concat(processes().stream(), clones.values().stream()).toList();
+    }
+
     public void heal() {
+        removeClones();
         network.heal();
         nodeFactory.clearFaults();
     }
 
     private List<String> nodeNames() {
-        return processes().stream().map(MureProcess::name).distinct().toList();
+        return processesAndClones().stream().map(MureProcess::name).distinct().toList();
     }
 
     private void requireNode(String name) {
@@ -413,7 +461,7 @@ public final class ClusterHarness implements AutoCloseable {
     }
 
     public ClusterLogs logs() {
-        return new ClusterLogs(processes());
+        return new ClusterLogs(processesAndClones());
     }
 
     public ManagerNode awaitLeader() {
@@ -477,6 +525,7 @@ public final class ClusterHarness implements AutoCloseable {
      * processes.
      */
     public void reset() {
+        removeClones();
         restore();
         control().services().forEach(service -> control().remove(service.getId()));
         Polling.until("the tasks to exit", CONVERGENCE_TIMEOUT,
@@ -501,6 +550,7 @@ public final class ClusterHarness implements AutoCloseable {
     public void close() {
         try (network; directory) {
             // Closing the directory would also kill them, but would not wait until their ports are free.
+            clones.values().forEach(MureProcess::kill);
             agents.values().forEach(MureProcess::kill);
             managers.values().forEach(ManagerNode::kill);
         }

@@ -105,7 +105,36 @@ public final class LocalCluster implements AutoCloseable {
         return harness.disk(manager);
     }
 
-    /** Heals all partitions, frees the disks and resets the clocks. For processes, use {@link #restore}. */
+    /** Takes a snapshot of a manager or agent, running or not. A running one is paused for a moment. */
+    public NodeSnapshot snapshot(String node) {
+        return harness.snapshot(node);
+    }
+
+    /**
+     * Puts a node back to a snapshot, as with a virtual machine: kills the node and its tasks, and replaces its data. A
+     * node that was running starts again; a dead one stays dead.
+     */
+    public void restore(NodeSnapshot snapshot) {
+        harness.restore(snapshot);
+    }
+
+    /** Same as {@link #cloneNode(NodeSnapshot)} with a snapshot taken now. */
+    public MureProcess cloneNode(String node) {
+        return harness.cloneNode(harness.snapshot(node));
+    }
+
+    /**
+     * Starts a copy of a node on another machine, with the original's configuration and none of its tasks running. The
+     * other nodes still reach the original. The clone of {@code m2} is named {@code m2-clone} in cuts and logs.
+     */
+    public MureProcess cloneNode(NodeSnapshot snapshot) {
+        return harness.cloneNode(snapshot);
+    }
+
+    /**
+     * Heals all partitions, frees the disks, resets the clocks and removes the clones. For processes, use
+     * {@link #restore()}.
+     */
     public void heal() {
         harness.heal();
     }

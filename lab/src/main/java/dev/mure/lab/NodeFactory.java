@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 
 /**
@@ -15,6 +16,12 @@ import java.util.Optional;
  * clock) and derives the command lines from them.
  */
 final class NodeFactory {
+
+    /** The configuration of a manager or agent, which its clones share. */
+    private record Launch(String program, String node, List<String> flags, Map<String, String> environment) {}
+
+    /** Linux routes all of 127.0.0.0/8 to the loopback interface. */
+    private static final String CLONE_SUBNET = "127.78.0.";
 
     private final ClusterShape shape;
     private final AgentRuntime runtime;
@@ -26,6 +33,9 @@ final class NodeFactory {
     private final Map<String, SteppedClock> clocks = new HashMap<>();
     /** The distributions of nodes that no longer run the initial one. */
     private final Map<String, Distribution> distributionOverrides = new HashMap<>();
+    /** The latest configuration of each node's manager, or else of its agent. */
+    private final Map<String, Launch> launches = new HashMap<>();
+    private int cloneCount;
     private Duration clockOffset = Duration.ZERO;
 
     NodeFactory(ClusterShape shape, AgentRuntime runtime, Network network, Distribution distribution,
@@ -58,7 +68,8 @@ final class NodeFactory {
                         "--raft-port", Integer.toString(raftPort)));
         allFlags.addAll(shape.managerFlags());
         allFlags.addAll(flags);
-        return new ManagerNode(createProcess("manager", node, allFlags, extraEnvironment, logName), dataDir, address,
+        return new ManagerNode(createProcess(new Launch("manager", node, allFlags, extraEnvironment), logName), dataDir,
+                address,
                 grpcPort, raftPort);
     }
 
@@ -66,31 +77,46 @@ final class NodeFactory {
     MureProcess createAgent(String node, List<String> flags, Map<String, String> extraEnvironment) {
         List<String> allFlags = new ArrayList<>(runtime.flags(node, directory.subdirectory("images")));
         allFlags.addAll(flags);
-        return createProcess("agent", node, allFlags, extraEnvironment, node + "-agent");
+        return createProcess(new Launch("agent", node, allFlags, extraEnvironment), node + "-agent");
     }
 
-    private MureProcess createProcess(String program, String node, List<String> flags,
-            Map<String, String> extraEnvironment,
-            String logName) {
-        Distribution nodeDistribution = distributionOverrides.getOrDefault(node, distribution);
-        List<String> command = new ArrayList<>(network.host(node).launcher());
+    /** Creates the clone of a node on a new host, without starting it. */
+    MureProcess createClone(String node, String host) {
+        Launch original = Objects.requireNonNull(launches.get(node));
+        List<String> flags = new ArrayList<>(original.flags());
+        if (original.program().equals("manager") && !network.hasSeparateHosts()) {
+            // Like another machine, the clone has the original's ports at an address of its own.
+            flags.addAll(List.of("--listen", CLONE_SUBNET + (cloneCount++ % 254 + 1)));
+        }
+        return createProcess(new Launch(original.program(), node, flags, original.environment()), host, host);
+    }
+
+    private MureProcess createProcess(Launch launch, String logName) {
+        launches.merge(launch.node(), launch,
+                (old, latest) -> old.program().equals("manager") && latest.program().equals("agent") ? old : latest);
+        return createProcess(launch, launch.node(), logName);
+    }
+
+    private MureProcess createProcess(Launch launch, String host, String logName) {
+        Distribution nodeDistribution = distributionOverrides.getOrDefault(launch.node(), distribution);
+        List<String> command = new ArrayList<>(network.host(host).launcher());
         if (shape.equipment().contains(Equipment.SESSION)) {
             command.add("setsid");
         }
-        command.addAll(List.of(nodeDistribution.launcher().toString(), program, "--data-dir",
-                directory.subdirectory(node).toString(),
-                "--name", node));
-        command.addAll(flags);
+        command.addAll(List.of(nodeDistribution.launcher().toString(), launch.program(), "--data-dir",
+                directory.subdirectory(host).toString(),
+                "--name", launch.node()));
+        command.addAll(launch.flags());
         Map<String, String> environment = new HashMap<>(httpPorts.environment());
         if (!network.hasSeparateHosts()) {
             environment.put("MURE_HTTP_ADDR", "127.0.0.1");
         }
         environment.putAll(nodeDistribution.environment());
         if (shape.equipment().contains(Equipment.CLOCK)) {
-            environment.putAll(clock(node).environment());
+            environment.putAll(clock(host).environment());
         }
-        environment.putAll(extraEnvironment);
-        return new MureProcess(node, command, environment, directory.subdirectory("logs").resolve(logName + ".log"),
+        environment.putAll(launch.environment());
+        return new MureProcess(host, command, environment, directory.subdirectory("logs").resolve(logName + ".log"),
                 directory::start);
     }
 

@@ -63,6 +63,12 @@ public record SystemProcess(long pid, String environment, String commandLine, bo
         return tasks;
     }
 
+    /** True if a signal has stopped the process. */
+    static boolean isStopped(long pid) {
+        return Stat.parse(read(Path.of("/proc", Long.toString(pid), "stat"))).filter(stat -> stat.state() == 'T')
+                .isPresent();
+    }
+
     /**
      * Retries an empty read, because a process briefly has no environment during exec. Kernel threads have no
      * executable and are not retried.

@@ -26,7 +26,8 @@ class FaultsIT {
     static final SharedCluster SHARED = SharedCluster.pooled();
 
     @ParameterizedTest
-    @EnumSource(names = {"LEADER_KILLED_FIVE_TIMES", "ALL_KILLED", "LEADER_STANDS_STILL_FOR_FIVE_SECONDS"})
+    @EnumSource(names = {"LEADER_KILLED_FIVE_TIMES", "ALL_KILLED", "LEADER_STANDS_STILL_FOR_FIVE_SECONDS",
+        "FOLLOWER_RESTORED"})
     void acknowledgedWritesAndRunningTasksSurvive(ManagerFault fault) {
         new FaultRounds(SHARED.get(), new Network.Loopback()).run(fault);
     }

@@ -4,6 +4,7 @@ import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ManagerNode;
 import dev.mure.lab.MureProcess;
 import dev.mure.lab.Network;
+import dev.mure.lab.NodeSnapshot;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -244,6 +245,15 @@ public enum ManagerFault {
             LostManagerFault.corruptLogAndReplace(cluster, cluster.follower());
         }
     },
+    /** The follower's machine is put back to a snapshot, and so forgets entries that it has acknowledged. */
+    FOLLOWER_RESTORED {
+        @Override
+        void inject(ClusterHarness cluster, Network network) {
+            NodeSnapshot old = cluster.snapshot(followerWithoutAgent(cluster).name());
+            hold(FAULT_DURATION);
+            cluster.restore(old);
+        }
+    },
     FOLLOWER_KILLED_WHILE_IT_GETS_A_SNAPSHOT {
         @Override
         void inject(ClusterHarness cluster, Network network) {
@@ -284,6 +294,13 @@ public enum ManagerFault {
         manager.process().kill();
         cluster.awaitLeader();
         manager.process().start();
+    }
+
+    /** Restoring a node kills its tasks, which the fault suite expects to keep running. */
+    private static ManagerNode followerWithoutAgent(ClusterHarness cluster) {
+        return others(cluster, cluster.awaitLeader()).stream()
+                .filter(manager -> cluster.agents().stream().noneMatch(agent -> agent.name().equals(manager.name())))
+                .findFirst().orElseThrow();
     }
 
     private static void pause(MureProcess process, Duration duration) {

@@ -92,6 +92,17 @@ final class FaultInjector {
                             others.isEmpty()
                                     ? nodes.stream().filter(node -> !targets.contains(node)).toList()
                                     : others);
+            case SNAPSHOT -> {
+                requireFreeSpace(targets);
+                yield applyToEach(targets, LabNode::takeSnapshot, "Took a snapshot of %s.");
+            }
+            case RESTORE -> restore(targets);
+            case CLONE -> {
+                requireFreeSpace(targets);
+                require(targets, node -> node.condition().cloneState() == NodeCondition.CloneState.NONE,
+                        "already has a clone: 'mure lab heal' removes it");
+                yield applyToEach(targets, LabNode::startClone, "Cloned %s.");
+            }
             case HEAL -> heal();
             case RESTART -> restart(targets.isEmpty() ? deadNodes() : targets);
         };
@@ -125,7 +136,27 @@ final class FaultInjector {
                 "Cut %s from " + String.join(",", names(others)) + ".");
     }
 
+    private LabResponse restore(List<LabNode> targets) {
+        require(targets, LabNode::hasSnapshot, "has no snapshot: take one with 'mure lab snapshot'");
+        requireFreeSpace(targets);
+        boolean lossy = !Expectation.hasQuorumWithout(names(targets), conditions());
+        // Otherwise the first one could catch up from those that are yet to be restored.
+        List<LabNode> running = targets.stream().filter(LabNode::isAlive).toList();
+        running.forEach(LabNode::kill);
+        targets.forEach(node -> node.restore(lossy));
+        running.forEach(LabNode::restart);
+        return LabReport.faultApplied("Restored " + String.join(",", names(targets)) + ".", names(targets),
+                conditions());
+    }
+
+    private static void requireFreeSpace(List<LabNode> targets) {
+        require(targets, node -> !node.condition().diskFull(), "has a full disk: 'mure lab heal' frees space");
+    }
+
     private LabResponse heal() {
+        if (conditions().stream().anyMatch(NodeCondition::lossyRestore)) {
+            writeProbe.acceptLoss();
+        }
         cluster.heal();
         return applyToEach(nodes, LabNode::heal,
                 deadNodes().isEmpty() ? "Healed." : "Healed; 'mure lab restart' starts the dead nodes.");

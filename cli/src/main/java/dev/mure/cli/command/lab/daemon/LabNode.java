@@ -1,11 +1,14 @@
 package dev.mure.cli.command.lab.daemon;
 
 import dev.mure.cli.command.lab.fault.NodeCondition;
+import dev.mure.cli.command.lab.fault.NodeCondition.CloneState;
 import dev.mure.cli.command.lab.fault.NodeCondition.RunState;
 import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.MureProcess;
+import dev.mure.lab.NodeSnapshot;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -18,6 +21,9 @@ final class LabNode {
     private final Set<String> cutFrom = new TreeSet<>();
     private Duration clockOffset = Duration.ZERO;
     private boolean diskFull;
+    private boolean lossyRestore;
+    private Optional<NodeSnapshot> snapshot = Optional.empty();
+    private Optional<MureProcess> clone = Optional.empty();
     /** The state to report if the process is not alive. */
     private RunState exitState = RunState.CRASHED;
     private boolean paused;
@@ -39,7 +45,8 @@ final class LabNode {
     synchronized NodeCondition condition() {
         RunState liveState = paused ? RunState.PAUSED : RunState.RUNNING;
         return new NodeCondition(name(), !cluster.agents().contains(process), isAlive() ? liveState : exitState,
-                new TreeSet<>(cutFrom), clockOffset, diskFull);
+                new TreeSet<>(cutFrom), clockOffset, diskFull, lossyRestore,
+                clone.map(copy -> copy.isAlive() ? CloneState.RUNNING : CloneState.EXITED).orElse(CloneState.NONE));
     }
 
     synchronized void kill() {
@@ -92,11 +99,33 @@ final class LabNode {
         exitState = RunState.ENDED;
     }
 
+    synchronized void takeSnapshot() {
+        snapshot = Optional.of(cluster.snapshot(name()));
+    }
+
+    synchronized boolean hasSnapshot() {
+        return snapshot.isPresent();
+    }
+
+    /**
+     * @param lossy true if the other managers may lack some of what this node forgets
+     */
+    synchronized void restore(boolean lossy) {
+        cluster.restore(snapshot.orElseThrow());
+        lossyRestore |= lossy && condition().manager();
+    }
+
+    synchronized void startClone() {
+        clone = Optional.of(cluster.cloneNode(cluster.snapshot(name())));
+    }
+
     /** Clears this node's faults; called after the cluster has been healed. */
     synchronized void heal() {
         resume(pauseCount);
         cutFrom.clear();
         clockOffset = Duration.ZERO;
         diskFull = false;
+        lossyRestore = false;
+        clone = Optional.empty();
     }
 }

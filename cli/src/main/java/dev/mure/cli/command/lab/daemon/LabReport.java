@@ -106,7 +106,8 @@ public final class LabReport {
                                         .put("shownAs", reportedStatus(node, snapshot))
                                         .put("cutFrom", List.copyOf(node.cutFrom()))
                                         .put("clockSeconds", node.clockOffset().toSeconds())
-                                        .put("diskFull", node.diskFull()))
+                                        .put("diskFull", node.diskFull())
+                                        .put("clone", lowerCaseName(node.cloneState())))
                                 .toList())
                 .put("expected", expected.stream()
                         .map(item -> new TemplateObject().put("text", item.text()).put("seen",
@@ -129,6 +130,12 @@ public final class LabReport {
         }
         if (node.diskFull()) {
             faults.add("disk full");
+        }
+        if (node.lossyRestore()) {
+            faults.add("restored");
+        }
+        if (node.cloneState() != NodeCondition.CloneState.NONE) {
+            faults.add("clone " + lowerCaseName(node.cloneState()));
         }
         return faults.toString();
     }

@@ -86,6 +86,10 @@ final class WriteProbe {
         longestWaitNanos = 0;
     }
 
+    synchronized void acceptLoss() {
+        ledger.acceptLoss();
+    }
+
     private synchronized boolean isActive() {
         return !activeUntil.isExpired() || waitingSince.isPresent();
     }

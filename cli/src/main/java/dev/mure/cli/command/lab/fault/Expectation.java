@@ -15,6 +15,9 @@ public record Expectation(String text, Predicate<LabSnapshot> condition) {
      * outcome of an election.
      */
     public static List<Expectation> of(List<NodeCondition> nodes) {
+        if (nodes.stream().anyMatch(NodeCondition::lossyRestore)) {
+            return List.of(new Expectation("acknowledged writes may be lost: see 'mure explain'", _ -> true));
+        }
         List<NodeCondition> managers = nodes.stream().filter(NodeCondition::manager).toList();
         List<NodeCondition> candidates = candidates(nodes);
         List<Expectation> expectations = new ArrayList<>();
@@ -58,6 +61,14 @@ public record Expectation(String text, Predicate<LabSnapshot> condition) {
                 .toList();
     }
 
+    /** True if the other managers have a quorum, and so keep every write that the named ones forget. */
+    public static boolean hasQuorumWithout(List<String> names, List<NodeCondition> nodes) {
+        List<NodeCondition> managers = nodes.stream().filter(NodeCondition::manager).toList();
+        List<NodeCondition> others = managers.stream().filter(manager -> !names.contains(manager.name())).toList();
+        return others.stream()
+                .anyMatch(manager -> others.stream().filter(manager::canReach).count() >= quorum(managers));
+    }
+
     /** True if the manager's disk is full and entries can still be replicated to its log. */
     public static boolean writesToFullDisk(NodeCondition node, List<NodeCondition> nodes) {
         List<NodeCondition> managers = nodes.stream().filter(NodeCondition::manager).toList();
@@ -84,7 +95,8 @@ public record Expectation(String text, Predicate<LabSnapshot> condition) {
             case REACHABLE -> node.manager() && candidates.stream().allMatch(reachableFrom);
             case UNREACHABLE -> node.manager() && candidates.stream().noneMatch(reachableFrom);
             case READY -> !node.manager() && candidates.stream().allMatch(reachableFrom);
-            case DOWN -> !node.manager() && candidates.stream().noneMatch(reachableFrom);
+            case DOWN -> !node.manager() && node.cloneState() == NodeCondition.CloneState.NONE
+                    && candidates.stream().noneMatch(reachableFrom);
         };
     }
 

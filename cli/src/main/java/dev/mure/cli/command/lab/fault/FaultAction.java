@@ -31,7 +31,10 @@ public record FaultAction(Kind kind, List<String> nodes, List<String> others, Du
         CUT("NODES [from NODES]", "Partition nodes from the given nodes, or from all others."),
         CLOCK("NODES OFFSET", "Skew the clocks of nodes, for example by +1h or -30m."),
         DISK_FULL("MANAGERS", "Fill the disks of managers. Requires a lab started as root."),
-        HEAL("", "Undo all partitions, pauses, clock skews and full disks."),
+        SNAPSHOT("NODES", "Take a snapshot of each node, as of a virtual machine, replacing its previous one."),
+        RESTORE("NODES", "Put nodes back to their snapshots, and kill their tasks. Dead nodes stay dead."),
+        CLONE("NODES", "Start a copy of each node, as if on another machine, until 'heal'."),
+        HEAL("", "Undo all partitions, pauses, clock skews, full disks and clones."),
         RESTART("[NODES]", "Start all dead nodes, or kill and restart the given nodes.");
 
         private final String synopsis;
@@ -65,7 +68,7 @@ public record FaultAction(Kind kind, List<String> nodes, List<String> others, Du
                 .orElseThrow(() -> new CliUsageException("unknown command '" + tokens.getFirst() + "'"));
         int count = tokens.size() - 1;
         boolean validArguments = switch (kind) {
-            case KILL, DISK_FULL -> count == 1;
+            case KILL, DISK_FULL, SNAPSHOT, RESTORE, CLONE -> count == 1;
             case PAUSE -> count == 1 || count == 2;
             case CUT -> count == 1 || (count == 3 && tokens.get(2).equals("from"));
             case CLOCK -> count == 2;

@@ -22,6 +22,12 @@ public final class WriteLedger {
         acknowledged++;
     }
 
+    /** Forgets the writes that a restore has lost, including those that no read has missed yet. */
+    public void acceptLoss() {
+        highest = 0;
+        lost = 0;
+    }
+
     public LabSnapshot.Writes writes(Duration longestWait) {
         return new LabSnapshot.Writes(acknowledged, lost, longestWait);
     }

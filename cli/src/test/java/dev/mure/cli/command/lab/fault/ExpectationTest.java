@@ -3,6 +3,7 @@ package dev.mure.cli.command.lab.fault;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.cli.command.lab.fault.LabSnapshot.ReportedStatus;
+import dev.mure.cli.command.lab.fault.NodeCondition.CloneState;
 import dev.mure.cli.command.lab.fault.NodeCondition.RunState;
 import java.time.Duration;
 import java.time.Instant;
@@ -42,7 +43,8 @@ class ExpectationTest {
 
     @Test
     void halfIsNotAQuorumAndACrashIsNeverExpected() {
-        NodeCondition crashed = new NodeCondition("m2", true, RunState.CRASHED, Set.of(), Duration.ZERO, false);
+        NodeCondition crashed =
+                new NodeCondition("m2", true, RunState.CRASHED, Set.of(), Duration.ZERO, false, false, CloneState.NONE);
 
         assertThat(unmet(List.of(node("m1"), crashed), "m1")).containsExactly(
                 "there is no leader and no write is acknowledged: quorum is 2 of 2 managers",
@@ -51,13 +53,24 @@ class ExpectationTest {
 
     @Test
     void aFullDiskTerminatesOnlyAManagerThatReceivesEntries() {
-        NodeCondition full = new NodeCondition("m1", true, RunState.RUNNING, Set.of(), Duration.ZERO, true);
+        NodeCondition full =
+                new NodeCondition("m1", true, RunState.RUNNING, Set.of(), Duration.ZERO, true, false, CloneState.NONE);
         NodeCondition alsoCutOff =
-                new NodeCondition("m1", true, RunState.RUNNING, Set.of("m2", "m3"), Duration.ZERO, true);
+                new NodeCondition("m1", true, RunState.RUNNING, Set.of("m2", "m3"), Duration.ZERO, true, false,
+                        CloneState.NONE);
 
         assertThat(unmet(List.of(full, node("m2"), node("m3")), "m2"))
                 .containsExactly("m1 exits as soon as its log has to grow");
         assertThat(unmet(List.of(alsoCutOff, node("m2", "m1"), node("m3", "m1")), "m2")).isEmpty();
+    }
+
+    @Test
+    void aRestoreLosesNothingWhileTheOtherManagersHaveAQuorum() {
+        List<NodeCondition> whole = List.of(node("m1"), node("m2"), node("m3"));
+
+        assertThat(Expectation.hasQuorumWithout(List.of("m3"), whole)).isTrue();
+        assertThat(Expectation.hasQuorumWithout(List.of("m2", "m3"), whole)).isFalse();
+        assertThat(Expectation.hasQuorumWithout(List.of("m3"), SPLIT)).isFalse();
     }
 
     @Test
@@ -82,6 +95,7 @@ class ExpectationTest {
     }
 
     private static NodeCondition node(String name, String... cutFrom) {
-        return new NodeCondition(name, name.startsWith("m"), RunState.RUNNING, Set.of(cutFrom), Duration.ZERO, false);
+        return new NodeCondition(name, name.startsWith("m"), RunState.RUNNING, Set.of(cutFrom), Duration.ZERO, false,
+                false, CloneState.NONE);
     }
 }

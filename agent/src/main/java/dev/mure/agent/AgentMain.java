@@ -2,15 +2,15 @@ package dev.mure.agent;
 
 import dev.mure.agent.dockerapi.DockerSocket;
 import dev.mure.agent.dockerapi.DockerSocketProxy;
-import dev.mure.agent.runtime.docker.training.DockerTraining;
+import dev.mure.agent.runtime.docker.DockerTraining;
 import dev.mure.agent.session.WrongClusterException;
 import dev.mure.agent.storage.ClusterFile;
 import dev.mure.features.MureVersion;
 import dev.mure.node.DataDirectory;
 import dev.mure.node.FatalErrors;
+import dev.mure.node.HeapGrowth;
+import dev.mure.node.ManagerUnit;
 import dev.mure.node.NativeLibraryDirectory;
-import dev.mure.node.jvm.HeapGrowth;
-import dev.mure.node.standby.ManagerUnit;
 import dev.mure.trust.grpc.EnrolmentRejectedException;
 import java.io.IOException;
 import java.io.PrintStream;

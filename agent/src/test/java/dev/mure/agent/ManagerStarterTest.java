@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.agent.network.CommandRunner;
 import dev.mure.node.DataDirectory;
-import dev.mure.node.standby.ManagerUnit;
-import dev.mure.node.standby.StandbyFile;
+import dev.mure.node.ManagerUnit;
+import dev.mure.node.StandbyFile;
 import dev.mure.v1.CertificateRole;
 import dev.mure.v1.DesiredNodeState;
 import java.io.IOException;

@@ -13,7 +13,7 @@ import dev.mure.manager.replication.raft.disk.RaftSettings;
 import dev.mure.node.DataDirectory;
 import dev.mure.node.HostName;
 import dev.mure.node.NodeAddress;
-import dev.mure.node.standby.StandbyFile;
+import dev.mure.node.StandbyFile;
 import dev.mure.trust.JoinToken;
 import dev.mure.trust.JoinTokenOption;
 import java.io.IOException;

@@ -15,7 +15,7 @@ import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.DataDirectory;
 import dev.mure.node.ManagerSocket;
 import dev.mure.node.NativeLibraryDirectory;
-import dev.mure.node.standby.StandbyFile;
+import dev.mure.node.StandbyFile;
 import dev.mure.trust.CredentialFile;
 import dev.mure.v1.Node;
 import java.io.IOException;

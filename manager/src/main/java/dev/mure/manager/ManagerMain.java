@@ -9,7 +9,7 @@ import dev.mure.manager.replication.raft.FatalReason;
 import dev.mure.manager.replication.raft.disk.RaftStartException;
 import dev.mure.manager.replication.raft.workarounds.DeserializationFilter;
 import dev.mure.node.FatalErrors;
-import dev.mure.node.jvm.HeapGrowth;
+import dev.mure.node.HeapGrowth;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.AccessDeniedException;

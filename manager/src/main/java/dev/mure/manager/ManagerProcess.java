@@ -20,7 +20,7 @@ import dev.mure.manager.replication.raft.disk.RaftIdentity;
 import dev.mure.manager.replication.raft.disk.RaftStartException;
 import dev.mure.manager.replication.raft.workarounds.PeerTls;
 import dev.mure.node.Deadline;
-import dev.mure.node.standby.StandbyFile;
+import dev.mure.node.StandbyFile;
 import dev.mure.trust.CredentialFile;
 import dev.mure.trust.Credentials;
 import dev.mure.trust.NodeIdentity;

@@ -1,10 +1,10 @@
 package dev.mure.manager;
 
 import dev.mure.manager.api.control.ControlMethods;
+import dev.mure.manager.api.control.EventWatches;
 import dev.mure.manager.api.control.ExplainCalls;
 import dev.mure.manager.api.control.Forecaster;
 import dev.mure.manager.api.control.StreamCalls;
-import dev.mure.manager.api.control.event.EventWatches;
 import dev.mure.manager.api.control.importing.ImportCalls;
 import dev.mure.manager.api.control.node.LeaveActions;
 import dev.mure.manager.api.control.node.LeaveSwarm;

@@ -7,7 +7,7 @@ import dev.mure.cli.progress.ProgressSnapshot.SlotLine;
 import dev.mure.cli.progress.ProgressSnapshot.Verification;
 import dev.mure.features.ProtoTime;
 import dev.mure.node.template.GoDuration;
-import dev.mure.spec.schedule.ScheduleText;
+import dev.mure.spec.ScheduleText;
 import dev.mure.v1.PauseCause;
 import dev.mure.v1.Rollout;
 import dev.mure.v1.RolloutState;

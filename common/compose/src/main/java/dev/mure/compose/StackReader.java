@@ -1,7 +1,6 @@
 package dev.mure.compose;
 
 import com.google.protobuf.ByteString;
-import dev.mure.compose.singlehost.ServiceAliases;
 import dev.mure.compose.yaml.ErrorCollector;
 import dev.mure.compose.yaml.SourceLocation;
 import dev.mure.compose.yaml.YamlValue;

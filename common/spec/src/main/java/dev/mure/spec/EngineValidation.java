@@ -6,7 +6,6 @@ import dev.mure.node.DeviceNames;
 import dev.mure.node.NodeAddress;
 import dev.mure.spec.host.DeviceText;
 import dev.mure.spec.host.SecurityOptions;
-import dev.mure.spec.normalize.ContainerSettings;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.DeviceMapping;
 import dev.mure.v1.DeviceRequest;

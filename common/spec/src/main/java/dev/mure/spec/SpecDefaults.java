@@ -7,7 +7,6 @@ import dev.mure.spec.domain.DomainDefaults;
 import dev.mure.spec.domain.DomainLabels;
 import dev.mure.spec.host.DeviceText;
 import dev.mure.spec.host.SecurityOptions;
-import dev.mure.spec.normalize.ContainerSettings;
 import dev.mure.spec.placement.GenericResourceKind;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.DnsConfig;

@@ -8,7 +8,6 @@ import com.google.protobuf.util.Durations;
 import dev.mure.node.template.GoDuration;
 import dev.mure.spec.domain.DomainText;
 import dev.mure.spec.host.DeviceText;
-import dev.mure.spec.release.ReleaseText;
 import dev.mure.v1.ConfigReference;
 import dev.mure.v1.DeviceMapping;
 import dev.mure.v1.DeviceRequest;

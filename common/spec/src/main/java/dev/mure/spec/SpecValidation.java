@@ -3,7 +3,6 @@ package dev.mure.spec;
 import dev.mure.features.UnknownFields;
 import dev.mure.spec.SpecProblem.Syntax;
 import dev.mure.spec.domain.DomainLabels;
-import dev.mure.spec.schedule.ScheduleText;
 import dev.mure.v1.Label;
 import dev.mure.v1.RestartPolicy;
 import dev.mure.v1.ServiceSpec;

@@ -5,8 +5,6 @@ import static dev.mure.spec.SpecValidation.quote;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Duration;
 import com.google.protobuf.util.Durations;
-import dev.mure.spec.image.ImageReference;
-import dev.mure.spec.normalize.ContainerSettings;
 import dev.mure.spec.placement.Constraints;
 import dev.mure.spec.placement.GenericResourceKind;
 import dev.mure.spec.placement.LabelKey;

@@ -2,7 +2,7 @@ package dev.mure.manager.operations;
 
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.spec.InvalidSpecException;
-import dev.mure.spec.release.ReleaseMessage;
+import dev.mure.spec.ReleaseMessage;
 import java.util.Optional;
 
 /** Validation helpers that reject invalid requests. */

@@ -6,7 +6,6 @@ import com.google.protobuf.util.Durations;
 import dev.mure.manager.planning.Scenario;
 import dev.mure.manager.planning.Scenario.Failover;
 import dev.mure.manager.planning.rollout.RolloutControl;
-import dev.mure.manager.simulator.support.Trace;
 import dev.mure.v1.FailureKind;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.Node;

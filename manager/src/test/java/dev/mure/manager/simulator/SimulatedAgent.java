@@ -6,7 +6,6 @@ import dev.mure.features.NewFields;
 import dev.mure.manager.api.dispatcher.SentFiles;
 import dev.mure.manager.planning.AgentCompatibility;
 import dev.mure.manager.planning.traffic.HeldStops;
-import dev.mure.manager.simulator.support.Trace;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.ContainerSpec;

@@ -8,7 +8,6 @@ import dev.mure.manager.api.dispatcher.SentFiles;
 import dev.mure.manager.planning.IdSource;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.RejectedException;
-import dev.mure.manager.simulator.support.Trace;
 import dev.mure.manager.state.spec.FileReference;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;

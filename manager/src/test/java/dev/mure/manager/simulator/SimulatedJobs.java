@@ -6,7 +6,6 @@ import dev.mure.manager.planning.CurrentSpec;
 import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.schedule.ScheduledRuns;
-import dev.mure.manager.simulator.support.Trace;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Job;
 import dev.mure.v1.RestartPolicy;

@@ -10,7 +10,6 @@ import dev.mure.manager.operations.service.UpdateService;
 import dev.mure.manager.planning.CurrentSpec;
 import dev.mure.manager.planning.schedule.ScheduledRuns;
 import dev.mure.manager.replication.leader.RejectedException;
-import dev.mure.manager.simulator.support.Trace;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Mutation;

@@ -5,7 +5,6 @@ import dev.mure.manager.planning.IdSource;
 import dev.mure.manager.planning.RolloutStates;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.RejectedException;
-import dev.mure.manager.simulator.support.Trace;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.DeployStackRequest;

@@ -6,7 +6,6 @@ import dev.mure.manager.planning.storage.DataLocator;
 import dev.mure.manager.planning.storage.NodeRemoval;
 import dev.mure.manager.planning.storage.SlotRelease;
 import dev.mure.manager.planning.storage.VolumeRecords;
-import dev.mure.manager.simulator.support.Trace;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Mount;

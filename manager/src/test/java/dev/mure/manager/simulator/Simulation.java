@@ -3,8 +3,6 @@ package dev.mure.manager.simulator;
 import com.google.protobuf.util.Durations;
 import dev.mure.manager.planning.IdSource;
 import dev.mure.manager.planning.judging.FailingRevisions;
-import dev.mure.manager.simulator.support.Timeline;
-import dev.mure.manager.simulator.support.Trace;
 import dev.mure.manager.state.events.EventReplay;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Cluster;

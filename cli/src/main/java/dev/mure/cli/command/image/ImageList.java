@@ -12,7 +12,7 @@ import dev.mure.cli.format.Listing;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.docker.DockerText;
 import dev.mure.docker.text.ByteSize;
-import dev.mure.spec.release.ReleaseText;
+import dev.mure.spec.ReleaseText;
 import dev.mure.v1.ImageContent;
 import dev.mure.v1.ImageOrigin;
 import dev.mure.v1.ImageView;

@@ -5,7 +5,7 @@ import dev.mure.cli.format.Table;
 import dev.mure.docker.DockerText;
 import dev.mure.features.ProtoTime;
 import dev.mure.node.template.GoDuration;
-import dev.mure.spec.release.ReleaseText;
+import dev.mure.spec.ReleaseText;
 import dev.mure.v1.PlanUpdateResponse;
 import dev.mure.v1.PlannedSlot;
 import dev.mure.v1.PlannedWave;

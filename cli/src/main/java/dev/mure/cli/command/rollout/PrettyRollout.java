@@ -9,7 +9,7 @@ import dev.mure.docker.DockerText;
 import dev.mure.docker.text.ShareText;
 import dev.mure.features.ProtoTime;
 import dev.mure.node.template.GoDuration;
-import dev.mure.spec.release.ReleaseText;
+import dev.mure.spec.ReleaseText;
 import dev.mure.v1.FailureKind;
 import dev.mure.v1.RevisionView;
 import dev.mure.v1.Rollout;

@@ -3,7 +3,7 @@ package dev.mure.cli.command.service;
 import dev.mure.cli.format.Table;
 import dev.mure.docker.DockerText;
 import dev.mure.node.template.GoDuration;
-import dev.mure.spec.schedule.ScheduleText;
+import dev.mure.spec.ScheduleText;
 import dev.mure.v1.ScheduleStatus;
 import dev.mure.v1.ScheduledRun;
 import dev.mure.v1.ServiceView;

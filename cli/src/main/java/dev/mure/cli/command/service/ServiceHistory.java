@@ -11,7 +11,7 @@ import dev.mure.cli.format.ImageNames;
 import dev.mure.cli.format.Listing;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.docker.DockerText;
-import dev.mure.spec.release.ReleaseText;
+import dev.mure.spec.ReleaseText;
 import dev.mure.v1.ListRevisionsRequest;
 import dev.mure.v1.ListRevisionsResponse;
 import dev.mure.v1.Release;

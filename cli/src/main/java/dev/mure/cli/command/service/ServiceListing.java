@@ -8,7 +8,7 @@ import dev.mure.cli.format.NaturalOrder;
 import dev.mure.cli.format.PortListText;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.docker.DockerText;
-import dev.mure.spec.schedule.ScheduleText;
+import dev.mure.spec.ScheduleText;
 import dev.mure.v1.ScheduleStatus;
 import dev.mure.v1.ScheduledRun;
 import dev.mure.v1.ServiceView;

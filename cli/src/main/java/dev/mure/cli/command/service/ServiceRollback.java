@@ -9,7 +9,7 @@ import dev.mure.cli.command.plan.RolloutPlan;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.progress.ConvergenceGoal;
 import dev.mure.docker.DockerText;
-import dev.mure.spec.release.ReleaseText;
+import dev.mure.spec.ReleaseText;
 import dev.mure.v1.PlanRolloutRequest;
 import dev.mure.v1.RollbackServiceRequest;
 import dev.mure.v1.RollbackServiceResponse;

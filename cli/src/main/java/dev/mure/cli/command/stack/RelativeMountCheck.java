@@ -4,7 +4,7 @@ import dev.mure.cli.command.Invocation;
 import dev.mure.cli.connect.ControlApiException;
 import dev.mure.client.transport.Code;
 import dev.mure.compose.ComposeProject;
-import dev.mure.compose.singlehost.RelativeMount;
+import dev.mure.compose.RelativeMount;
 import dev.mure.spec.SpecLimits;
 import dev.mure.v1.CheckHostPathsRequest;
 import dev.mure.v1.CheckHostPathsResponse;

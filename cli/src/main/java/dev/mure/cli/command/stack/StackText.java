@@ -4,7 +4,7 @@ import dev.mure.cli.command.Invocation;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.features.ProtoTime;
 import dev.mure.node.template.GoDuration;
-import dev.mure.spec.release.ReleaseText;
+import dev.mure.spec.ReleaseText;
 import dev.mure.v1.StackChange;
 import dev.mure.v1.StackServiceView;
 import dev.mure.v1.StackView;

@@ -13,7 +13,7 @@ import dev.mure.cli.format.NaturalOrder;
 import dev.mure.cli.format.PortListText;
 import dev.mure.cli.format.TaskProblemText;
 import dev.mure.docker.DockerText;
-import dev.mure.spec.release.ReleaseText;
+import dev.mure.spec.ReleaseText;
 import dev.mure.v1.ListNodesRequest;
 import dev.mure.v1.ListNodesResponse;
 import dev.mure.v1.ListTasksRequest;

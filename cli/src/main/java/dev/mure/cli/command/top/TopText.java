@@ -3,7 +3,7 @@ package dev.mure.cli.command.top;
 import dev.mure.cli.command.top.StyledLine.Style;
 import dev.mure.features.ProtoTime;
 import dev.mure.node.template.GoDuration;
-import dev.mure.spec.release.ReleaseText;
+import dev.mure.spec.ReleaseText;
 import dev.mure.v1.ClusterSummary;
 import dev.mure.v1.GetUsageResponse;
 import dev.mure.v1.Group;

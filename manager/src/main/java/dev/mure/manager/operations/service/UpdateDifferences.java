@@ -2,9 +2,9 @@ package dev.mure.manager.operations.service;
 
 import dev.mure.manager.state.spec.TargetPorts;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.spec.ReleaseText;
 import dev.mure.spec.SpecDefaults;
 import dev.mure.spec.SpecDifference;
-import dev.mure.spec.release.ReleaseText;
 import dev.mure.v1.Difference;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.Revision;

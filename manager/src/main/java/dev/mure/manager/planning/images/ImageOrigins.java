@@ -2,7 +2,7 @@ package dev.mure.manager.planning.images;
 
 import dev.mure.docker.StackLabel;
 import dev.mure.manager.state.store.ClusterState;
-import dev.mure.spec.release.ReleaseText;
+import dev.mure.spec.ReleaseText;
 import dev.mure.v1.GitCommit;
 import dev.mure.v1.ImageOrigin;
 import dev.mure.v1.NamedObject;

@@ -2,7 +2,7 @@ package dev.mure.manager.planning.stack;
 
 import dev.mure.manager.planning.images.Releases;
 import dev.mure.manager.state.store.ClusterState;
-import dev.mure.spec.release.ReleaseText;
+import dev.mure.spec.ReleaseText;
 import dev.mure.v1.Release;
 import dev.mure.v1.Revision;
 import dev.mure.v1.Service;

@@ -2,8 +2,8 @@ package dev.mure.manager.state.spec;
 
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.template.TaskTemplate;
+import dev.mure.spec.ContainerSettings;
 import dev.mure.spec.SpecTemplates;
-import dev.mure.spec.normalize.ContainerSettings;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.GenericResource;
 import dev.mure.v1.Node;

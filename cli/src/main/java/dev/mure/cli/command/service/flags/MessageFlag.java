@@ -4,7 +4,7 @@ import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.process.CliUsageException;
-import dev.mure.spec.release.ReleaseMessage;
+import dev.mure.spec.ReleaseMessage;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;

@@ -13,7 +13,7 @@ import dev.mure.manager.planning.rollout.RolloutControl;
 import dev.mure.manager.planning.rollout.Stage;
 import dev.mure.manager.planning.schedule.ScheduledRuns;
 import dev.mure.manager.state.store.ClusterState;
-import dev.mure.spec.schedule.ScheduleText;
+import dev.mure.spec.ScheduleText;
 import dev.mure.v1.Action;
 import dev.mure.v1.Cell;
 import dev.mure.v1.Explanation;

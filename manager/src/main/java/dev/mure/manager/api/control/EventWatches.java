@@ -1,0 +1,244 @@
+package dev.mure.manager.api.control;
+
+import com.google.protobuf.Timestamp;
+import com.google.protobuf.util.Timestamps;
+import dev.mure.docker.EventDocument;
+import dev.mure.features.ProtoTime;
+import dev.mure.manager.api.common.AppliedState;
+import dev.mure.manager.api.common.ClusterReads;
+import dev.mure.manager.api.common.Statuses;
+import dev.mure.manager.api.common.StreamThread;
+import dev.mure.manager.api.streams.BlockingCall;
+import dev.mure.manager.operations.RequestChecks;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.limits.Limits;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.StateDelta;
+import dev.mure.spec.SpecValidation;
+import dev.mure.v1.ControlGrpc;
+import dev.mure.v1.Event;
+import dev.mure.v1.Label;
+import dev.mure.v1.Node;
+import dev.mure.v1.WatchEventsRequest;
+import dev.mure.v1.WatchEventsResponse;
+import io.grpc.Status;
+import io.grpc.StatusException;
+import io.grpc.stub.ServerCalls;
+import io.grpc.stub.StreamObserver;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+
+/**
+ * Streams events to clients. Each client has a thread that sleeps until an event occurs, and reads the events from the
+ * state at the client's pace.
+ */
+public final class EventWatches implements ControlMethods.MethodGroup, AutoCloseable {
+
+    /**
+     * Long enough for an election to finish. Without a leader, local events are sent anyway, because they are needed
+     * most when something is wrong.
+     */
+    private static final Duration LEADER_WAIT_TIMEOUT = Duration.ofSeconds(3);
+    /** Interval between keep-alive messages on an idle stream. */
+    private static final Duration KEEP_ALIVE_INTERVAL = Duration.ofSeconds(15);
+
+    private final AppliedState state;
+    private final ClusterReads reads;
+    private final InstantSource clock;
+    private final Semaphore permits = new Semaphore(Limits.WATCHES);
+    private final Set<AppliedState.ChangeSubscription> subscriptions = ConcurrentHashMap.newKeySet();
+    private volatile boolean closed;
+
+    /**
+     * @param clock the wall clock
+     */
+    public EventWatches(AppliedState state, ClusterReads reads, InstantSource clock) {
+        this.state = state;
+        this.reads = reads;
+        this.clock = clock;
+    }
+
+    @Override
+    public void addTo(ControlMethods methods) {
+        methods.add(ControlGrpc.getWatchEventsMethod(), ServerCalls.asyncServerStreamingCall(this::watch));
+    }
+
+    /** Starts streaming on a new thread, and returns immediately. */
+    private void watch(WatchEventsRequest request, StreamObserver<WatchEventsResponse> out) {
+        BlockingCall<Void, WatchEventsResponse> client = BlockingCall.serverStreaming(out);
+        if (!permits.tryAcquire()) {
+            client.fail(Status.RESOURCE_EXHAUSTED.withDescription(
+                    "this manager has " + Limits.WATCHES
+                            + " clients following events: close some, or use another manager")
+                    .asException());
+            return;
+        }
+        StreamThread.start("events", () -> {
+            try {
+                serve(request, client);
+            } finally {
+                permits.release();
+            }
+        });
+    }
+
+    private void serve(WatchEventsRequest request, BlockingCall<Void, WatchEventsResponse> client) {
+        try (AppliedState.ChangeSubscription changes = state.subscribe("events", StateDelta::events)) {
+            subscriptions.add(changes);
+            StreamThread.start("events-end", () -> closeOnDisconnect(client, changes));
+            try {
+                send(request, changes, client);
+                client.complete();
+            } finally {
+                subscriptions.remove(changes);
+            }
+        } catch (RejectedException e) {
+            client.fail(Statuses.of(e));
+        } catch (StatusException e) {
+            client.fail(e);
+        } catch (InterruptedException e) {
+            client.fail(Statuses.interrupted());
+        }
+    }
+
+    /**
+     * Closes the subscription when the client disconnects. A write cannot be relied on to detect that, because days may
+     * pass without an event.
+     */
+    private static void closeOnDisconnect(BlockingCall<Void, WatchEventsResponse> client,
+            AppliedState.ChangeSubscription changes) {
+        try {
+            Optional<Void> _ = client.read();
+        } catch (StatusException e) {
+            // The client has disconnected.
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        changes.close();
+    }
+
+    private void send(WatchEventsRequest request, AppliedState.ChangeSubscription changes,
+            BlockingCall<Void, WatchEventsResponse> client)
+            throws RejectedException, StatusException, InterruptedException {
+        EventFilter filter = EventFilter.of(request.getFiltersList());
+        Instant since = request.hasSince() ? toInstant("since", request.getSince()) : Instant.MIN;
+        Instant until = request.hasUntil() ? toInstant("until", request.getUntil()) : Instant.MAX;
+        RequestChecks.require(!since.isAfter(until), "since: is after until");
+        ClusterState snapshot = latestState();
+        requireEventsRecorded(snapshot);
+        boolean fromNowOn = !request.hasSince() && !request.hasUntil() && request.getAfterIndex() == 0;
+        long sentIndex = fromNowOn ? snapshot.index() : request.getAfterIndex();
+        client.write(WatchEventsResponse.newBuilder().setIndex(sentIndex).build());
+        while (!closed) {
+            Instant wallTime = clock.instant();
+            boolean lastPass = !wallTime.isBefore(until);
+            snapshot = lastPass ? latestState() : state.current();
+            for (Map.Entry<Long, List<Event>> entry : snapshot.eventsAfter(sentIndex).entrySet()) {
+                List<Event> matching = entry.getValue().stream()
+                        .filter(event -> !ProtoTime.toInstant(event.getAt()).isBefore(since)
+                                && !ProtoTime.toInstant(event.getAt()).isAfter(until))
+                        .filter(filter::matches)
+                        .toList();
+                if (!matching.isEmpty()) {
+                    client.write(
+                            WatchEventsResponse.newBuilder().addAllEvents(matching).setIndex(entry.getKey()).build());
+                }
+            }
+            // Never move backwards: a manager without a leader may be behind the client.
+            sentIndex = Math.max(sentIndex, snapshot.index());
+            if (lastPass) {
+                return;
+            }
+            Duration remaining = until.equals(Instant.MAX) ? KEEP_ALIVE_INTERVAL : Duration.between(wallTime, until);
+            boolean idle = changes.next(remaining.compareTo(KEEP_ALIVE_INTERVAL) < 0 ? remaining : KEEP_ALIVE_INTERVAL)
+                    .isEmpty();
+            if (idle && !closed) {
+                client.write(WatchEventsResponse.newBuilder().setIndex(sentIndex).build());
+            }
+        }
+        throw Status.UNAVAILABLE.withDescription("this manager is stopping; try another").asException();
+    }
+
+    private static Instant toInstant(String field, Timestamp time) throws RejectedException {
+        RequestChecks.require(Timestamps.isValid(time), field + ": must be a time between the years 1 and 9999");
+        return ProtoTime.toInstant(time);
+    }
+
+    /** Returns the result of a linearizable read, or the local state if no leader confirms it soon. */
+    private ClusterState latestState() throws StatusException, InterruptedException {
+        try {
+            return reads.linearizable(LEADER_WAIT_TIMEOUT);
+        } catch (StatusException e) {
+            if (e.getStatus().getCode() != Status.Code.UNAVAILABLE) {
+                throw e;
+            }
+            return reads.stale();
+        }
+    }
+
+    private static void requireEventsRecorded(ClusterState state) throws RejectedException {
+        List<Node> outdatedManagers = state.managersWithoutEvents();
+        if (!outdatedManagers.isEmpty()) {
+            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "events: needs a newer version on "
+                    + outdatedManagers.stream().map(Node::getName).sorted().collect(Collectors.joining(", ")));
+        }
+    }
+
+    /** Closes all streams; their clients can resume at another manager. */
+    @Override
+    public void close() {
+        closed = true;
+        subscriptions.forEach(AppliedState.ChangeSubscription::close);
+    }
+
+    /** A client's event filter. As in Docker, at least one value of each key has to match, but all labels have to match. */
+    private record EventFilter(Map<String, List<String>> values) {
+
+        static EventFilter of(List<Label> filters) throws RejectedException {
+            for (Label filter : filters) {
+                RequestChecks.require(EventDocument.FILTERS.contains(filter.getKey())
+                        || EventDocument.ENGINE_FILTERS.contains(filter.getKey()),
+                        "filters: " + SpecValidation.quote(filter.getKey()) + " is not a valid filter: use one of "
+                                + String.join(", ", EventDocument.FILTERS));
+            }
+            return new EventFilter(filters.stream().collect(
+                    Collectors.groupingBy(Label::getKey, Collectors.mapping(Label::getValue, Collectors.toList()))));
+        }
+
+        boolean matches(Event event) {
+            return EventDocument.ENGINE_FILTERS.stream().noneMatch(values::containsKey)
+                    && matches("type", event.getType()::equals)
+                    && matches("event", event.getAction()::equals)
+                    && matches("scope", EventDocument.SCOPE::equals)
+                    && EventDocument.OBJECT_FILTERS.stream().allMatch(subject -> matches(subject,
+                            prefix -> event.getType().equals(subject) && hasIdOrNamePrefix(event, prefix)))
+                    && values.getOrDefault("label", List.of()).stream().allMatch(label -> hasLabel(event, label));
+        }
+
+        private boolean matches(String key, Predicate<String> predicate) {
+            List<String> accepted = values.getOrDefault(key, List.of());
+            return accepted.isEmpty() || accepted.stream().anyMatch(predicate);
+        }
+
+        private static boolean hasIdOrNamePrefix(Event event, String prefix) {
+            return event.getId().startsWith(prefix) || event.getAttributesList().stream()
+                    .anyMatch(
+                            attribute -> attribute.getKey().equals("name") && attribute.getValue().startsWith(prefix));
+        }
+
+        /** Docker's label filter matches event attributes. */
+        private static boolean hasLabel(Event event, String label) {
+            return event.getAttributesList().stream().anyMatch(attribute -> label.equals(attribute.getKey())
+                    || label.equals(attribute.getKey() + '=' + attribute.getValue()));
+        }
+    }
+}

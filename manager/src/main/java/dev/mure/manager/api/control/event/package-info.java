@@ -1,5 +1,0 @@
-/** Streams cluster events to clients. */
-@NullMarked
-package dev.mure.manager.api.control.event;
-
-import org.jspecify.annotations.NullMarked;

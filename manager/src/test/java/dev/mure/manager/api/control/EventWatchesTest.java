@@ -1,0 +1,169 @@
+package dev.mure.manager.api.control;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.tuple;
+import static org.awaitility.Awaitility.await;
+
+import com.google.protobuf.Timestamp;
+import dev.mure.manager.api.common.FakeState;
+import dev.mure.manager.api.common.InMemoryManager;
+import dev.mure.manager.api.common.SpecSamples;
+import dev.mure.v1.ControlGrpc;
+import dev.mure.v1.CreateServiceRequest;
+import dev.mure.v1.Event;
+import dev.mure.v1.Label;
+import dev.mure.v1.ManagerRole;
+import dev.mure.v1.Mutation;
+import dev.mure.v1.SetManagerRole;
+import dev.mure.v1.WatchEventsRequest;
+import dev.mure.v1.WatchEventsResponse;
+import io.grpc.Context;
+import io.grpc.ManagedChannel;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Tests event watches through a real gRPC server. */
+class EventWatchesTest {
+
+    /** Wall time of the first transactions of a {@link FakeState}. */
+    private static final long START_EPOCH_SECONDS = 1_700_000_000L;
+
+    private InMemoryManager manager;
+    private ManagedChannel channel;
+    private ControlGrpc.ControlBlockingStub control;
+
+    @BeforeEach
+    void open() throws IOException {
+        manager = new InMemoryManager("m1", new FakeState(), Duration.ofMillis(200));
+        manager.initialise();
+        channel = manager.connect();
+        control = ControlGrpc.newBlockingStub(channel);
+    }
+
+    @AfterEach
+    void close() {
+        channel.shutdownNow();
+        manager.close();
+    }
+
+    private void create(String name) {
+        var _ = control
+                .createService(CreateServiceRequest.newBuilder().setSpec(SpecSamples.redis(name, "redis:3")).build());
+    }
+
+    private static Timestamp at(long seconds) {
+        return Timestamp.newBuilder().setSeconds(seconds).build();
+    }
+
+    private static String name(Event event) {
+        return event.getAttributesList().stream().filter(attribute -> attribute.getKey().equals("name"))
+                .map(Label::getValue).findFirst().orElse("");
+    }
+
+    private List<String> pastEventNames(WatchEventsRequest.Builder request) {
+        List<String> names = new ArrayList<>();
+        control.watchEvents(request.setUntil(at(START_EPOCH_SECONDS + 100)).build())
+                .forEachRemaining(response -> response.getEventsList().forEach(event -> names.add(name(event))));
+        return names;
+    }
+
+    @Test
+    void streamsNewEvents() {
+        create("before");
+        Iterator<WatchEventsResponse> events = control.watchEvents(WatchEventsRequest.getDefaultInstance());
+        assertThat(events.next().getEventsList()).as("the first response arrives immediately").isEmpty();
+        create("web");
+        WatchEventsResponse next = events.next();
+        assertThat(next.getIndex()).isEqualTo(manager.state.current().index());
+        assertThat(next.getEventsList()).singleElement().satisfies(event -> {
+            assertThat(event.getIndex()).isEqualTo(next.getIndex());
+            assertThat(event.getType() + ' ' + event.getAction()).isEqualTo("service create");
+            assertThat(event.getAttributesList()).extracting(Label::getKey, Label::getValue)
+                    .containsExactly(tuple("by", "manager m1"),
+                            tuple("name", "web"));
+        });
+    }
+
+    @Test
+    void resumesAfterTheGivenIndex() {
+        create("a");
+        long lastIndex = manager.state.current().index();
+        create("b");
+        Iterator<WatchEventsResponse> events =
+                control.watchEvents(WatchEventsRequest.newBuilder().setAfterIndex(lastIndex).setSince(at(1)).build());
+        assertThat(events.next().getIndex()).isEqualTo(lastIndex);
+        assertThat(events.next().getEventsList()).extracting(EventWatchesTest::name).containsExactly("b");
+    }
+
+    @Test
+    void replaysATimeRangeAndCompletes() {
+        create("a");
+        manager.state.advance(Duration.ofSeconds(50));
+        create("b");
+        manager.state.advance(Duration.ofSeconds(150));
+        create("c");
+        assertThat(pastEventNames(WatchEventsRequest.newBuilder())).containsExactly("host-m1", "a", "b");
+        assertThat(pastEventNames(WatchEventsRequest.newBuilder().setSince(at(START_EPOCH_SECONDS + 50))))
+                .containsExactly("b");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"type=service,a b", "type=service;type=node,host-m1 a b", "event=create,host-m1 a b", "event=remove,''",
+        "scope=swarm;service=a,a", "scope=local,''", "service=a;service=b,a b", "node=host,host-m1", "node=a,''",
+        "service=a;node=host,''", "label=name=b,b", "label=name;label=by,a b", "container=x,''"})
+    void filtersAsDockerDoes(String filters, String names) {
+        create("a");
+        create("b");
+        WatchEventsRequest.Builder request = WatchEventsRequest.newBuilder();
+        for (String filter : filters.split(";")) {
+            int equals = filter.indexOf('=');
+            request.addFilters(
+                    Label.newBuilder().setKey(filter.substring(0, equals)).setValue(filter.substring(equals + 1)));
+        }
+        assertThat(String.join(" ", pastEventNames(request))).isEqualTo(names);
+    }
+
+    @Test
+    void worksWithoutALeader() {
+        create("a");
+        manager.decisions.leading(false);
+        assertThat(pastEventNames(WatchEventsRequest.newBuilder())).containsExactly("host-m1", "a");
+    }
+
+    @Test
+    void rejectsInvalidOrUnsupportedRequests() {
+        assertThatThrownBy(
+                () -> pastEventNames(WatchEventsRequest.newBuilder().addFilters(Label.newBuilder().setKey("colour"))))
+                .hasMessageStartingWith(
+                        "INVALID_ARGUMENT: filters: \"colour\" is not a valid filter: use one of type, event,");
+        assertThatThrownBy(() -> pastEventNames(WatchEventsRequest.newBuilder().setSince(at(Long.MAX_VALUE))))
+                .hasMessageStartingWith("INVALID_ARGUMENT: since: must be a time");
+        manager.state.apply(Mutation.newBuilder().setSetManagerRole(SetManagerRole.newBuilder().setNodeId("m1")
+                .setRole(ManagerRole.newBuilder().setFeatureLevel(6))).build());
+        assertThatThrownBy(() -> pastEventNames(WatchEventsRequest.newBuilder()))
+                .hasMessage("FAILED_PRECONDITION: events: needs a newer version on host-m1");
+    }
+
+    @Test
+    void endsOnClientCancellationOrManagerShutdown() {
+        Context.CancellableContext context = Context.current().withCancellation();
+        context.run(() -> control.watchEvents(WatchEventsRequest.getDefaultInstance()).next());
+        assertThat(manager.state.hasSubscriber("events")).isTrue();
+        context.cancel(null);
+        await().until(() -> !manager.state.hasSubscriber("events"));
+
+        Iterator<WatchEventsResponse> events = control.watchEvents(WatchEventsRequest.getDefaultInstance());
+        events.next();
+        manager.events.close();
+        assertThatThrownBy(events::hasNext).hasMessageStartingWith("UNAVAILABLE: this manager is stopping");
+    }
+}

@@ -54,6 +54,7 @@ import io.grpc.Channel;
 import io.grpc.ManagedChannel;
 import io.netty.handler.ssl.SslContext;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -64,6 +65,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -377,5 +380,25 @@ final class Agent {
 
     private static ManagedChannel dial(SslContext sslContext, String address, int flowControlWindowBytes) {
         return ManagerConnection.channelBuilder(address, sslContext).flowControlWindow(flowControlWindowBytes).build();
+    }
+
+    /** Detects the CPU and memory capacity of this host. */
+    private static final class HostResources {
+
+        private static final Pattern MEM_TOTAL = Pattern.compile("(?m)^MemTotal:\\s+([0-9]+) kB$");
+
+        static long nanoCpus() {
+            return Runtime.getRuntime().availableProcessors() * 1_000_000_000L;
+        }
+
+        /** Returns the total memory; 0 if unknown. */
+        static long memoryBytes() {
+            try {
+                Matcher matcher = MEM_TOTAL.matcher(Files.readString(Path.of("/proc/meminfo")));
+                return matcher.find() ? Long.parseLong(matcher.group(1)) * 1024 : 0;
+            } catch (IOException e) {
+                return 0;
+            }
+        }
     }
 }

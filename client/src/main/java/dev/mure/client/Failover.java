@@ -12,6 +12,12 @@ import dev.mure.v1.ControlGrpc;
 import dev.mure.v1.GetClusterRequest;
 import dev.mure.v1.MethodOptions;
 import dev.mure.v1.RequestId;
+import dev.mure.v1.ServiceProgress;
+import dev.mure.v1.WatchClusterRequest;
+import dev.mure.v1.WatchClusterResponse;
+import dev.mure.v1.WatchEventsRequest;
+import dev.mure.v1.WatchEventsResponse;
+import dev.mure.v1.WatchServiceRequest;
 import io.grpc.Deadline;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
@@ -19,11 +25,14 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.protobuf.ProtoMethodDescriptorSupplier;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Runs gRPC calls under the shared {@link Retries} policy. The schema determines which calls may be retried. */
@@ -201,5 +210,65 @@ record Failover(ManagerPool managers, Duration timeout, boolean retryEnabled) {
                         throw e;
                     }
                 });
+    }
+
+    /** The latest failure of each manager during one call, for the error that is thrown when the call gives up. */
+    private static final class AttemptFailures {
+
+        private final Map<ManagerTransport, StatusRuntimeException> byManager = new LinkedHashMap<>();
+
+        boolean isEmpty() {
+            return byManager.isEmpty();
+        }
+
+        /**
+         * @param cutShort true if the call's deadline ended the attempt; an earlier failure is then more informative
+         */
+        void record(ManagerTransport manager, StatusRuntimeException failure, boolean cutShort) {
+            if (!cutShort || !byManager.containsKey(manager)) {
+                byManager.put(manager, failure);
+            }
+        }
+
+        long countUntrustedServers() {
+            return byManager.values().stream().filter(Failures::isUntrustedServer).count();
+        }
+
+        /** Appends the failure of each manager to the description of a status. */
+        StatusRuntimeException summarize(Status status, StatusRuntimeException last) {
+            return status.withCause(last).withDescription(status.getDescription() + byManager.entrySet().stream()
+                    .map(failure -> failure.getKey() + ": " + Failures.reason(failure.getValue()))
+                    .collect(Collectors.joining("; ", " (", ")"))).asRuntimeException();
+        }
+    }
+
+    /** The streams that can resume at any manager, either from a state index or with a full snapshot. */
+    private static final class Watches {
+
+        static boolean isWatch(Object request) {
+            return request instanceof WatchServiceRequest || request instanceof WatchEventsRequest
+                    || request instanceof WatchClusterRequest;
+        }
+
+        /** True if the manager reports that it has no leader. Another manager may have one. */
+        static boolean isStale(Object response) {
+            return (response instanceof WatchClusterResponse cluster && cluster.getStale())
+                    || (response instanceof ServiceProgress progress && progress.getStale());
+        }
+
+        /** Returns the request that resumes the stream after a response. */
+        @SuppressWarnings("unchecked") // A builder builds its own type.
+        static <Q> Q resumeAfter(Q request, Object response) {
+            if (request instanceof WatchServiceRequest watch && response instanceof ServiceProgress progress
+                    && progress.hasService()) {
+                // Resume by id, because the name may belong to another service by then.
+                return (Q) watch.toBuilder().setService(progress.getService().getId()).setMinIndex(progress.getIndex())
+                        .build();
+            }
+            if (request instanceof WatchEventsRequest watch && response instanceof WatchEventsResponse events) {
+                return (Q) watch.toBuilder().setAfterIndex(events.getIndex()).build();
+            }
+            return request;
+        }
     }
 }

@@ -4,8 +4,12 @@ import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.EnumValueDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
+import dev.mure.v1.ConfigReference;
 import dev.mure.v1.FeatureOptions;
+import dev.mure.v1.FileTarget;
+import dev.mure.v1.Mount;
 import dev.mure.v1.NewValue;
+import dev.mure.v1.SecretReference;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -151,5 +155,38 @@ public record NewFields(int level, Set<String> names) {
             }
         }
         return List.copyOf(gatedFields);
+    }
+
+    /**
+     * Detects the values of older fields that earlier releases cannot apply, and that are too many for {@code
+     * new_value} to list.
+     */
+    private static final class WidenedValues {
+
+        static final int LEVEL = 11;
+
+        private static final Pattern TEN_DIGITS = Pattern.compile("[0-9]{10}");
+
+        /** Describes the widened value that the message has, if any. */
+        static Optional<String> find(Message message) {
+            return switch (message) {
+                case Mount mount when hasPluginVolumeName(mount) -> Optional.of("plugin volume name");
+                case SecretReference secret when hasLargeOwner(secret.getFile()) -> Optional.of("large owner id");
+                case ConfigReference config when hasLargeOwner(config.getFile()) -> Optional.of("large owner id");
+                default -> Optional.empty();
+            };
+        }
+
+        private static boolean hasPluginVolumeName(Mount mount) {
+            return mount.getType() == Mount.Type.VOLUME && VolumeNames.requiresPlugin(mount.getSource());
+        }
+
+        private static boolean hasLargeOwner(FileTarget file) {
+            return exceedsSignedInt(file.getUid()) || exceedsSignedInt(file.getGid());
+        }
+
+        private static boolean exceedsSignedInt(String id) {
+            return TEN_DIGITS.matcher(id).matches() && Long.parseLong(id) > Integer.MAX_VALUE;
+        }
     }
 }

@@ -37,7 +37,7 @@ class HeapGrowthTest {
 
         private BusyProgram() {}
 
-        static void main(String[] arguments) throws InterruptedException {
+        public static void main(String[] arguments) throws InterruptedException {
             HeapGrowth.start();
             long initial = edenMegabytes();
             System.out.println(initial);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.mure.agent.runtime.ContainerRuntimeException;
+import dev.mure.agent.runtime.process.ImageConfig.ImageDirectoryName;
 import dev.mure.testing.Fuzz;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

@@ -2,6 +2,7 @@ package dev.mure.agent.traffic.ports;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mure.agent.traffic.ports.LoadBalancer.TargetSelector;
 import dev.mure.v1.RouteTarget;
 import java.util.Arrays;
 import org.junit.jupiter.params.ParameterizedTest;

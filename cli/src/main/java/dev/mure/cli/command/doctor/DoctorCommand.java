@@ -6,14 +6,18 @@ import dev.mure.cli.command.Invocation;
 import dev.mure.cli.process.CliUsageException;
 import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
+import dev.mure.node.NetworkTools;
 import dev.mure.node.NodeAddress;
 import dev.mure.v1.ListNodesRequest;
 import dev.mure.v1.ListNodesResponse;
 import dev.mure.v1.Node;
 import dev.mure.v1.NodeView;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** {@code mure doctor}: checks whether a host meets the requirements of a node, before or after it joins a cluster. */
@@ -82,5 +86,38 @@ public final class DoctorCommand implements Command {
         invocation.out().append(finding.isOk() ? "ok     " : "wrong  ").append(finding.subject())
                 .append(" ".repeat(Math.max(1, SUBJECT_WIDTH - finding.subject().length()))).append(finding.message())
                 .append(finding.isOk() ? "" : "; " + finding.remedy()).append('\n');
+    }
+
+    /** Checks the tools and kernel features that agents need for service networks. */
+    static final class NetworkChecks {
+
+        private NetworkChecks() {}
+
+        /**
+         * Checks the host.
+         *
+         * @param root the root of the host's file system
+         */
+        static Diagnosis check(Path root) {
+            NetworkTools tools = new NetworkTools(root);
+            boolean kernelHasWireGuard = tools.kernelHasWireGuard();
+            Map<String, String> packages = new LinkedHashMap<>();
+            packages.put("ip", "iproute2");
+            packages.put("nft", "nftables");
+            packages.put("wg", "wireguard-tools");
+            packages.put("conntrack", "conntrack");
+            if (!kernelHasWireGuard) {
+                packages.put("wireguard-go", "wireguard-go");
+            }
+            packages.keySet().removeIf(program -> tools.find(program).isPresent());
+            if (!packages.isEmpty()) {
+                return new Diagnosis("networks",
+                        "service networks require " + String.join(", ", packages.keySet()),
+                        new PackageManager(root).installCommand(packages.values()));
+            }
+            return kernelHasWireGuard || Files.exists(root.resolve("dev/net/tun"))
+                    ? Diagnosis.ok("networks", "the tools for service networks are installed")
+                    : new Diagnosis("networks", "the kernel has neither WireGuard nor /dev/net/tun", "modprobe tun");
+        }
     }
 }

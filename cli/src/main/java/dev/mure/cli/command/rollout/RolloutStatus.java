@@ -1,12 +1,15 @@
 package dev.mure.cli.command.rollout;
 
+import com.google.protobuf.Duration;
 import dev.mure.cli.command.Command;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.StaleReads;
 import dev.mure.cli.connect.ControlApiException;
+import dev.mure.cli.format.Table;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.client.transport.Code;
+import dev.mure.features.ProtoTime;
 import dev.mure.v1.Consistency;
 import dev.mure.v1.GetTrafficRequest;
 import dev.mure.v1.GetTrafficResponse;
@@ -14,6 +17,7 @@ import dev.mure.v1.ListRevisionsRequest;
 import dev.mure.v1.ListRevisionsResponse;
 import dev.mure.v1.ListTasksRequest;
 import dev.mure.v1.ListTasksResponse;
+import dev.mure.v1.RevisionTraffic;
 import dev.mure.v1.RevisionView;
 import dev.mure.v1.TaskView;
 import java.util.List;
@@ -56,6 +60,34 @@ final class RolloutStatus implements Command {
                 return GetTrafficResponse.getDefaultInstance();
             }
             throw e;
+        }
+    }
+
+    /** Formats the requests, errors and latency of a service's revisions. */
+    private static final class TrafficTable {
+
+        /** Returns the section of the status; empty if nothing is known about requests. */
+        static String print(GetTrafficResponse traffic) {
+            if (traffic.getRevisionsCount() == 0 && traffic.getMissingNodesCount() == 0) {
+                return "";
+            }
+            long total = traffic.getRevisionsList().stream().mapToLong(RevisionTraffic::getRequests).sum();
+            Table table = new Table().row("  REVISION", "REQUESTS", "SHARE", "ERRORS", "P50", "P90");
+            for (RevisionTraffic revision : traffic.getRevisionsList()) {
+                table.row("  " + revision.getRevision(), Long.toString(revision.getRequests()),
+                        total == 0 ? "-" : Math.round(100.0 * revision.getRequests() / total) + "%",
+                        Long.toString(revision.getErrors()),
+                        revision.hasLatencyP50() ? formatLatency(revision.getLatencyP50()) : "-",
+                        revision.hasLatencyP90() ? formatLatency(revision.getLatencyP90()) : "-");
+            }
+            return "\nRequests in the last minute:\n" + table.print() + (traffic.getMissingNodesCount() == 0
+                    ? ""
+                    : "  not counted, because they did not respond: " + String.join(", ", traffic.getMissingNodesList())
+                            + "\n");
+        }
+
+        private static String formatLatency(Duration latency) {
+            return Math.max(1, ProtoTime.toDuration(latency).toMillis()) + "ms";
         }
     }
 }

@@ -2,9 +2,32 @@ package dev.mure.cli.command.stack;
 
 import dev.mure.cli.command.Command;
 import dev.mure.cli.command.CommandGroup;
+import dev.mure.cli.command.FilterFlag;
+import dev.mure.cli.command.FlagSpecs;
+import dev.mure.cli.command.Flags;
+import dev.mure.cli.command.FormatFlags;
+import dev.mure.cli.command.Invocation;
+import dev.mure.cli.command.StaleReads;
 import dev.mure.cli.command.access.ServiceLogs;
+import dev.mure.cli.command.service.ServiceListing;
+import dev.mure.cli.command.tasks.TaskList;
+import dev.mure.cli.process.CommandException;
+import dev.mure.cli.process.ExitCode;
+import dev.mure.compose.ComposeWriter;
+import dev.mure.docker.StackLabel;
+import dev.mure.v1.ExportStackRequest;
+import dev.mure.v1.ExportStackResponse;
+import dev.mure.v1.ListServicesRequest;
+import dev.mure.v1.ListServicesResponse;
+import dev.mure.v1.ListTasksRequest;
+import dev.mure.v1.ListTasksResponse;
+import dev.mure.v1.RollBackStackRequest;
+import dev.mure.v1.RollBackStackResponse;
+import dev.mure.v1.ServiceView;
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Model.CommandSpec;
 
 /** The {@code stack} command group. */
 public final class StackCommands implements CommandGroup {
@@ -32,5 +55,137 @@ public final class StackCommands implements CommandGroup {
             case "services" -> new StackServices();
             default -> null;
         };
+    }
+
+    /** {@code mure stack ps}. */
+    private static final class StackTasks implements Command {
+        @Override
+        public CommandSpec spec() {
+            return TaskList.declare(FlagSpecs.command("[OPTIONS] STACK", "List the tasks of a stack.")).build();
+        }
+
+        @Override
+        public ExitCode run(Invocation invocation) {
+            String stack = invocation.flags().onlyArgument("STACK");
+            ListTasksRequest.Builder tasks = TaskList.filter(invocation).toBuilder();
+            for (ServiceView service : invocation.client().call(ListServicesRequest.newBuilder()
+                    .addLabels(StackLabel.KEY + '=' + stack)
+                    .setConsistency(tasks.getConsistency())
+                    .build(), ListServicesResponse.getDefaultInstance()).getServicesList()) {
+                tasks.addServices(service.getId());
+            }
+            if (tasks.getServicesCount() == 0) {
+                throw new CommandException(ExitCode.FAILURE, "nothing found in stack: " + stack);
+            }
+            ListTasksResponse response =
+                    invocation.client().call(tasks.build(), ListTasksResponse.getDefaultInstance());
+            StaleReads.printNotice(invocation, response.getStaleness(), response.getIndex());
+            TaskList.print(new ArrayList<>(response.getTasksList()), invocation);
+            return ExitCode.OK;
+        }
+    }
+
+    /** {@code mure stack services}. */
+    private static final class StackServices implements Command {
+        @Override
+        public CommandSpec spec() {
+            return StaleReads.declare(FormatFlags.declareForLists(
+                    FlagSpecs.command("[OPTIONS] STACK", "List the services of a stack."), "id, label, name")).build();
+        }
+
+        @Override
+        public ExitCode run(Invocation invocation) {
+            Flags flags = invocation.flags();
+            String stack = flags.onlyArgument("STACK");
+            FilterFlag filters = new FilterFlag(flags, "id", "label", "name");
+            ListServicesResponse response = invocation.client().call(ListServicesRequest.newBuilder()
+                    .addAllIds(filters.valuesOf("id"))
+                    .addAllNames(filters.valuesOf("name"))
+                    .addAllLabels(filters.valuesOf("label"))
+                    .addLabels(StackLabel.KEY + '=' + stack)
+                    .setConsistency(StaleReads.consistency(flags))
+                    .build(), ListServicesResponse.getDefaultInstance());
+            StaleReads.printNotice(invocation, response.getStaleness(), response.getIndex());
+            if (response.getServicesCount() == 0) {
+                return StackText.reportEmpty(stack, invocation);
+            }
+            return ServiceListing.print(new ArrayList<>(response.getServicesList()), invocation);
+        }
+    }
+
+    /** {@code mure stack config}. */
+    private static final class StackConfig implements Command {
+
+        @Override
+        public CommandSpec spec() {
+            return ComposeFlags.declare(FlagSpecs.command("[OPTIONS]",
+                    "Validate compose files and print them merged and interpolated. Needs no cluster."))
+                    .flag("--skip-interpolation", "Do not interpolate variables.")
+                    .build();
+        }
+
+        @Override
+        public ExitCode run(Invocation invocation) {
+            invocation.flags().requireNoArguments();
+            String merged = ComposeFlags.read(invocation, !invocation.flags().isSet("--skip-interpolation"),
+                    project -> {
+                        project.check();
+                        return project.config();
+                    });
+            invocation.out().append(merged);
+            return ExitCode.OK;
+        }
+    }
+
+    /** {@code mure stack export}. */
+    private static final class StackExport implements Command {
+
+        @Override
+        public CommandSpec spec() {
+            return StaleReads.declare(FlagSpecs.command("[OPTIONS] STACK",
+                    "Print a running stack as a compose file that changes nothing when it is deployed.", "",
+                    "Includes manual changes and the content of configs. Secrets are referenced by name only."))
+                    .build();
+        }
+
+        @Override
+        public ExitCode run(Invocation invocation) {
+            ExportStackResponse exported = invocation.client().call(ExportStackRequest.newBuilder()
+                    .setStack(invocation.flags().onlyArgument("STACK"))
+                    .setConsistency(StaleReads.consistency(invocation.flags()))
+                    .build(), ExportStackResponse.getDefaultInstance());
+            StaleReads.printNotice(invocation, exported.getStaleness(), exported.getIndex());
+            invocation.warn(exported.getWarningsList());
+            invocation.out().append(ComposeWriter.write(exported.getStack()));
+            return ExitCode.OK;
+        }
+    }
+
+    /** {@code mure stack rollback}. */
+    private static final class StackRollback implements Command {
+        @Override
+        public CommandSpec spec() {
+            return StackFollower.declare(FlagSpecs.command("[OPTIONS] STACK",
+                    "Roll back the last deployment of a stack, all services in parallel.", "",
+                    "New services are removed, and removed services are restored. Named volumes and the effects of jobs"
+                            + " are kept. Waits for running jobs to finish."))
+                    .build();
+        }
+
+        @Override
+        public ExitCode run(Invocation invocation) {
+            String stack = invocation.flags().onlyArgument("STACK");
+            RollBackStackResponse response = invocation.client()
+                    .call(RollBackStackRequest.newBuilder().setRequest(invocation.newRequestId(0)).setStack(stack)
+                            .build(),
+                            RollBackStackResponse.getDefaultInstance());
+            if (!invocation.flags().isSet("--quiet") && response.getTargetsCount() > 0) {
+                invocation.out().append("Targets of the rollback:\n");
+                for (String target : response.getTargetsList()) {
+                    invocation.out().append("  " + target + "\n");
+                }
+            }
+            return new StackFollower(invocation, stack).followRollback(response.getRolloutIndex());
+        }
     }
 }

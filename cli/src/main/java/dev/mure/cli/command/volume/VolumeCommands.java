@@ -2,8 +2,15 @@ package dev.mure.cli.command.volume;
 
 import dev.mure.cli.command.Command;
 import dev.mure.cli.command.CommandGroup;
+import dev.mure.cli.command.FlagSpecs;
+import dev.mure.cli.command.Invocation;
+import dev.mure.cli.connect.ControlApiException;
+import dev.mure.cli.process.ExitCode;
+import dev.mure.v1.ReleaseVolumeRequest;
+import dev.mure.v1.ReleaseVolumeResponse;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Model.CommandSpec;
 
 /** The {@code volume} command group. */
 public final class VolumeCommands implements CommandGroup {
@@ -26,5 +33,38 @@ public final class VolumeCommands implements CommandGroup {
             case "rm", "remove" -> new VolumeRemove();
             default -> null;
         };
+    }
+
+    /** {@code mure volume release}. */
+    private static final class VolumeRelease implements Command {
+        @Override
+        public CommandSpec spec() {
+            return FlagSpecs
+                    .command("VOLUME [VOLUME...]",
+                            "Let tasks that wait for a volume start with an empty one elsewhere.",
+                            "",
+                            "Tasks wait while the node with their data is down or drained."
+                                    + " The data stays on that node.")
+                    .build();
+        }
+
+        @Override
+        public ExitCode run(Invocation invocation) {
+            ExitCode exitCode = ExitCode.OK;
+            for (String volume : invocation.flags().requireArguments("VOLUME")) {
+                try {
+                    invocation.client().call(ReleaseVolumeRequest.newBuilder().setRequest(invocation.newRequestId(0))
+                            .setName(volume).build(), ReleaseVolumeResponse.getDefaultInstance());
+                    invocation.out().append(volume).append('\n');
+                } catch (ControlApiException e) {
+                    if (e.exitCode() != ExitCode.FAILURE) {
+                        throw e;
+                    }
+                    invocation.err().append("mure: ").append(e.getMessage()).append('\n');
+                    exitCode = ExitCode.FAILURE;
+                }
+            }
+            return exitCode;
+        }
     }
 }

@@ -2,6 +2,7 @@ package dev.mure.cli.command.doctor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mure.cli.command.doctor.DoctorCommand.NetworkChecks;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.testing.CliRun;
 import dev.mure.cli.testing.StubHttpManager;

@@ -6,6 +6,7 @@ import dev.mure.trust.Credentials;
 import dev.mure.trust.NodeIdentity;
 import dev.mure.trust.NodeRole;
 import dev.mure.trust.TestCa;
+import dev.mure.trust.enrolment.CredentialRenewal.RenewalTime;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;

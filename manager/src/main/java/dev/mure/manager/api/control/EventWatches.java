@@ -200,7 +200,9 @@ public final class EventWatches implements ControlMethods.MethodGroup, AutoClose
         subscriptions.forEach(AppliedState.ChangeSubscription::close);
     }
 
-    /** A client's event filter. As in Docker, at least one value of each key has to match, but all labels have to match. */
+    /**
+     * A client's event filter. As in Docker, at least one value of each key has to match, but all labels have to match.
+     */
     private record EventFilter(Map<String, List<String>> values) {
 
         static EventFilter of(List<Label> filters) throws RejectedException {

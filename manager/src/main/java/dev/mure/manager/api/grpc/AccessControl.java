@@ -33,6 +33,8 @@ import java.time.InstantSource;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentMap;
 import java.util.function.LongSupplier;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
@@ -281,8 +283,8 @@ public final class AccessControl implements ServerInterceptor {
         }
 
         /**
-         * Returns the status with which to reject a call from this address; empty if the call is allowed. A call rejected
-         * by the per-address limit does not count towards the total.
+         * Returns the status with which to reject a call from this address; empty if the call is allowed. A call
+         * rejected by the per-address limit does not count towards the total.
          */
         Optional<Status> check(@Nullable SocketAddress remote) {
             String key = addressKey(remote);
@@ -307,6 +309,26 @@ public final class AccessControl implements ServerInterceptor {
                     ? HexFormat.ofDelimiter(":")
                             .formatHex(Arrays.copyOf(address.getAddress(), IPV6_PREFIX_BYTES)) + "::/64"
                     : address.getHostAddress();
+        }
+    }
+
+    /** Counts the connections of each peer, so that a single peer cannot use them all. Thread-safe. */
+    private static final class ConnectionCounts {
+
+        private final ConcurrentMap<String, Integer> open = new ConcurrentHashMap<>();
+
+        /**
+         * Counts a new connection.
+         *
+         * @return true if the peer is still within its limit
+         */
+        boolean onOpened(String peer) {
+            return open.merge(peer, 1, Integer::sum) <= Limits.CONNECTIONS_PER_PEER;
+        }
+
+        /** Counts a closed connection, whether or not it was within the limit. */
+        void onClosed(String peer) {
+            open.computeIfPresent(peer, (_, count) -> count == 1 ? null : count - 1);
         }
     }
 }

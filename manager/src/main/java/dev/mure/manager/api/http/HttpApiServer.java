@@ -7,6 +7,7 @@ import io.grpc.Status;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.StandardProtocolFamily;
+import java.net.URI;
 import java.net.UnixDomainSocketAddress;
 import java.nio.channels.SocketChannel;
 import java.nio.file.FileSystems;
@@ -19,6 +20,7 @@ import java.nio.file.attribute.UserPrincipalNotFoundException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -27,6 +29,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import javax.net.ssl.SSLContext;
 import org.eclipse.jetty.http.HttpCompliance;
+import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.http.HttpVersion;
 import org.eclipse.jetty.server.AbstractConnector;
 import org.eclipse.jetty.server.ConnectionFactory;
@@ -45,6 +48,7 @@ import org.eclipse.jetty.util.Callback;
 import org.eclipse.jetty.util.component.Graceful;
 import org.eclipse.jetty.util.ssl.SslContextFactory;
 import org.eclipse.jetty.util.thread.QueuedThreadPool;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -241,6 +245,44 @@ public final class HttpApiServer implements AutoCloseable {
             JsonResponse.error(response, callback,
                     Status.NOT_FOUND.withDescription("there is nothing at " + Request.getPathInContext(request)));
             return true;
+        }
+    }
+
+    /**
+     * Rejects cross-origin requests on the TCP listener (CSRF protection). A foreign page can make a browser that holds
+     * an operator's certificate send requests, with forms or scripts, but cannot forge the Origin header. Requests on
+     * the Unix socket are not checked.
+     */
+    private static final class OriginCheck extends Handler.Wrapper {
+
+        /** Wraps the server's handlers. */
+        OriginCheck(Handler handler) {
+            super(handler);
+        }
+
+        @Override
+        public boolean handle(Request request, Response response, Callback callback) throws Exception {
+            if (request.getConnectionMetaData().getLocalSocketAddress() instanceof InetSocketAddress
+                    && isCrossOrigin(request.getHeaders().get(HttpHeader.HOST),
+                            request.getHeaders().get(HttpHeader.ORIGIN))) {
+                JsonResponse.error(response, callback, Status.PERMISSION_DENIED
+                        .withDescription("cross-origin requests (Origin header) are not allowed"));
+                return true;
+            }
+            return super.handle(request, response, callback);
+        }
+
+        private static boolean isCrossOrigin(@Nullable String host, @Nullable String origin) {
+            return origin != null && (host == null || !authority(origin).equals(host.toLowerCase(Locale.ROOT)));
+        }
+
+        private static String authority(String origin) {
+            try {
+                String authority = URI.create(origin).getRawAuthority();
+                return authority == null ? "" : authority.toLowerCase(Locale.ROOT);
+            } catch (IllegalArgumentException e) {
+                return "";
+            }
         }
     }
 }

@@ -3,6 +3,7 @@ package dev.mure.manager.planning.traffic;
 import dev.mure.docker.StackLabel;
 import dev.mure.manager.planning.AgentCompatibility;
 import dev.mure.manager.planning.ImportPhases;
+import dev.mure.manager.planning.RolloutStates;
 import dev.mure.manager.state.spec.ServiceDomain;
 import dev.mure.manager.state.spec.TaskNetworks;
 import dev.mure.manager.state.store.ClusterState;
@@ -11,6 +12,8 @@ import dev.mure.v1.NetworkAddress;
 import dev.mure.v1.Node;
 import dev.mure.v1.NodeState;
 import dev.mure.v1.PortConfig;
+import dev.mure.v1.RequestShare;
+import dev.mure.v1.Rollout;
 import dev.mure.v1.Route;
 import dev.mure.v1.RouteNetwork;
 import dev.mure.v1.RouteTarget;
@@ -131,5 +134,39 @@ public final class ServiceRoutes {
                 .reduce((older, newer) -> newer)
                 .map(attachment -> List.copyOf(attachment.getAliasesList()))
                 .orElse(List.of());
+    }
+
+    /** Derives from a rollout how the requests to a service's domains are divided between its revisions. */
+    private static final class RequestShares {
+
+        /** Returns the share of one revision; empty if all targets get the same share. */
+        static Optional<RequestShare> of(Rollout rollout, List<RouteTarget> targets) {
+            if (rollout.getWithdrawsTraffic()) {
+                return share(rollout.getFromRevision(), 0)
+                        .filter(_ -> isProperFraction(fractionOfTargets(rollout.getFromRevision(), targets)));
+            }
+            double ofTargets = fractionOfTargets(rollout.getToRevision(), targets);
+            List<Integer> stages = RolloutStates.remainingShares(rollout);
+            if (stages.isEmpty() || !isProperFraction(ofTargets)) {
+                return Optional.empty();
+            }
+            double ofStage = stages.getFirst() / 100.0;
+            // Until the stage's slots are updated, its share could overload the first new tasks.
+            return share(rollout.getToRevision(),
+                    rollout.getShareSinceClockMillis() > 0 ? ofStage : Math.min(ofStage, ofTargets));
+        }
+
+        private static double fractionOfTargets(long revision, List<RouteTarget> targets) {
+            return (double) targets.stream().filter(target -> target.getRevision() == revision).count()
+                    / Math.max(1, targets.size());
+        }
+
+        private static boolean isProperFraction(double fraction) {
+            return fraction > 0 && fraction < 1;
+        }
+
+        private static Optional<RequestShare> share(long revision, double fraction) {
+            return Optional.of(RequestShare.newBuilder().setRevision(revision).setFraction(fraction).build());
+        }
     }
 }

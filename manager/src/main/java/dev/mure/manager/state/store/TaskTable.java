@@ -1,6 +1,9 @@
 package dev.mure.manager.state.store;
 
-import static dev.mure.manager.state.store.MultimapIndex.toIndex;
+import static java.util.stream.Collectors.collectingAndThen;
+import static java.util.stream.Collectors.groupingBy;
+import static java.util.stream.Collectors.mapping;
+import static java.util.stream.Collectors.toCollection;
 
 import dev.mure.v1.Task;
 import java.util.ArrayList;
@@ -14,6 +17,8 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Function;
+import java.util.stream.Collector;
+import org.pcollections.PSortedSet;
 import org.pcollections.TreePMap;
 import org.pcollections.TreePSet;
 
@@ -41,10 +46,10 @@ record TaskTable(TreePMap<String, Task> byId, MultimapIndex<TaskOrderKey> byServ
         NavigableSet<String> leaving = new TreeSet<>();
         tasks.stream().filter(TaskStates::isLeaving).map(Task::getId).forEach(leaving::add);
         TaskTable table = new TaskTable(TreePMap.fromSortedMap(byId),
-                tasks.stream().collect(toIndex(Task::getServiceId, TaskOrderKey::of)),
+                tasks.stream().collect(MultimapIndex.toIndex(Task::getServiceId, TaskOrderKey::of)),
                 tasks.stream()
                         .filter(task -> !task.getNodeId().isEmpty())
-                        .collect(toIndex(Task::getNodeId, Task::getId)),
+                        .collect(MultimapIndex.toIndex(Task::getNodeId, Task::getId)),
                 TreePSet.fromSortedSet(withoutNode), TreePSet.fromSortedSet(leaving), NodeLoads.EMPTY);
         for (Task task : tasks) {
             table = table.withLoad(task, demands);
@@ -216,5 +221,74 @@ record TaskTable(TreePMap<String, Task> byId, MultimapIndex<TaskOrderKey> byServ
         return ids.stream()
                 .map(id -> Objects.requireNonNull(byId.get(id), "an index names a task that does not exist"))
                 .toList();
+    }
+
+    /**
+     * Orders a service's tasks by slot, then by age, oldest first. Carries the task itself, for callers that read all
+     * tasks of a service.
+     *
+     * @param task the current version of the task; not part of the order
+     */
+    record TaskOrderKey(int slot, long createdVersion, String taskId,
+            Task task) implements Comparable<TaskOrderKey> {
+
+        static TaskOrderKey of(Task task) {
+            return new TaskOrderKey(task.getSlot(), task.getMeta().getCreatedVersion(), task.getId(), task);
+        }
+
+        /** Returns a key that sorts before every task of the slot. */
+        static TaskOrderKey lowerBound(int slot) {
+            return new TaskOrderKey(slot, Long.MIN_VALUE, "", Task.getDefaultInstance());
+        }
+
+        /** Returns a key that sorts after every task of the slot. */
+        static TaskOrderKey upperBound(int slot) {
+            return new TaskOrderKey(slot, Long.MAX_VALUE, "", Task.getDefaultInstance());
+        }
+
+        @Override
+        public int compareTo(TaskOrderKey other) {
+            if (slot != other.slot) {
+                return Integer.compare(slot, other.slot);
+            }
+            return createdVersion != other.createdVersion
+                    ? Long.compare(createdVersion, other.createdVersion)
+                    : taskId.compareTo(other.taskId);
+        }
+    }
+
+    /**
+     * A persistent multimap from a key to an ordered set; keys without values are removed.
+     *
+     * @param <V> the values, in their natural order
+     */
+    record MultimapIndex<V extends Comparable<V>>(TreePMap<String, TreePSet<V>> sets) {
+
+        static <V extends Comparable<V>> MultimapIndex<V> empty() {
+            return new MultimapIndex<>(TreePMap.empty());
+        }
+
+        /** Returns a collector that builds an index in bulk, much faster than adding the values one by one. */
+        static <T, V extends Comparable<V>> Collector<T, ?, MultimapIndex<V>> toIndex(Function<T, String> key,
+                Function<T, V> value) {
+            Collector<V, ?, TreeSet<V>> sorted = toCollection(TreeSet::new);
+            return collectingAndThen(
+                    groupingBy(key, TreeMap::new, mapping(value, collectingAndThen(sorted, TreePSet::fromSortedSet))),
+                    sets -> new MultimapIndex<>(TreePMap.fromSortedMap(sets)));
+        }
+
+        PSortedSet<V> get(String key) {
+            return Objects.requireNonNullElseGet(sets.get(key), TreePSet::<V>empty);
+        }
+
+        MultimapIndex<V> plus(String key, V value) {
+            TreePSet<V> set = Objects.requireNonNullElseGet(sets.get(key), TreePSet::<V>empty);
+            return new MultimapIndex<>(sets.plus(key, set.plus(value)));
+        }
+
+        MultimapIndex<V> minus(String key, V value) {
+            TreePSet<V> remaining = Objects.requireNonNullElseGet(sets.get(key), TreePSet::<V>empty).minus(value);
+            return new MultimapIndex<>(remaining.isEmpty() ? sets.minus(key) : sets.plus(key, remaining));
+        }
     }
 }

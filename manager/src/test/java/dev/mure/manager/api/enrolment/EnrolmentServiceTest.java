@@ -9,7 +9,7 @@ import dev.mure.manager.api.common.FakeState;
 import dev.mure.manager.api.common.ImmediateDecisions;
 import dev.mure.manager.api.common.TestCallers;
 import dev.mure.manager.api.common.TestTrust;
-import dev.mure.manager.api.control.trust.RotateJoinToken;
+import dev.mure.manager.api.control.trust.JoinTokens.RotateJoinToken;
 import dev.mure.manager.replication.leader.Decisions;
 import dev.mure.node.DataDirectory;
 import dev.mure.trust.Certificates;

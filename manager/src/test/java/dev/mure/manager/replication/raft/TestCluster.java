@@ -10,7 +10,7 @@ import dev.mure.manager.replication.encryption.KeyRing;
 import dev.mure.manager.replication.raft.disk.RaftIdentity;
 import dev.mure.manager.replication.raft.disk.RaftSettings;
 import dev.mure.manager.replication.raft.disk.SnapshotPolicy;
-import dev.mure.manager.replication.raft.feed.StateChange;
+import dev.mure.manager.replication.raft.feed.Subscription.StateChange;
 import dev.mure.manager.replication.raft.workarounds.PeerOnlyFilter;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.StateDelta;

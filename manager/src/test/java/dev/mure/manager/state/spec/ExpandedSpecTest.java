@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.mure.manager.planning.Scenario;
-import dev.mure.spec.ExampleTask;
 import dev.mure.spec.InvalidSpecException;
 import dev.mure.spec.SpecValidation;
+import dev.mure.spec.SpecValidation.ExampleTask;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.Label;
 import dev.mure.v1.Mount;

@@ -2,6 +2,7 @@ package dev.mure.manager.api.control.service;
 
 import dev.mure.manager.api.common.AgentQueries;
 import dev.mure.manager.api.common.ClusterReads;
+import dev.mure.manager.api.common.PageCursor;
 import dev.mure.manager.api.common.ResultPage;
 import dev.mure.manager.api.control.ControlMethods;
 import dev.mure.manager.api.control.Forecaster;
@@ -13,22 +14,36 @@ import dev.mure.manager.operations.service.RemoveService;
 import dev.mure.manager.operations.service.RequestLogin;
 import dev.mure.manager.operations.service.RollbackService;
 import dev.mure.manager.operations.service.ServiceViews;
+import dev.mure.manager.operations.service.UpdateDifferences;
 import dev.mure.manager.operations.service.UpdateService;
+import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.IdSource;
+import dev.mure.manager.planning.explain.RolloutViews;
+import dev.mure.manager.planning.images.Releases;
+import dev.mure.manager.planning.rollout.Rollback;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.ControlGrpc;
 import dev.mure.v1.CreateServiceRequest;
 import dev.mure.v1.GetServiceRequest;
 import dev.mure.v1.GetServiceResponse;
+import dev.mure.v1.ListRolloutsRequest;
+import dev.mure.v1.Revision;
+import dev.mure.v1.RevisionView;
+import dev.mure.v1.RolloutView;
 import dev.mure.v1.Service;
 import dev.mure.v1.ServiceProgress;
 import dev.mure.v1.ServiceView;
+import dev.mure.v1.Task;
 import dev.mure.v1.UpdateServiceRequest;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.ServerCalls;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
 
 /** Handles the Control API calls for services and their revisions, rollouts and tasks. */
 public final class ServiceCalls implements ControlMethods.MethodGroup {
@@ -95,5 +110,67 @@ public final class ServiceCalls implements ControlMethods.MethodGroup {
                 ? views.service(service)
                 : views.service(service, ObjectLookup.revision(state, service, request.getRevision()));
         return request.getForDocker() ? views.forDocker(service, view) : view;
+    }
+
+    /** Lists the rollouts that a request selects, ordered by service name. */
+    private record RolloutQuery(ListRolloutsRequest request) {
+
+        ResultPage<RolloutView> run(ClusterState state, long nowMillis) throws RejectedException {
+            RolloutViews views = new RolloutViews(state, nowMillis);
+            return ResultPage.of(services(state).stream().filter(service -> state.rollout(service.getId()).isPresent()),
+                    service -> PageCursor.of(service.getName(), service.getId()),
+                    service -> views.of(service, state.rollout(service.getId()).orElseThrow()),
+                    new ResultPage.PageRequest(request.getPageSize(), request.getPageToken()));
+        }
+
+        private List<Service> services(ClusterState state) throws RejectedException {
+            if (request.getServicesCount() == 0) {
+                return state.services().stream().filter(service -> !service.getRemoved()).toList();
+            }
+            List<Service> requested = new ArrayList<>();
+            for (String reference : request.getServicesList()) {
+                Service service = ObjectLookup.service(state, reference);
+                if (state.rollout(service.getId()).isEmpty()) {
+                    throw new RejectedException(RejectedException.Kind.NOT_FOUND, "service " + service.getName()
+                            + " has no rollout: nothing was replaced since it was created or last changed");
+                }
+                requested.add(service);
+            }
+            return requested.stream().distinct().toList();
+        }
+    }
+
+    /** Builds the API views of a service's revisions, newest first. */
+    private static final class RevisionViews {
+
+        static ResultPage<RevisionView> of(ClusterState state, Service service, ResultPage.PageRequest page)
+                throws RejectedException {
+            Optional<Long> target = Rollback.manualTarget(state, service).map(Revision::getNumber);
+            Map<Long, Long> running = state.tasksOfService(service.getId())
+                    .stream()
+                    .filter(task -> EffectiveTaskState.isRunning(state, task))
+                    .collect(Collectors.groupingBy(Task::getRevision, Collectors.counting()));
+            return ResultPage.of(state.revisionsOf(service.getId()).stream(),
+                    revision -> new PageCursor(service.getName(), service.getId(), 0, revision.getNumber(), ""),
+                    revision -> viewWithChanges(state, revision)
+                            .setRevision(revision.toBuilder().clearSentFields())
+                            .setRelease(Releases.of(state, revision))
+                            .setCurrent(revision.getNumber() == service.getRevision())
+                            .setRollbackTarget(target.filter(number -> number == revision.getNumber()).isPresent())
+                            .setRunningTasks(Math.toIntExact(running.getOrDefault(revision.getNumber(), 0L)))
+                            .build(),
+                    page);
+        }
+
+        private static RevisionView.Builder viewWithChanges(ClusterState state, Revision revision) {
+            RevisionView.Builder view = RevisionView.newBuilder();
+            state.revisionsOf(revision.getServiceId())
+                    .stream()
+                    .filter(other -> other.getNumber() < revision.getNumber())
+                    .reduce((older, newer) -> newer)
+                    .ifPresent(previous -> view.setPrevious(previous.getNumber())
+                            .addAllChanges(UpdateDifferences.between(state, previous, revision)));
+            return view;
+        }
     }
 }

@@ -8,24 +8,37 @@ import dev.mure.manager.api.common.ResultPage;
 import dev.mure.manager.api.control.ControlMethods;
 import dev.mure.manager.api.control.service.ImageResolver;
 import dev.mure.manager.api.forwarding.LeaderForwarding;
+import dev.mure.manager.operations.NextState;
+import dev.mure.manager.operations.object.ImageValidation;
+import dev.mure.manager.operations.service.PinnedImage;
 import dev.mure.manager.operations.service.ResolvedImage;
 import dev.mure.manager.operations.stack.DeployStack;
 import dev.mure.manager.operations.stack.RemoveStack;
 import dev.mure.manager.operations.stack.RollBackStack;
 import dev.mure.manager.planning.IdSource;
+import dev.mure.manager.planning.images.ImageOrigins;
+import dev.mure.manager.planning.images.PushedImages;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decisions;
 import dev.mure.manager.replication.leader.NotLeadingException;
 import dev.mure.manager.replication.leader.OutcomeUnknownException;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.ControlGrpc;
 import dev.mure.v1.DeployStackRequest;
 import dev.mure.v1.DeployStackResponse;
+import dev.mure.v1.ImageContent;
 import dev.mure.v1.ListStacksRequest;
+import dev.mure.v1.Mutation;
+import dev.mure.v1.NamedObject;
 import dev.mure.v1.PlanStackResponse;
 import dev.mure.v1.PutImageRequest;
+import dev.mure.v1.StackService;
+import dev.mure.v1.StackSpec;
 import dev.mure.v1.StackView;
+import dev.mure.v1.TaskSpec;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.LongSupplier;
@@ -111,5 +124,40 @@ public final class StackCalls implements ControlMethods.MethodGroup {
         Stream<String> names = request.getNamesCount() == 0 ? stacks.names() : request.getNamesList().stream();
         return ResultPage.of(names.distinct().sorted(), name -> PageCursor.of(name, ""), stacks::view,
                 new ResultPage.PageRequest(request.getPageSize(), request.getPageToken()));
+    }
+
+    /** Simulates the pushes of the images that a client has built for a plan, but will push only if it deploys. */
+    private static final class AssumedPushes {
+
+        /**
+         * Returns a state that has every version that the stack pins, with the origins that the pushes would record.
+         */
+        static ClusterState apply(ClusterState state, StackSpec stack, List<PutImageRequest> pushes, long nowMillis)
+                throws RejectedException {
+            for (PutImageRequest push : pushes) {
+                ImageValidation.checkOrigin(push.getOrigin());
+            }
+            List<Mutation> mutations = new ArrayList<>();
+            for (StackService service : stack.getServicesList()) {
+                TaskSpec task = service.getSpec().getTask();
+                if (PinnedImage.isPinned(task)) {
+                    mutations.add(Mutation.newBuilder().setPutObject(pushedVersion(state, task, pushes)).build());
+                }
+            }
+            return NextState.of(state, mutations, nowMillis);
+        }
+
+        private static NamedObject pushedVersion(ClusterState state, TaskSpec task, List<PutImageRequest> pushes) {
+            ContainerSpec container = task.getContainer();
+            NamedObject version = PushedImages.pinnedBy(state, task).orElseGet(() -> PushedImages.newVersion(
+                    container.getImage(), ImageContent.newBuilder().setDigest(container.getPushedImage()).build(),
+                    List.of()));
+            for (PutImageRequest push : pushes) {
+                if (PushedImages.id(push.getName(), push.getContent().getDigest()).equals(version.getId())) {
+                    version = ImageOrigins.withBuild(version, push.getOrigin());
+                }
+            }
+            return version;
+        }
     }
 }

@@ -1,9 +1,12 @@
 package dev.mure.manager.api.control.trust;
 
 import com.google.protobuf.ByteString;
+import dev.mure.manager.operations.NextState;
 import dev.mure.manager.replication.encryption.DataKey;
 import dev.mure.manager.replication.encryption.KeyRing;
 import dev.mure.manager.replication.encryption.UnlockKey;
+import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.BeginDataKey;
@@ -11,6 +14,9 @@ import dev.mure.v1.Cluster;
 import dev.mure.v1.ClusterEncryption;
 import dev.mure.v1.GetUnlockKeyResponse;
 import dev.mure.v1.Mutation;
+import dev.mure.v1.RotateDataKeyResponse;
+import dev.mure.v1.RotateUnlockKeyResponse;
+import dev.mure.v1.SetAutolockResponse;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -81,5 +87,73 @@ public record EncryptionKeys(Supplier<KeyRing> ring, RandomGenerator random) {
 
     static int nextDataKeyId(Cluster cluster, DataKey newKey) {
         return Math.max(cluster.getEncryption().getDataKeyId() + 1, newKey.id());
+    }
+
+    /**
+     * Enables or disables autolock. Enabling also rotates the data key, because the earlier keys were readable by
+     * anyone with access to a manager's data directory.
+     *
+     * @param unlockKey used only when enabling
+     * @param dataKey used only when enabling
+     */
+    record SetAutolock(boolean enabled, UnlockKey unlockKey,
+            DataKey dataKey) implements Decision<SetAutolockResponse> {
+
+        @Override
+        public DecisionResult<SetAutolockResponse> decide(ClusterState pending, long nowMillis)
+                throws RejectedException {
+            Cluster cluster = requireCluster(pending);
+            boolean wasEnabled = !cluster.getEncryption().getUnlockKey().isEmpty();
+            List<Mutation> mutations = wasEnabled == enabled ? List.of() : toggleMutations(cluster);
+            return new DecisionResult<>(mutations, Optional.empty(), SetAutolockResponse.newBuilder()
+                    .setChanged(!mutations.isEmpty())
+                    .setIndex(NextState.index(pending, mutations))
+                    .build());
+        }
+
+        private List<Mutation> toggleMutations(Cluster cluster) {
+            return enabled
+                    ? rotationMutations(cluster, Optional.of(unlockKey), dataKey)
+                    : List.of(Mutation.newBuilder()
+                            .setPutCluster(cluster.toBuilder()
+                                    .setEncryption(cluster.getEncryption().toBuilder().clearUnlockKey()))
+                            .build());
+        }
+    }
+
+    /**
+     * Rotates the unlock key together with the data key, because anyone with an old key file and the old unlock key has
+     * the old data keys.
+     */
+    record RotateUnlockKey(UnlockKey unlockKey, DataKey dataKey) implements Decision<RotateUnlockKeyResponse> {
+
+        @Override
+        public DecisionResult<RotateUnlockKeyResponse> decide(ClusterState pending, long nowMillis)
+                throws RejectedException {
+            Cluster cluster = requireCluster(pending);
+            if (cluster.getEncryption().getUnlockKey().isEmpty()) {
+                throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION,
+                        "no unlock key is set: 'mure swarm update --autolock=true' sets one");
+            }
+            List<Mutation> mutations = rotationMutations(cluster, Optional.of(unlockKey), dataKey);
+            return new DecisionResult<>(mutations, Optional.empty(),
+                    RotateUnlockKeyResponse.newBuilder().setIndex(NextState.index(pending, mutations)).build());
+        }
+    }
+
+    /** Rotates the data key. */
+    record RotateDataKey(DataKey dataKey) implements Decision<RotateDataKeyResponse> {
+
+        @Override
+        public DecisionResult<RotateDataKeyResponse> decide(ClusterState pending, long nowMillis)
+                throws RejectedException {
+            Cluster cluster = requireCluster(pending);
+            List<Mutation> mutations =
+                    rotationMutations(cluster, unlockKeyOf(pending), dataKey);
+            return new DecisionResult<>(mutations, Optional.empty(), RotateDataKeyResponse.newBuilder()
+                    .setDataKeyId(nextDataKeyId(cluster, dataKey))
+                    .setIndex(NextState.index(pending, mutations))
+                    .build());
+        }
     }
 }

@@ -121,4 +121,13 @@ public final class Subscription implements AutoCloseable {
     public String toString() {
         return "Subscription[" + name + "]";
     }
+
+    /**
+     * The changes since a subscriber's previous update.
+     *
+     * @param state the latest state that matched the subscription when the change was taken
+     * @param delta the difference from the previous change's state; may include unchanged objects, but never omits a
+     *     changed one
+     */
+    public record StateChange(ClusterState state, StateDelta delta) {}
 }

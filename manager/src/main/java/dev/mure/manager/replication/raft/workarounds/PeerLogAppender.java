@@ -3,6 +3,7 @@ package dev.mure.manager.replication.raft.workarounds;
 import dev.mure.manager.replication.raft.disk.RatisProperties;
 import java.util.Iterator;
 import java.util.OptionalLong;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.grpc.server.GrpcLogAppender;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
@@ -160,6 +161,38 @@ final class PeerLogAppender extends GrpcLogAppender {
             boolean isMiddleChunk =
                     chunk.getSnapshotChunk().getRequestIndex() > 0 && !chunk.getSnapshotChunk().getDone();
             return isMiddleChunk ? chunk.toBuilder().clearLastRaftConfigurationLogEntryProto().build() : chunk;
+        }
+    }
+
+    /**
+     * A signal that is retained for a thread that starts waiting only afterwards. Ratis' own signal is lost in that
+     * case: an entry appended just as the log appender goes to sleep would not be sent until the next heartbeat.
+     */
+    static final class LatchedSignal extends AwaitForSignal {
+
+        private final Semaphore signals = new Semaphore(0);
+
+        LatchedSignal(Object name) {
+            super(name);
+        }
+
+        @Override
+        public void await() throws InterruptedException {
+            signals.acquire();
+            signals.drainPermits();
+        }
+
+        /** Returns true if a signal arrived since the last call, or arrives within the timeout. */
+        @Override
+        public boolean await(long time, TimeUnit unit) throws InterruptedException {
+            boolean signalled = signals.tryAcquire(time, unit);
+            signals.drainPermits();
+            return signalled;
+        }
+
+        @Override
+        public void signal() {
+            signals.release();
         }
     }
 }

@@ -3,6 +3,7 @@ package dev.mure.manager.api.control.importing;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.mure.manager.api.control.importing.ImportCalls.AdvanceImport;
 import dev.mure.manager.operations.service.CreateService;
 import dev.mure.manager.operations.service.ImportService;
 import dev.mure.manager.operations.service.RequestLogin;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.mure.manager.replication.raft.TestCluster;
+import dev.mure.manager.replication.raft.feed.Subscription.StateChange;
 import dev.mure.manager.state.store.Applier;
 import dev.mure.manager.state.store.ApplyResult;
 import dev.mure.manager.state.store.ClusterState;

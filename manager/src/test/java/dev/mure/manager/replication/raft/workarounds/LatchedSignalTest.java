@@ -3,6 +3,7 @@ package dev.mure.manager.replication.raft.workarounds;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.manager.replication.raft.TestCluster;
+import dev.mure.manager.replication.raft.workarounds.PeerLogAppender.LatchedSignal;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;

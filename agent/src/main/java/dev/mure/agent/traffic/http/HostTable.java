@@ -43,6 +43,10 @@ final class HostTable {
             return !sites.getFirst().domain().getPath().isEmpty();
         }
 
+        boolean hasPasswords() {
+            return sites.stream().anyMatch(site -> site.passwords().isPresent());
+        }
+
         Optional<Site> site(String canonicalPath) {
             return sites.stream().filter(site -> site.matches(canonicalPath)).findFirst();
         }

@@ -4,14 +4,24 @@ import dev.mure.agent.traffic.connections.DeadlineTimer;
 import dev.mure.agent.traffic.connections.HalfClose;
 import dev.mure.agent.traffic.connections.ProxyChannels;
 import dev.mure.agent.traffic.connections.TunnelNotice;
+import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.CombinedChannelDuplexHandler;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
-import io.netty.handler.codec.http.HttpClientCodec;
 import io.netty.handler.codec.http.HttpDecoderConfig;
+import io.netty.handler.codec.http.HttpMessage;
+import io.netty.handler.codec.http.HttpRequestEncoder;
+import io.netty.handler.codec.http.HttpResponse;
+import io.netty.handler.codec.http.HttpResponseDecoder;
+import io.netty.handler.codec.http.HttpStatusClass;
+import io.netty.handler.codec.http.HttpUtil;
+import io.netty.handler.codec.http.LastHttpContent;
 import io.netty.util.ReferenceCountUtil;
 import java.time.Duration;
+import java.util.List;
 
 /** An HTTP/1.1 connection to a task, directly or through a tunnel. Carries one exchange at a time. */
 final class Http1Upstream extends Upstream {
@@ -28,14 +38,15 @@ final class Http1Upstream extends Upstream {
     private final UpstreamPool.Key key;
     private final Channel channel;
     private final ConnectionEvents events = new ConnectionEvents();
-    private final HttpClientCodec codec = new HttpClientCodec(new HttpDecoderConfig()
-            .setMaxHeaderSize(HttpLimits.RESPONSE_HEADER_BYTES).setMaxChunkSize(MAX_CHUNK_BYTES)
-            // Simple servers end their lines with a bare LF.
-            .setStrictLineParsing(false), false, false);
+    private final ChannelHandler codec =
+            new CombinedChannelDuplexHandler<>(new ResponseDecoder(), new HttpRequestEncoder());
     private final DeadlineTimer timer;
     private State state = State.OPEN;
     private boolean inputEnded;
-    /** False once the task's agent is stopping: a request could then be cut off when that process exits. */
+    /**
+     * False if the task may send more than its response. Also once the task's agent is stopping: a request could then
+     * be cut off when that process exits.
+     */
     private boolean reusable = true;
     private boolean reused;
     private long idleSinceNanos;
@@ -148,6 +159,43 @@ final class Http1Upstream extends Upstream {
             finish();
         } else {
             abort();
+        }
+    }
+
+    /** Keeps bytes beyond the end of a response from being read as the start of the next one. */
+    private final class ResponseDecoder extends HttpResponseDecoder {
+        private boolean interim;
+
+        ResponseDecoder() {
+            super(new HttpDecoderConfig().setMaxHeaderSize(HttpLimits.RESPONSE_HEADER_BYTES)
+                    .setMaxChunkSize(MAX_CHUNK_BYTES).setAllowDuplicateContentLengths(true)
+                    // Simple servers end their lines with a bare LF.
+                    .setStrictLineParsing(false));
+        }
+
+        @Override
+        protected boolean isContentAlwaysEmpty(HttpMessage response) {
+            interim = ((HttpResponse) response).status().codeClass() == HttpStatusClass.INFORMATIONAL;
+            if (interim) {
+                return true;
+            }
+            boolean head = isAttachedToHeadRequest();
+            boolean empty = head || super.isContentAlwaysEmpty(response);
+            // A server that sends the announced body regardless may do so after the connection has its next request.
+            if (empty && (HttpUtil.isTransferEncodingChunked(response)
+                    || HttpUtil.getContentLength(response, head ? 1L : 0L) > 0)) {
+                reusable = false;
+            }
+            return empty;
+        }
+
+        @Override
+        protected void decode(ChannelHandlerContext context, ByteBuf in, List<Object> out) throws Exception {
+            super.decode(context, in, out);
+            if (!interim && in.isReadable() && !out.isEmpty() && out.getLast() instanceof LastHttpContent) {
+                in.skipBytes(in.readableBytes());
+                reusable = false;
+            }
         }
     }
 

@@ -27,6 +27,7 @@ import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.LastHttpContent;
 import io.netty.util.ReferenceCountUtil;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -114,7 +115,7 @@ final class ProxyExchange {
             case Routing.Respond(FullHttpResponse response) -> respond(response);
             case Routing.Forward forward -> {
                 route = forward;
-                forward.site().passwords().ifPresentOrElse(this::authenticate, this::forward);
+                authenticate(forward.guards());
             }
         }
     }
@@ -123,14 +124,20 @@ final class ProxyExchange {
         return Objects.requireNonNull(route).site();
     }
 
-    private void authenticate(Map<String, String> passwords) {
+    /** Forwards the request once it has passed all these sites' checks. */
+    private void authenticate(List<Site> guards) {
+        if (guards.isEmpty()) {
+            forward();
+            return;
+        }
+        Map<String, String> passwords = guards.getFirst().passwords().orElseThrow();
         var _ = proxy.authenticator.check(request.headers(), passwords).whenCompleteAsync((access, failure) -> {
             if (state != State.CONNECTING) {
                 return;
             }
             switch (failure == null ? access : BasicAuthenticator.Access.DENIED) {
-                case GRANTED -> forward();
-                case DENIED -> respond(LocalResponses.unauthorized(site()));
+                case GRANTED -> authenticate(guards.subList(1, guards.size()));
+                case DENIED -> respond(LocalResponses.unauthorized(guards.getFirst()));
                 case OVERLOADED -> respond(LocalResponses.error(HttpResponseStatus.TOO_MANY_REQUESTS));
             }
         }, client.channel.eventLoop());
@@ -257,7 +264,11 @@ final class ProxyExchange {
     void onResponsePart(Object part) {
         if (part instanceof HttpObject object && object.decoderResult().isFailure()) {
             ReferenceCountUtil.release(part);
-            onBrokenResponse();
+            if (state == State.AWAITING_RESPONSE && Objects.requireNonNull(upstream).isReused()) {
+                onUpstreamClosed(); // The bytes may be a late surplus of the previous response.
+            } else {
+                onBrokenResponse();
+            }
         } else if (part instanceof HttpResponse head && state == State.AWAITING_RESPONSE) {
             onResponseHead(head);
         } else if (part instanceof HttpContent content && state == State.RESPONDING) {

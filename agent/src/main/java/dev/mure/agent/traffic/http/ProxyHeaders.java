@@ -27,8 +27,12 @@ final class ProxyHeaders {
             ExtensionHeaderNames.PATH.text());
     /** A Connection header that removed one of these would change where the message ends or goes. */
     private static final Set<String> FRAMING = Set.of("content-length", "transfer-encoding", "host");
-    /** Also matches underscores, which CGI and its descendants do not distinguish from hyphens. */
-    private static final Pattern FORWARDING = Pattern.compile("(?i)forwarded|x[-_](forwarded[-_].*|real[-_]ip)");
+    /**
+     * Also matches underscores, which CGI and its descendants do not distinguish from hyphens. Some PHP frameworks take
+     * the path from the last two fields.
+     */
+    private static final Pattern FORWARDING =
+            Pattern.compile("(?i)forwarded|x[-_](forwarded[-_].*|real[-_]ip|(original|rewrite)[-_]url)");
     /** The statuses that blame the server: UNKNOWN, DEADLINE_EXCEEDED, UNIMPLEMENTED to DATA_LOSS. */
     private static final Set<String> GRPC_ERRORS = Set.of("2", "4", "12", "13", "14", "15");
     private static final AsciiString GRPC_STATUS = AsciiString.cached("grpc-status");
@@ -101,7 +105,7 @@ final class ProxyHeaders {
         }
     }
 
-    /** Removes the fields by which a client could claim another address or scheme. */
+    /** Removes the fields by which a client could claim another address, scheme or path. */
     static void removeForwarding(HttpHeaders headers) {
         List<CharSequence> claims = new ArrayList<>(0);
         for (var fields = headers.iteratorCharSequence(); fields.hasNext();) {

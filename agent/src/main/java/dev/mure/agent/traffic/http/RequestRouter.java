@@ -9,6 +9,8 @@ import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.TooLongHttpHeaderException;
 import io.netty.handler.codec.http.TooLongHttpLineException;
 import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 
 /** Decides whether a request is proxied, or answered by the node itself. Pure. */
@@ -23,10 +25,12 @@ final class RequestRouter {
         /**
          * The request goes to a task.
          *
+         * @param guards the sites whose passwords the request must have
          * @param trusted true if the peer is a proxy whose forwarding headers are retained
          * @param secure true if the client uses HTTPS, to this node or to that proxy
          */
-        record Forward(Site site, RequestTarget target, boolean trusted, boolean secure) implements Routing {}
+        record Forward(Site site, List<Site> guards, RequestTarget target, boolean trusted,
+                boolean secure) implements Routing {}
     }
 
     private final int httpsPort;
@@ -96,7 +100,18 @@ final class RequestRouter {
                     + (redirect.isEmpty() ? target.host() : redirect) + port(target, needsTls && !secure)
                     + (target.uri().startsWith("/") ? target.uri() : "/")));
         }
-        return new Routing.Forward(site, target, trusted, secure);
+        List<Site> guards = new ArrayList<>(0);
+        if (host.hasPaths() && host.hasPasswords()) {
+            PathSpellings spellings = new PathSpellings(target.path(), site);
+            if (spellings.hasDotSegment()) {
+                return respond(HttpResponseStatus.BAD_REQUEST);
+            }
+            guards.addAll(spellings.protectedSites(host.sites()));
+        }
+        if (site.passwords().isPresent()) {
+            guards.add(site);
+        }
+        return new Routing.Forward(site, guards, target, trusted, secure);
     }
 
     /** A client that names no port may be behind a router that maps the standard ports to this node's. */

@@ -113,7 +113,8 @@ record RequestTarget(String host, String authority, String uri) {
         return Optional.of(canonical.toString());
     }
 
-    private static String percentDecode(String text) {
+    /** Returns one character for each decoded byte. */
+    static String percentDecode(String text) {
         StringBuilder decoded = new StringBuilder(text.length());
         int i = 0;
         while (i < text.length()) {

@@ -8,6 +8,9 @@ import dev.mure.v1.RequestShare;
 import dev.mure.v1.Route;
 import dev.mure.v1.RouteTarget;
 import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
@@ -18,16 +21,18 @@ import org.slf4j.LoggerFactory;
 /**
  * One domain of a service, prepared for routing requests.
  *
+ * @param segments the segments of the domain's path, in lower case
  * @param share the division of requests between revisions; empty if every task gets the same share
  * @param passwords the password hashes by user; empty if the domain needs no password
  */
-record Site(Route route, Domain domain, Optional<RequestShare> share, Optional<Map<String, String>> passwords,
-        Duration timeout) {
+record Site(Route route, Domain domain, List<String> segments, Optional<RequestShare> share,
+        Optional<Map<String, String>> passwords, Duration timeout) {
     private static final Logger log = LoggerFactory.getLogger(Site.class);
 
     static Site of(Route route, Domain domain, HostRoute host) {
         Duration timeout = ProtoTime.toDuration(domain.getTimeout());
-        return new Site(route, domain, shareOf(route, domain),
+        List<String> segments = Arrays.stream(domain.getPath().toLowerCase(Locale.ROOT).split("/")).skip(1).toList();
+        return new Site(route, domain, segments, shareOf(route, domain),
                 domain.getBasicAuth().isEmpty() ? Optional.empty() : Optional.of(passwords(domain, host)),
                 timeout.isZero() ? HttpLimits.SILENCE_TIMEOUT : timeout);
     }

@@ -4,6 +4,7 @@ import dev.mure.agent.traffic.connections.ProxyChannels;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.util.ReferenceCountUtil;
 import java.io.IOException;
@@ -77,6 +78,10 @@ abstract class Upstream extends ChannelInboundHandlerAdapter {
 
     final boolean isAttached() {
         return exchange != null;
+    }
+
+    final boolean isAttachedToHeadRequest() {
+        return exchange != null && exchange.request().method().equals(HttpMethod.HEAD);
     }
 
     @Override

@@ -1,6 +1,5 @@
 package dev.mure.agent.traffic.http;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
@@ -9,24 +8,15 @@ import static org.assertj.core.api.Assertions.tuple;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
-import com.sun.net.httpserver.HttpHandler;
-import com.sun.net.httpserver.HttpServer;
 import dev.mure.agent.network.TransparentReturnPath;
-import dev.mure.agent.traffic.TestNodes;
 import dev.mure.agent.traffic.TestNodes.TestNode;
-import dev.mure.agent.traffic.TestServer;
 import dev.mure.agent.traffic.connections.FileDescriptorBudget;
-import dev.mure.lab.FreePorts;
-import dev.mure.v1.CountRequests;
 import dev.mure.v1.RequestCounts;
 import dev.mure.v1.RevisionRequests;
 import dev.mure.v1.RouteTarget;
-import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketException;
 import java.net.SocketTimeoutException;
@@ -48,7 +38,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
@@ -56,122 +45,14 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests requests to a domain over real sockets, with the task on another node. */
-@Timeout(180)
-class HttpProxyTest {
-    private final TestNodes cluster = new TestNodes();
-    private final List<AutoCloseable> resources = new ArrayList<>();
-    private TestNode local;
-    private TestNode remote;
-    private TestDomain shop;
-
-    @BeforeEach
-    void startNodes() throws Exception {
-        resources.add(cluster);
-        local = cluster.node("here");
-        remote = cluster.node("there");
-        shop = new TestDomain(local);
-    }
-
-    @AfterEach
-    void closeAll() throws Exception {
-        for (AutoCloseable resource : resources.reversed()) {
-            resource.close();
-        }
-    }
-
-    private RouteTarget task(TestNode node, String id, HttpHandler handler) throws IOException {
-        HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 100);
-        server.setExecutor(Executors.newVirtualThreadPerTaskExecutor());
-        server.createContext("/", handler);
-        server.start();
-        resources.add(() -> server.stop(0));
-        return node.addTask(id, server.getAddress());
-    }
-
-    /** Responds with its name, then the request's body as it arrives. */
-    private RouteTarget echoTask(TestNode node, String name) throws IOException {
-        return task(node, name, exchange -> {
-            try (exchange) {
-                byte[] body = exchange.getRequestBody().readAllBytes();
-                exchange.sendResponseHeaders(200, 0);
-                exchange.getResponseBody().write(name.getBytes(UTF_8));
-                exchange.getResponseBody().write(body);
-            }
-        });
-    }
-
-    /** A task that gets each connection after the head of its first request. */
-    private RouteTarget rawTask(String id, TestServer.Handler handler) throws IOException {
-        TestServer server = new TestServer(socket -> {
-            readHead(socket);
-            handler.handle(socket);
-        });
-        resources.add(server);
-        return remote.addTask(id, server.address());
-    }
-
-    private static String readHead(Socket socket) throws IOException {
-        StringBuilder head = new StringBuilder();
-        while (head.indexOf("\r\n\r\n") < 0) {
-            int next = socket.getInputStream().read();
-            if (next < 0) {
-                throw new EOFException(head.toString());
-            }
-            head.append((char) next);
-        }
-        return head.toString();
-    }
-
-    private static void write(Socket socket, String text) throws IOException {
-        socket.getOutputStream().write(text.getBytes(ISO_8859_1));
-    }
-
-    private HttpClient client(Version version) {
-        HttpClient client = shop.client(version);
-        resources.add(client::shutdownNow);
-        return client;
-    }
-
-    private static HttpResponse<String> send(HttpClient client, HttpRequest.Builder request) throws Exception {
-        return client.send(request.build(), BodyHandlers.ofString());
-    }
-
-    private static RouteTarget refusingTask(TestNode node, String id) {
-        return node.addTask(id, new InetSocketAddress(InetAddress.getLoopbackAddress(), FreePorts.next()));
-    }
-
-    private static RouteTarget ofRevision(long revision, RouteTarget task) {
-        return task.toBuilder().setRevision(revision).build();
-    }
-
-    private List<RevisionRequests> revisions() {
-        return local.proxy.countRequests(CountRequests.getDefaultInstance()).getRevisionsList();
-    }
-
-    private RequestCounts counted() {
-        return revisions().getFirst().getTotal();
-    }
-
-    private void awaitPending() {
-        await().atMost(TestDomain.TIMEOUT).pollInterval(Duration.ofMillis(10))
-                .until(() -> revisions().stream().anyMatch(counts -> counts.getPending() == 1));
-    }
-
-    /** Returns the counts of the only revision, once none of its requests is pending. */
-    private RevisionRequests awaitSettled() {
-        await().atMost(TestDomain.TIMEOUT).until(() -> revisions().getFirst().getPending() == 0);
-        return revisions().getFirst();
-    }
+class HttpProxyTest extends ProxyFixture {
 
     @ParameterizedTest
     @EnumSource
@@ -566,6 +447,21 @@ class HttpProxyTest {
         assertThat(statuses).isEqualTo(Map.of("ann:sé:cret", 200, "bob:tuna", 200, "ann:tuna", 401, "bob:", 401, "bob",
                 401, "eve:tuna", 401));
         assertThat(send(client, shop.request("/")).headers().firstValue("WWW-Authenticate")).isPresent();
+    }
+
+    @Test
+    void requiresThePasswordOfAPathInAnotherSpellingToo() throws Exception {
+        shop.route.addDomains(shop.domain.clone().setPath("/admin").setBasicAuth("users"));
+        shop.host.addPasswordsBuilder().setName("users")
+                .setData(ByteString.copyFromUtf8("bob:$apr1$.dLrSSI/$ZQJz/bG8oNFR7deOXMHfz0"));
+        shop.serve(echoTask(remote, "a"));
+        HttpClient client = client(Version.HTTP_2);
+
+        assertThat(send(client, shop.request("/")).statusCode()).isEqualTo(200);
+        assertThat(send(client, shop.request("/Admin")).headers().firstValue("WWW-Authenticate").orElseThrow())
+                .startsWith("Basic realm=\"localhost/admin\"");
+        assertThat(send(client, shop.request("/Admin").header("Authorization",
+                "Basic " + Base64.getEncoder().encodeToString("bob:tuna".getBytes(UTF_8)))).body()).isEqualTo("a");
     }
 
     @Test

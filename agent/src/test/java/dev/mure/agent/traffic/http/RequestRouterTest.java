@@ -22,9 +22,11 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests where requests go, and what their tasks are told about the client. */
 class RequestRouterTest {
@@ -34,6 +36,10 @@ class RequestRouterTest {
             "shop", route("shop", domain("shop.test", ""), domain("*.shop.test", ""),
                     domain("www.test", "").setRedirect("shop.test"), domain("plain.test", "").setTls(Domain.Tls.OFF)),
             "api", route("api", domain("shop.test", "/api"), domain("only.test", "/api")),
+            "locked", route("locked", domain("site.test", ""), locked("site.test", "/admin"),
+                    domain("site.test", "/admin/public"), domain("site.test", "/admin.css"),
+                    locked("site.test", "/Blog/edit"), domain("site.test", "/blog/Edit"),
+                    locked("staging.test", ""), domain("staging.test", "/hooks"), locked("staging.test", "/admin")),
             "v2", route("v2", domain("shop.test", "/api/v2")),
             "host", Route.newBuilder().setHost(HostRoute.newBuilder().setName("shop.test")
                     .addChallenges(HttpChallenge.newBuilder().setToken("token").setResponse("proof"))
@@ -44,6 +50,10 @@ class RequestRouterTest {
 
     private static Domain.Builder domain(String name, String path) {
         return Domain.newBuilder().setName(name).setPath(path).setTarget(80).setTls(Domain.Tls.AUTO);
+    }
+
+    private static Domain.Builder locked(String name, String path) {
+        return domain(name, path).setBasicAuth("users");
     }
 
     private static Route route(String service, Domain.Builder... domains) {
@@ -90,6 +100,64 @@ class RequestRouterTest {
         assertThat(describe(router.route(request(host, uri), HOSTS, CLIENT, tls))).isEqualTo(expected);
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {
+        // Express and ASP.NET ignore case, and some comparisons also equate letters beyond ASCII.
+        "/Admin", "/ADMIN/users", "/%41dmin", "/adm%C4%B1n", "/adm%C4%B0n", "/%EF%BD%81dmin",
+        // Format suffixes of Rails and Spring, and nginx's try_files.
+        "/admin.json", "/Admin.html", "/admin.php/users", "/admin%2Ejson",
+        // Spring and Flask trim segments, and so does Windows.
+        "/admin%20", "/%20admin/users", "/admin%09", "/admin%0A", "/admin%C2%A0", "/admin%85", "/admin.", "/%20/admin",
+        "/admin%00x", "/admin::$INDEX_ALLOCATION/users", "/(S(abc))/admin", "/%u0061dmin",
+        // Tomcat's path parameters.
+        "/Admin;a=b", "/;a%2Fb/admin", "/;a%5Cb/admin", "/%3Ba%252Fb/Admin", "/;a\\Admin",
+        // PHP's front controllers.
+        "/index.php/admin", "/x/index.php/admin/users",
+        // A path that is decoded or parsed twice, as behind nginx.
+        "/%2561dmin", "/admin%252Fusers", "/admin%3Fx", "/admin%23x", "//host/admin", "/\\host/admin"})
+    void otherSpellingsOfAPathNeedItsPasswordButKeepTheirRoute(String uri) {
+        Routing.Forward forward = (Routing.Forward) router.route(request("site.test", uri), HOSTS, CLIENT, true);
+
+        assertThat(forward.site()).hasToString("site.test");
+        assertThat(forward.target().uri()).isEqualTo(uri);
+        assertThat(forward.guards()).map(Site::toString).containsExactly("site.test/admin");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            site.test    | /                         | ''
+            site.test    | /administrator            | ''
+            site.test    | /admin-guide              | ''
+            site.test    | /x/admin                  | ''
+            site.test    | /?/admin                  | ''
+            site.test    | /admin                    | site.test/admin
+            site.test    | /admin/public/x           | ''
+            site.test    | /admin.css                | ''
+            site.test    | /Admin/public             | site.test/admin
+            site.test    | /admin/;a%2Fb/public      | site.test/admin
+            site.test    | /blog/Edit                | ''
+            site.test    | /blog/edit                | site.test/Blog/edit
+            site.test    | /blog/index.php/edit      | site.test/Blog/edit
+            site.test    | /x/%252e%252e/admin       | 400
+            site.test    | /x/..%20/admin            | 400
+            staging.test | /hooks/a.php              | ''
+            staging.test | /hooks/index.php/users    | staging.test
+            staging.test | /;%2Fhooks/users          | staging.test
+            staging.test | //hooks/users             | staging.test
+            staging.test | /admin                    | staging.test/admin
+            staging.test | /Admin                    | staging.test/admin staging.test
+            """)
+    void anExactEntryWinsOverOtherSpellings(String host, String uri, String expected) {
+        assertThat(guards(request(host, uri))).isEqualTo(expected);
+    }
+
+    private String guards(HttpRequest request) {
+        Routing routing = router.route(request, HOSTS, CLIENT, true);
+        return routing instanceof Routing.Forward forward
+                ? forward.guards().stream().map(Site::toString).collect(Collectors.joining(" "))
+                : describe(routing);
+    }
+
     private static String describe(Routing routing) {
         return switch (routing) {
             case Routing.Forward forward -> forward.site().route().getServiceId() + ' ' + forward.target().uri();
@@ -118,7 +186,8 @@ class RequestRouterTest {
         HttpRequest request = request("shop.test", "/");
         request.headers().add("X-Forwarded-For", "198.51.100.1").add("X_Forwarded_For", "198.51.100.1")
                 .add("Forwarded", "for=198.51.100.1").add("X-Forwarded-Proto", "https").add("Content-Length", "0")
-                .add("Connection", "X-Hop, Content-Length, Host").add("X-Hop", "1").add("Upgrade", "h2c");
+                .add("Connection", "X-Hop, Content-Length, Host").add("X-Hop", "1").add("Upgrade", "h2c")
+                .add("X-Original-URL", "/admin").add("X-Rewrite-URL", "/admin");
         Routing.Forward forward = (Routing.Forward) router.route(request, HOSTS, peer, tls);
 
         ProxyHeaders.prepareRequest(request.headers(), forward, peer.getAddress().getHostAddress());

@@ -33,6 +33,6 @@ abstract class Downstream extends ChannelInboundHandlerAdapter {
     /** Ends a response in a way that the client cannot mistake for a complete one. */
     abstract void abort();
 
-    /** Exchanges raw bytes from now on, after a WebSocket handshake. */
+    /** Exchanges raw bytes from now on, after an upgrade. */
     abstract void switchToRawBytes();
 }

@@ -43,6 +43,7 @@ final class Http1Upstream extends Upstream {
     private final DeadlineTimer timer;
     private State state = State.OPEN;
     private boolean inputEnded;
+    private boolean outputEnded;
     /**
      * False if the task may send more than its response. Also once the task's agent is stopping: a request could then
      * be cut off when that process exits.
@@ -69,6 +70,11 @@ final class Http1Upstream extends Upstream {
     @Override
     boolean isReused() {
         return reused;
+    }
+
+    @Override
+    boolean isUnprocessed() {
+        return false; // HTTP/1 has no way to say so.
     }
 
     long idleSinceNanos() {
@@ -103,9 +109,17 @@ final class Http1Upstream extends Upstream {
         state = State.FINISHING;
         pool.remove(key, this);
         timer.restart(CLOSE_TIMEOUT);
-        var _ = channel.pipeline().context(events).writeAndFlush(inputEnded ? HalfClose.LAST : HalfClose.END);
+        endOutput();
         channel.config().setAutoRead(true);
         releaseIfFinished();
+    }
+
+    @Override
+    void endOutput() {
+        if (!outputEnded) {
+            outputEnded = true;
+            var _ = channel.pipeline().context(events).writeAndFlush(inputEnded ? HalfClose.LAST : HalfClose.END);
+        }
     }
 
     /** Deferred, because the codec may be in the middle of decoding. */

@@ -38,7 +38,7 @@ final class Http2Downstream extends Downstream {
             if (exchange.isAdmitted()) {
                 exchange.start();
             } else {
-                reset(Http2Error.REFUSED_STREAM);
+                refuse();
             }
         } else if (message instanceof HttpContent content && !(message instanceof HttpRequest) && exchange != null) {
             exchange.onRequestContent(content);
@@ -91,6 +91,11 @@ final class Http2Downstream extends Downstream {
     @Override
     void abort() {
         reset(Http2Error.INTERNAL_ERROR);
+    }
+
+    /** Tells the client that the request was not processed, and is safe to retry. */
+    void refuse() {
+        reset(Http2Error.REFUSED_STREAM);
     }
 
     @Override

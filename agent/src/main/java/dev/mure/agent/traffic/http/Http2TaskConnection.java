@@ -10,11 +10,15 @@ import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.handler.codec.http2.DefaultHttp2WindowUpdateFrame;
+import io.netty.handler.codec.http2.Http2CodecUtil;
+import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2FrameCodec;
 import io.netty.handler.codec.http2.Http2FrameCodecBuilder;
 import io.netty.handler.codec.http2.Http2GoAwayFrame;
 import io.netty.handler.codec.http2.Http2MultiplexHandler;
+import io.netty.handler.codec.http2.Http2ResetFrame;
 import io.netty.handler.codec.http2.Http2Settings;
+import io.netty.handler.codec.http2.Http2SettingsFrame;
 import io.netty.handler.codec.http2.Http2StreamChannel;
 import io.netty.handler.codec.http2.Http2StreamChannelBootstrap;
 import io.netty.handler.codec.http2.Http2StreamFrameToHttpObjectCodec;
@@ -23,9 +27,10 @@ import io.netty.util.ReferenceCountUtil;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** An HTTP/2 connection to a task, which all requests of one event loop share. Runs on that loop. */
+/** An HTTP/2 connection to a task, which the requests of one event loop share. Runs on that loop. */
 final class Http2TaskConnection extends ChannelInboundHandlerAdapter {
     private static final ChannelHandler CODEC = new Http2StreamFrameToHttpObjectCodec(false) {
         @Override
@@ -44,15 +49,26 @@ final class Http2TaskConnection extends ChannelInboundHandlerAdapter {
     private final Channel channel;
     private final HttpBudget budget;
     private final DeadlineTimer timer;
+    private final Http2FrameCodec codec;
+    private final IntConsumer onStreamLimit;
+    private int streamLimit;
+    /** The task processes no stream with a higher id. */
+    private int lastStreamId = Integer.MAX_VALUE;
     private int streams;
     private int requests;
     private boolean retired;
 
-    Http2TaskConnection(Channel channel, HttpBudget budget) {
+    /**
+     * @param streamLimit applies until the task states its own
+     * @param onStreamLimit gets each limit that the task states
+     */
+    Http2TaskConnection(Channel channel, HttpBudget budget, int streamLimit, IntConsumer onStreamLimit) {
+        this.streamLimit = streamLimit;
+        this.onStreamLimit = onStreamLimit;
         this.channel = channel;
         this.budget = budget;
         timer = new DeadlineTimer(channel.eventLoop(), this::retire);
-        Http2FrameCodec codec = Http2FrameCodecBuilder.forClient()
+        codec = Http2FrameCodecBuilder.forClient()
                 .initialSettings(Http2Settings.defaultSettings().pushEnabled(false)
                         .maxHeaderListSize(HttpLimits.RESPONSE_HEADER_BYTES).initialWindowSize(STREAM_WINDOW_BYTES))
                 .encoderEnforceMaxConcurrentStreams(true)
@@ -67,6 +83,10 @@ final class Http2TaskConnection extends ChannelInboundHandlerAdapter {
 
     boolean acceptsRequests() {
         return !retired && channel.isActive() && requests < MAX_REQUESTS;
+    }
+
+    boolean hasFreeStream() {
+        return streams < streamLimit;
     }
 
     CompletableFuture<Upstream> openStream() {
@@ -106,8 +126,12 @@ final class Http2TaskConnection extends ChannelInboundHandlerAdapter {
 
     @Override
     public void channelRead(ChannelHandlerContext context, Object frame) {
-        if (frame instanceof Http2GoAwayFrame) {
+        if (frame instanceof Http2GoAwayFrame goAway) {
+            lastStreamId = goAway.lastStreamId();
             retire();
+        } else if (frame instanceof Http2SettingsFrame) {
+            streamLimit = codec.connection().local().maxActiveStreams();
+            onStreamLimit.accept(streamLimit);
         }
         ReferenceCountUtil.release(frame);
     }
@@ -139,7 +163,8 @@ final class Http2TaskConnection extends ChannelInboundHandlerAdapter {
     /** One request. A stream that the task resets is closed after its data has been read. */
     private final class Stream extends Upstream {
         private final boolean reused;
-        private @Nullable Channel stream;
+        private @Nullable Http2StreamChannel stream;
+        private boolean refused;
 
         Stream(boolean reused) {
             super(budget);
@@ -154,6 +179,12 @@ final class Http2TaskConnection extends ChannelInboundHandlerAdapter {
         @Override
         boolean isReused() {
             return reused;
+        }
+
+        @Override
+        boolean isUnprocessed() {
+            int id = Objects.requireNonNull(stream).stream().id();
+            return refused || id > lastStreamId || !Http2CodecUtil.isStreamIdValid(id);
         }
 
         @Override
@@ -178,12 +209,20 @@ final class Http2TaskConnection extends ChannelInboundHandlerAdapter {
         }
 
         @Override
+        void endOutput() {
+            abort(); // Unreachable, as above.
+        }
+
+        @Override
         void onUnsolicitedData() {
             abort();
         }
 
         @Override
         public void userEventTriggered(ChannelHandlerContext context, Object event) {
+            if (event instanceof Http2ResetFrame reset && reset.errorCode() == Http2Error.REFUSED_STREAM.code()) {
+                refused = true;
+            }
             ReferenceCountUtil.release(event);
         }
     }

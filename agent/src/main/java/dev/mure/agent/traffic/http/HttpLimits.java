@@ -12,6 +12,8 @@ final class HttpLimits {
     static final int HEADER_BYTES = 32 << 10;
     static final int HEADER_FIELDS = 200;
     static final int RESPONSE_HEADER_BYTES = 64 << 10;
+    /** The largest body that is sent again if an HTTP/2 task has not processed its request. */
+    static final int RETRIED_BODY_BYTES = 64 << 10;
     /** Streams that a client may cancel within {@link #RESET_WINDOW}. */
     static final int RESETS = 1_000;
     static final Duration RESET_WINDOW = Duration.ofSeconds(10);

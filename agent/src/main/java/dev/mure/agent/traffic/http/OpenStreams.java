@@ -9,8 +9,8 @@ import java.util.Set;
 import java.util.function.Supplier;
 
 /**
- * Tracks the WebSockets and event streams of one event loop, on which all methods run. They never end by themselves, so
- * they are closed when their task blocks its successor.
+ * Tracks the upgraded connections and event streams of one event loop, on which all methods run. They never end by
+ * themselves, so they are closed when their task blocks its successor.
  */
 final class OpenStreams {
     private final EventLoop loop;

@@ -15,6 +15,7 @@ import io.netty.handler.codec.http.EmptyHttpHeaders;
 import io.netty.handler.codec.http.FullHttpRequest;
 import io.netty.handler.codec.http.FullHttpResponse;
 import io.netty.handler.codec.http.HttpContent;
+import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpObject;
@@ -48,6 +49,8 @@ final class ProxyExchange {
     private static final Set<HttpMethod> RETRYABLE = Set.of(HttpMethod.GET, HttpMethod.HEAD, HttpMethod.OPTIONS);
     /** Few, because the request may be what crashes the tasks. */
     private static final int MAX_NEW_CONNECTIONS = 2;
+    /** How often a request is retried because a task has not processed it. */
+    private static final int MAX_UNPROCESSED_RETRIES = 5;
 
     private enum State {
         /** No task has the request yet. */
@@ -65,7 +68,8 @@ final class ProxyExchange {
     private State state = State.CONNECTING;
     private boolean connecting;
     private boolean requestComplete;
-    private boolean webSocket;
+    /** The protocols to which the client asks to switch. */
+    private Optional<String> upgrade = Optional.empty();
     /** True while registered with {@link OpenStreams}. */
     private boolean stream;
     private Routing.@Nullable Forward route;
@@ -76,6 +80,7 @@ final class ProxyExchange {
     /** Each counts one error, however many of its tasks refuse the request and however often. */
     private Set<Long> refusingRevisions = Set.of();
     private int newConnections;
+    private int unprocessedRetries;
     private boolean taskKeepsAlive;
     private int status;
     private long responseBytes;
@@ -145,17 +150,22 @@ final class ProxyExchange {
 
     private void forward() {
         HttpHeaders headers = request.headers();
-        webSocket = !hasBody && site().domain().getProtocol() != Domain.Protocol.H2C
-                && ProxyHeaders.isWebSocketUpgrade(headers);
+        upgrade = ProxyHeaders.requestedUpgrade(request);
         visitor = site().domain().getSticky() ? Optional.of(Visitor.of(headers)) : Optional.empty();
         ProxyHeaders.prepareRequest(headers, Objects.requireNonNull(route), client.connection.peerAddress);
-        if (webSocket) {
-            ProxyHeaders.addWebSocketUpgrade(headers);
+        upgrade.ifPresent(protocols -> ProxyHeaders.addUpgrade(headers, protocols));
+        if (protocol() == Domain.Protocol.H2C) {
+            body.retainSent();
         }
         if (!hasBody && !isRetryable() && !HttpUtil.isContentLengthSet(request)) {
             HttpUtil.setContentLength(request, 0); // Some servers demand it.
         }
         connect(isRetryable() ? UpstreamPool.Reuse.ANY : UpstreamPool.Reuse.RECENT);
+    }
+
+    /** HTTP/2 has no upgrades. Most of its servers also speak HTTP/1.1 on the same port. */
+    private Domain.Protocol protocol() {
+        return upgrade.isPresent() ? Domain.Protocol.HTTP : site().domain().getProtocol();
     }
 
     private boolean isRetryable() {
@@ -171,7 +181,7 @@ final class ProxyExchange {
                 tried -> state == State.CONNECTING
                         ? proxy.loadBalancer.select(site.domain(), tried, revisions)
                         : new Selection.Unavailable(),
-                (target, port) -> pool.acquire(target, port, site.domain().getProtocol(), reuse)
+                (target, port) -> pool.acquire(target, port, protocol(), reuse)
                         .whenComplete((_, failure) -> countIfRefused(target, failure)),
                 this::onConnected);
     }
@@ -283,11 +293,17 @@ final class ProxyExchange {
 
     private void onResponseHead(HttpResponse head) {
         taskKeepsAlive = HttpUtil.isKeepAlive(head);
+        String newProtocol = head.headers().get(HttpHeaderNames.UPGRADE, upgrade.orElse(""));
         ProxyHeaders.removeHopByHop(head.headers());
         if (head.status().codeClass() == HttpStatusClass.INFORMATIONAL) {
-            onInterimResponse(new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, head.status(), Unpooled.EMPTY_BUFFER,
-                    head.headers(), EmptyHttpHeaders.INSTANCE));
+            FullHttpResponse interim = new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, head.status(),
+                    Unpooled.EMPTY_BUFFER, head.headers(), EmptyHttpHeaders.INSTANCE);
             ReferenceCountUtil.release(head);
+            if (interim.status().equals(HttpResponseStatus.SWITCHING_PROTOCOLS)) {
+                switchProtocols(interim, newProtocol);
+            } else if (request.protocolVersion().equals(HttpVersion.HTTP_1_1)) {
+                var _ = client.channel.writeAndFlush(interim);
+            }
             return;
         }
         begin(State.RESPONDING, head);
@@ -299,26 +315,23 @@ final class ProxyExchange {
         }
     }
 
-    private void onInterimResponse(FullHttpResponse response) {
-        if (!response.status().equals(HttpResponseStatus.SWITCHING_PROTOCOLS)) {
-            if (request.protocolVersion().equals(HttpVersion.HTTP_1_1)) {
-                var _ = client.channel.writeAndFlush(response);
-            }
-        } else if (webSocket) {
-            begin(State.UPGRADED, response);
-            ProxyHeaders.addWebSocketUpgrade(response.headers());
-            var _ = client.channel.writeAndFlush(response);
-            client.switchToRawBytes();
-            if (upstream != null) {
-                upstream.switchToRawBytes();
-            }
-        } else {
+    private void switchProtocols(FullHttpResponse response, String protocol) {
+        if (upgrade.isEmpty() || !ProxyHeaders.isAllowedUpgrade(protocol) || !requestComplete || !body.isEmpty()) {
             onBrokenResponse();
+            return;
+        }
+        begin(State.UPGRADED, response);
+        ProxyHeaders.addUpgrade(response.headers(), protocol);
+        var _ = client.channel.writeAndFlush(response);
+        client.switchToRawBytes();
+        if (upstream != null) {
+            upstream.switchToRawBytes();
         }
     }
 
     private void begin(State next, HttpResponse head) {
         state = next;
+        body.releaseSent();
         status = head.status().code();
         client.timer.suspend();
         if (next == State.UPGRADED || ProxyHeaders.isEventStream(head.headers())) {
@@ -373,19 +386,41 @@ final class ProxyExchange {
             detachUpstream(Upstream::finish);
             end();
             client.onResponseEnd(client.channel.writeAndFlush(Unpooled.EMPTY_BUFFER));
+        } else if (state == State.AWAITING_RESPONSE && Objects.requireNonNull(upstream).isUnprocessed()) {
+            onUnprocessed();
         } else if (state == State.AWAITING_RESPONSE && isRetryable() && newConnections < MAX_NEW_CONNECTIONS) {
             // A server may close an idle connection at any time, so only the failure of a new one is its fault.
             if (!Objects.requireNonNull(upstream).isReused()) {
                 countBrokenConnection();
             }
-            detachUpstream(Upstream::abort);
-            attempt = null;
-            state = State.CONNECTING;
-            client.timer.suspend();
-            connect(UpstreamPool.Reuse.NONE);
+            retry();
         } else {
             onBrokenResponse();
         }
+    }
+
+    /** An HTTP/2 server may end a connection after any request. That is no error, unless it serves none at all. */
+    private void onUnprocessed() {
+        if (unprocessedRetries++ == MAX_UNPROCESSED_RETRIES) {
+            onBrokenResponse();
+        } else if (body.rewind()) {
+            newConnections -= Objects.requireNonNull(upstream).isReused() ? 0 : 1;
+            retry();
+        } else if (client instanceof Http2Downstream http2) {
+            detachUpstream(Upstream::abort);
+            end();
+            http2.refuse();
+        } else {
+            fail(HttpResponseStatus.BAD_GATEWAY);
+        }
+    }
+
+    private void retry() {
+        detachUpstream(Upstream::abort);
+        attempt = null;
+        state = State.CONNECTING;
+        client.timer.suspend();
+        connect(UpstreamPool.Reuse.NONE);
     }
 
     private void onBrokenResponse() {
@@ -393,14 +428,17 @@ final class ProxyExchange {
         fail(HttpResponseStatus.BAD_GATEWAY);
     }
 
-    /** A task that has left the routes is being stopped, which is not its revision's fault. */
+    /**
+     * A task that has left the routes is being stopped, which is not its revision's fault. Nor is it that an HTTP/2
+     * server does not understand an upgrade.
+     */
     private void countBrokenConnection() {
-        if (proxy.hosts().hasTarget(taskId)) {
+        if (proxy.hosts().hasTarget(taskId) && !(upgrade.isPresent() && site().domain().getProtocol() == Domain.Protocol.H2C)) {
             Objects.requireNonNull(attempt).countError();
         }
     }
 
-    /** Ends a WebSocket or an event stream normally, so that its client reconnects. */
+    /** Ends an upgraded connection or an event stream normally, so that its client reconnects. */
     void closeStream() {
         if (stream) {
             Object last = state == State.UPGRADED ? Unpooled.EMPTY_BUFFER : LastHttpContent.EMPTY_LAST_CONTENT;

@@ -4,11 +4,14 @@ import dev.mure.agent.traffic.http.RequestRouter.Routing;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaderValues;
 import io.netty.handler.codec.http.HttpHeaders;
+import io.netty.handler.codec.http.HttpRequest;
+import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http2.HttpConversionUtil.ExtensionHeaderNames;
 import io.netty.util.AsciiString;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
 
@@ -33,16 +36,27 @@ final class ProxyHeaders {
      */
     private static final Pattern FORWARDING =
             Pattern.compile("(?i)forwarded|x[-_](forwarded[-_].*|real[-_]ip|(original|rewrite)[-_]url)");
+    /** Protocols that carry further HTTP requests, with which a client could bypass the routes and their passwords. */
+    private static final Pattern CARRIES_HTTP = Pattern.compile("(?i)(?<![\\w-])(h2c?(-[0-9]+)?|http|tls)(?![\\w-])");
     /** The statuses that blame the server: UNKNOWN, DEADLINE_EXCEEDED, UNIMPLEMENTED to DATA_LOSS. */
     private static final Set<String> GRPC_ERRORS = Set.of("2", "4", "12", "13", "14", "15");
     private static final AsciiString GRPC_STATUS = AsciiString.cached("grpc-status");
 
     private ProxyHeaders() {}
 
-    /** Other upgrades are not proxied: one to HTTP/2 would let a client bypass the routes and their passwords. */
-    static boolean isWebSocketUpgrade(HttpHeaders headers) {
-        return headers.contains(HttpHeaderNames.UPGRADE, HttpHeaderValues.WEBSOCKET, true)
-                && headers.containsValue(HttpHeaderNames.CONNECTION, HttpHeaderValues.UPGRADE, true);
+    /** Returns the protocols to which a request asks to switch; empty if it does not, or may not. */
+    static Optional<String> requestedUpgrade(HttpRequest request) {
+        HttpHeaders headers = request.headers();
+        if (!headers.contains(HttpHeaderNames.UPGRADE) || !request.protocolVersion().equals(HttpVersion.HTTP_1_1)
+                || !headers.containsValue(HttpHeaderNames.CONNECTION, HttpHeaderValues.UPGRADE, true)) {
+            return Optional.empty();
+        }
+        return Optional.of(String.join(", ", headers.getAll(HttpHeaderNames.UPGRADE)))
+                .filter(ProxyHeaders::isAllowedUpgrade);
+    }
+
+    static boolean isAllowedUpgrade(String protocols) {
+        return !protocols.isEmpty() && !CARRIES_HTTP.matcher(protocols).find();
     }
 
     /** True for server-sent events without a declared end. */
@@ -83,9 +97,8 @@ final class ProxyHeaders {
         }
     }
 
-    static void addWebSocketUpgrade(HttpHeaders headers) {
-        headers.set(HttpHeaderNames.CONNECTION, HttpHeaderValues.UPGRADE)
-                .set(HttpHeaderNames.UPGRADE, HttpHeaderValues.WEBSOCKET);
+    static void addUpgrade(HttpHeaders headers, String protocols) {
+        headers.set(HttpHeaderNames.CONNECTION, HttpHeaderValues.UPGRADE).set(HttpHeaderNames.UPGRADE, protocols);
     }
 
     /** Removes the fields that apply to one connection only. */

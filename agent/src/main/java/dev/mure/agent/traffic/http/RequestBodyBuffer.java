@@ -18,6 +18,42 @@ import org.jspecify.annotations.Nullable;
 final class RequestBodyBuffer {
     private @Nullable ByteBuf data;
     private @Nullable HttpHeaders trailers;
+    /** True while the next two fields hold everything that was taken. */
+    private boolean rewindable;
+    private @Nullable ByteBuf sentData;
+    private @Nullable HttpHeaders sentTrailers;
+
+    /** Keeps a copy of what is taken, as long as it is small. */
+    void retainSent() {
+        rewindable = true;
+    }
+
+    void releaseSent() {
+        rewindable = false;
+        if (sentData != null) {
+            sentData.release();
+            sentData = null;
+        }
+    }
+
+    /** Puts back everything that was taken, or returns false if there is no copy of it. */
+    boolean rewind() {
+        if (!rewindable) {
+            return false;
+        }
+        if (sentData != null) {
+            if (data != null) {
+                sentData.writeBytes(data);
+                data.release();
+            }
+            data = sentData;
+            sentData = null;
+        }
+        if (trailers == null) {
+            trailers = sentTrailers;
+        }
+        return true;
+    }
 
     /** Takes over the content. */
     void add(HttpContent content) {
@@ -39,11 +75,28 @@ final class RequestBodyBuffer {
 
     /** Removes and returns all that was collected. */
     HttpContent take() {
+        if (rewindable) {
+            copyToSent();
+        }
         ByteBuf bytes = data == null ? Unpooled.EMPTY_BUFFER : data;
         HttpContent content = trailers == null ? new DefaultHttpContent(bytes) : last(bytes, trailers);
         data = null;
         trailers = null;
         return content;
+    }
+
+    private void copyToSent() {
+        sentTrailers = trailers;
+        if (data == null) {
+            return;
+        }
+        if (data.readableBytes() + (sentData == null ? 0 : sentData.readableBytes()) > HttpLimits.RETRIED_BODY_BYTES) {
+            releaseSent();
+        } else if (sentData == null) {
+            sentData = data.copy();
+        } else {
+            sentData.writeBytes(data, data.readerIndex(), data.readableBytes());
+        }
     }
 
     private static LastHttpContent last(ByteBuf bytes, HttpHeaders trailers) {
@@ -57,6 +110,7 @@ final class RequestBodyBuffer {
     }
 
     void discard() {
+        releaseSent();
         if (!isEmpty()) {
             take().release();
         }

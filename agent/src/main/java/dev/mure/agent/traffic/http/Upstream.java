@@ -24,6 +24,9 @@ abstract class Upstream extends ChannelInboundHandlerAdapter {
     /** True if the connection was idle before, so that the task may have closed it just now. */
     abstract boolean isReused();
 
+    /** True if the task has not acted on the request and never will, so that any request can be retried. */
+    abstract boolean isUnprocessed();
+
     /** Gives the connection back for other requests. */
     abstract void release();
 
@@ -33,8 +36,11 @@ abstract class Upstream extends ChannelInboundHandlerAdapter {
     /** Ends the connection in the middle of an exchange. */
     abstract void abort();
 
-    /** Exchanges raw bytes from now on, after a WebSocket handshake. */
+    /** Exchanges raw bytes from now on, after an upgrade. */
     abstract void switchToRawBytes();
+
+    /** Half-closes an upgraded connection. */
+    abstract void endOutput();
 
     /** Aborts with a reset, which frees the task's socket even if the task never reads from it. */
     final void reset() {

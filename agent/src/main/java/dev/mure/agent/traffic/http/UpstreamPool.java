@@ -8,6 +8,7 @@ import io.netty.channel.EventLoop;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
@@ -43,13 +44,23 @@ final class UpstreamPool {
         }
     }
 
+    /** The HTTP/2 connections to one task. */
+    private static final class Multiplexed {
+        /** The oldest first, which fills up first, so that the others become idle after a peak. */
+        final List<Http2TaskConnection> connections = new ArrayList<>(1);
+        /** The first stream of the newest connection. */
+        @Nullable CompletableFuture<Upstream> opening;
+        /** Assumed for a new connection until the task states its limit. At first, the minimum that RFC 9113 advises. */
+        int streamLimit = 100;
+    }
+
     private final EventLoop loop;
     private final TaskDialer dialer;
     private final HttpBudget budget;
     private final Predicate<RouteTarget> isRouted;
     /** The most recently used last. */
     private final Map<Key, Deque<Http1Upstream>> idle = new HashMap<>();
-    private final Map<Key, CompletableFuture<Http2TaskConnection>> multiplexed = new HashMap<>();
+    private final Map<Key, Multiplexed> multiplexed = new HashMap<>();
     private final Map<Key, CompletableFuture<Boolean>> probes = new HashMap<>();
 
     /**
@@ -81,23 +92,35 @@ final class UpstreamPool {
         return dial(key).thenApply(channel -> new Http1Upstream(this, key, channel, budget));
     }
 
+    /** Opens another connection if all are at the task's limit of streams, but only one at a time. */
     private CompletableFuture<Upstream> openStream(Key key) {
-        CompletableFuture<Http2TaskConnection> connection = multiplexed.get(key);
-        if (connection == null || connection.isCompletedExceptionally()
-                || (connection.isDone() && !connection.resultNow().acceptsRequests())) {
-            connection = dial(key).thenApply(channel -> {
-                var _ = channel.closeFuture().addListener(_ -> onConnectionClosed());
-                return new Http2TaskConnection(channel, budget);
-            });
-            multiplexed.put(key, connection);
-        }
-        return connection.thenCompose(established -> {
-            CompletableFuture<Upstream> stream = established.openStream();
-            if (!isRouted.test(key.target)) {
-                established.retire();
+        Multiplexed task = multiplexed.computeIfAbsent(key, _ -> new Multiplexed());
+        task.connections.removeIf(connection -> !connection.acceptsRequests());
+        for (Http2TaskConnection connection : task.connections) {
+            if (connection.hasFreeStream()) {
+                return openStream(key, connection);
             }
-            return stream;
+        }
+        if (task.opening != null && !task.opening.isDone()) {
+            return task.opening.thenCompose(_ -> openStream(key));
+        }
+        CompletableFuture<Upstream> first = dial(key).thenCompose(channel -> {
+            var _ = channel.closeFuture().addListener(_ -> onConnectionClosed());
+            Http2TaskConnection connection =
+                    new Http2TaskConnection(channel, budget, task.streamLimit, limit -> task.streamLimit = limit);
+            task.connections.add(connection);
+            return openStream(key, connection);
         });
+        task.opening = first;
+        return first;
+    }
+
+    private CompletableFuture<Upstream> openStream(Key key, Http2TaskConnection connection) {
+        CompletableFuture<Upstream> stream = connection.openStream();
+        if (!isRouted.test(key.target)) {
+            connection.retire();
+        }
+        return stream;
     }
 
     private CompletableFuture<Channel> dial(Key key) {
@@ -148,11 +171,8 @@ final class UpstreamPool {
         }
         for (Key key : List.copyOf(multiplexed.keySet())) {
             if (!isRouted.test(key.target)) {
-                CompletableFuture<Http2TaskConnection> connection = Objects.requireNonNull(multiplexed.remove(key));
                 // One that is still being opened is retired by its first request.
-                if (connection.isDone() && !connection.isCompletedExceptionally()) {
-                    connection.resultNow().retire();
-                }
+                Objects.requireNonNull(multiplexed.remove(key)).connections.forEach(Http2TaskConnection::retire);
             }
         }
     }

@@ -120,7 +120,8 @@ public final class IngressProxy implements RouteListener, PortLocator, AutoClose
                         new TransparentDialer(localDialer, returnPath, LocalSubnets::of), connectionLimiter))
                 .orElse(tcpProxy);
         createHttpProxy = () -> httpProxy =
-                Optional.of(new HttpProxy(loops, domainPorts, loadBalancer, taskDialer, connectionLimiter, budget));
+                Optional.of(
+                        new HttpProxy(nodeId, loops, domainPorts, loadBalancer, taskDialer, connectionLimiter, budget));
         listeners = new PortListeners(this::desiredPorts, binding -> {
             PublishedPort port = binding.port();
             if (port.servesDomains()) {

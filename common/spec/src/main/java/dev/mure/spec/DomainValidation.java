@@ -97,6 +97,9 @@ final class DomainValidation {
                 && checkDestination(domain, problems)
                 && checkSecret(domain.getCertificate(), problems)
                 && checkSecret(domain.getBasicAuth(), problems)
+                && problems.require(!domain.getAllowPreflight() || !domain.getBasicAuth().isEmpty(),
+                        "without a password, preflight requests pass anyway: leave out "
+                                + problems.spelling("allow-preflight", "allow_preflight"))
                 && checkTls(domain, problems)
                 && problems.require(domain.getProtocol() != Domain.Protocol.UNRECOGNIZED,
                         "the protocol is not known to this manager: use HTTP or H2C")

@@ -4,10 +4,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.nio.charset.Charset;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class PasswordFileTest {
 
@@ -22,6 +24,14 @@ class PasswordFileTest {
         String apr1 = "$apr1$H6uskkkW$IgXLP6ewTrSuBkTrqE8wj/";
         assertThat(parse("\uFEFF# staff|ann:$2y$05$DIGEST||bob:" + apr1 + "|"))
                 .isEqualTo(Map.of("ann", "$2y$05$" + DIGEST, "bob", apr1));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"x-UTF-16LE-BOM", "UTF-16LE", "UTF-16"})
+    void namesUtf16AsTheCause(String charset) {
+        byte[] content = ("ann:$2y$05$" + DIGEST + "\r\n").getBytes(Charset.forName(charset));
+
+        assertThatThrownBy(() -> PasswordFile.parse(content)).hasMessageStartingWith("the file is in UTF-16");
     }
 
     @ParameterizedTest

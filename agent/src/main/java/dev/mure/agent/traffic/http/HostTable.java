@@ -14,6 +14,7 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -22,7 +23,7 @@ import java.util.stream.Collectors;
 
 /** An immutable snapshot of all domains, by host name. */
 final class HostTable {
-    static final HostTable EMPTY = new HostTable(Map.of(), Set.of(), Set.of());
+    static final HostTable EMPTY = new HostTable(Map.of(), Set.of(), Set.of(), Set.of());
 
     /**
      * Everything that is served under one name.
@@ -30,9 +31,9 @@ final class HostTable {
      * @param sites ordered by path, the longest first
      */
     record VirtualHost(HostRoute route, List<Site> sites, List<IpSubnetFilterRule> trustedProxies) {
-        boolean trusts(InetSocketAddress peer) {
+        boolean trusts(InetAddress address) {
             for (IpSubnetFilterRule proxy : trustedProxies) {
-                if (proxy.matches(peer)) {
+                if (proxy.matches(new InetSocketAddress(address, 0))) {
                     return true;
                 }
             }
@@ -66,11 +67,14 @@ final class HostTable {
     private final Map<String, VirtualHost> hosts;
     private final Set<String> taskIds;
     private final Set<String> blockingTaskIds;
+    private final Set<String> drainedNodeIds;
 
-    private HostTable(Map<String, VirtualHost> hosts, Set<String> taskIds, Set<String> blockingTaskIds) {
+    private HostTable(Map<String, VirtualHost> hosts, Set<String> taskIds, Set<String> blockingTaskIds,
+            Set<String> drainedNodeIds) {
         this.hosts = hosts;
         this.taskIds = taskIds;
         this.blockingTaskIds = blockingTaskIds;
+        this.drainedNodeIds = drainedNodeIds;
     }
 
     static HostTable of(RouteTable routes) {
@@ -97,7 +101,9 @@ final class HostTable {
             hosts.put(name, new VirtualHost(host, ofName,
                     parsedRanges.computeIfAbsent(host.getTrustedProxiesList(), HostTable::parseRanges)));
         });
-        return new HostTable(hosts, taskIds, blockingTaskIds);
+        Set<String> drainedNodeIds = routes.services().values().stream().map(Route::getDrainedNodeId)
+                .filter(id -> !id.isEmpty()).collect(Collectors.toSet());
+        return new HostTable(hosts, taskIds, blockingTaskIds, drainedNodeIds);
     }
 
     /** The managers have validated the ranges. */
@@ -120,6 +126,20 @@ final class HostTable {
 
     Collection<VirtualHost> hosts() {
         return hosts.values();
+    }
+
+    /** The settings belong to the cluster, so any name has them. */
+    boolean acceptsProxyProtocol(InetAddress peer) {
+        Iterator<VirtualHost> all = hosts.values().iterator();
+        if (!all.hasNext()) {
+            return false;
+        }
+        VirtualHost any = all.next();
+        return any.route().getProxyProtocol() && any.trusts(peer);
+    }
+
+    boolean isDrained(String nodeId) {
+        return drainedNodeIds.contains(nodeId);
     }
 
     /** True if new requests may be routed to the task. */

@@ -2,8 +2,12 @@ package dev.mure.agent.traffic.http;
 
 import dev.mure.agent.traffic.connections.ProxyChannels;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.channel.socket.DuplexChannel;
 import io.netty.handler.codec.http.FullHttpResponse;
 import io.netty.handler.codec.http.HttpContent;
@@ -17,7 +21,10 @@ import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.LastHttpContent;
+import io.netty.handler.ssl.SslCloseCompletionEvent;
 import io.netty.handler.ssl.SslHandler;
+import io.netty.handler.timeout.IdleStateEvent;
+import io.netty.handler.timeout.IdleStateHandler;
 import io.netty.util.ReferenceCountUtil;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -44,20 +51,33 @@ final class Http1Downstream extends Downstream {
     private boolean awaitingRestOfHead;
     private boolean starting;
     private boolean raw;
+    private boolean halfClosed;
+    /** The last time at which input arrived, or at which reading resumed. */
+    private long inputNanos;
 
     private Http1Downstream(InboundConnection connection) {
         super(connection, connection.channel);
         decoder = new StrictRequestDecoder(connection);
     }
 
-    static void install(InboundConnection connection) {
+    static Http1Downstream install(InboundConnection connection) {
         Http1Downstream downstream = new Http1Downstream(connection);
         connection.channel.pipeline().addLast(downstream.decoder, downstream.encoder, downstream);
+        connection.channel.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, true);
         downstream.awaitRequest();
+        return downstream;
+    }
+
+    /** Leaves a connection from which nothing has been read to another protocol. */
+    void uninstall() {
+        timer.close();
+        channel.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, false);
+        channel.pipeline().remove(this).remove(encoder).remove(decoder);
     }
 
     @Override
     public void channelRead(ChannelHandlerContext context, Object message) {
+        inputNanos = System.nanoTime();
         if (message instanceof HttpRequest request) {
             onRequest(request);
             ReferenceCountUtil.release(message);
@@ -98,7 +118,7 @@ final class Http1Downstream extends Downstream {
         while (current == null && !closing && !queued.isEmpty() && channel.isWritable()) {
             current = queued.remove();
             clientKeepsAlive = HttpUtil.isKeepAlive(current.request());
-            channel.config().setAutoRead(true);
+            resumeReading();
             current.start();
         }
         starting = false;
@@ -128,7 +148,18 @@ final class Http1Downstream extends Downstream {
 
     @Override
     void setReading(boolean reading) {
-        channel.config().setAutoRead(reading && queued.isEmpty());
+        if (reading && queued.isEmpty()) {
+            resumeReading();
+        } else {
+            channel.config().setAutoRead(false);
+        }
+    }
+
+    private void resumeReading() {
+        if (!channel.config().isAutoRead()) {
+            inputNanos = System.nanoTime();
+            channel.config().setAutoRead(true);
+        }
     }
 
     private boolean isHead() {
@@ -159,8 +190,8 @@ final class Http1Downstream extends Downstream {
         ProxyExchange ended = Objects.requireNonNull(current);
         current = null;
         ended.close();
-        channel.config().setAutoRead(true);
-        closing |= raw || !ended.isRequestComplete();
+        resumeReading();
+        closing |= raw || !ended.isRequestComplete() || (halfClosed && queued.isEmpty());
         if (!closing) {
             awaitRequest();
             startQueued();
@@ -217,6 +248,31 @@ final class Http1Downstream extends Downstream {
         // Closing an idle connection at once would lose a request that is on its way.
         if (event == InboundConnection.Event.DRAIN && current == null && !closing) {
             awaitRequest();
+        } else if (event == ChannelInputShutdownEvent.INSTANCE) {
+            onInputEnded();
+        } else if (event instanceof SslCloseCompletionEvent) {
+            // The TLS engine sends nothing more after the client's close_notify.
+            channel.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, false);
+        } else if (event instanceof IdleStateEvent) {
+            abort();
+        }
+    }
+
+    /** TCP does not tell a half-close from a client that has left, whose request should be cancelled. */
+    private void onInputEnded() {
+        boolean followsRequest =
+                receiving == null && System.nanoTime() - inputNanos < HttpLimits.HALF_CLOSE_WINDOW.toNanos();
+        if (current == null && queued.isEmpty()) {
+            var _ = channel.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(ChannelFutureListener.CLOSE);
+        } else if (raw || followsRequest) {
+            halfClosed = true;
+            // From now on, only a write can reveal that the client is gone.
+            channel.pipeline().addFirst(new IdleStateHandler(0, (int) HttpLimits.SILENCE_TIMEOUT.toSeconds(), 0));
+            if (current != null) {
+                current.onClientHalfClosed();
+            }
+        } else {
+            ProxyChannels.close(channel);
         }
     }
 

@@ -27,6 +27,8 @@ final class HttpLimits {
     static final Duration SILENCE_TIMEOUT = Duration.ofSeconds(60);
     /** For discarding the body of a request that already has its response. Closing at once could destroy that. */
     static final Duration LINGER_TIMEOUT = Duration.ofSeconds(5);
+    /** A client that finishes sending this soon after its request still waits for the response. Later, it has left. */
+    static final Duration HALF_CLOSE_WINDOW = Duration.ofSeconds(1);
     /** For requests that are on their way when the agent stops. Shorter than the default of --keep-connections. */
     static final Duration DRAIN_GRACE = Duration.ofSeconds(2);
 

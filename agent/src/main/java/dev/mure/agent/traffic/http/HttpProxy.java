@@ -35,11 +35,11 @@ public final class HttpProxy implements AutoCloseable {
      *
      * @param connectionLimiter counts the clients together with those of published ports
      */
-    public HttpProxy(EventLoopGroup loops, HttpPorts ports, LoadBalancer loadBalancer, TaskDialer dialer,
-            ConnectionLimiter connectionLimiter, FileDescriptorBudget descriptors) {
+    public HttpProxy(String nodeId, EventLoopGroup loops, HttpPorts ports, LoadBalancer loadBalancer,
+            TaskDialer dialer, ConnectionLimiter connectionLimiter, FileDescriptorBudget descriptors) {
         this.loops = loops;
         this.ports = ports;
-        context = new ProxyContext(loops, new RequestRouter(ports.https()),
+        context = new ProxyContext(loops, new RequestRouter(nodeId, ports.https()),
                 new HttpBudget(descriptors, connectionLimiter), loadBalancer, dialer);
     }
 
@@ -66,10 +66,13 @@ public final class HttpProxy implements AutoCloseable {
                         var _ = channel.closeFuture().addListener(_ -> clients.remove(channel));
                         InboundConnection connection = new InboundConnection(context, channel, binding.port(), tls);
                         channel.pipeline().addLast(TcpKeepAlive.INSTANCE, connection);
+                        if (context.hosts().acceptsProxyProtocol(connection.peer())) {
+                            channel.pipeline().addLast(new ProxyProtocolDecoder(connection));
+                        }
                         if (tls) {
                             channel.pipeline().addLast(new TlsAcceptor(connection));
                         } else {
-                            Http1Downstream.install(connection);
+                            Http2PrefaceDetector.install(connection);
                         }
                     }
                 })

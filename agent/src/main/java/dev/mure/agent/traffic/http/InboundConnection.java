@@ -11,6 +11,7 @@ import io.netty.handler.codec.http2.Http2FrameStreamException;
 import io.netty.util.NetUtil;
 import io.netty.util.ReferenceCountUtil;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -29,9 +30,9 @@ final class InboundConnection extends ChannelInboundHandlerAdapter {
     final Channel channel;
     final PublishedPort port;
     final boolean tls;
-    final InetSocketAddress peer;
-    /** The peer's IP address as text. */
-    final String peerAddress;
+    private InetAddress peer;
+    /** Cached, because every request needs it. */
+    private String peerText;
     private long charged;
 
     InboundConnection(ProxyContext proxy, Channel channel, PublishedPort port, boolean tls) {
@@ -39,8 +40,22 @@ final class InboundConnection extends ChannelInboundHandlerAdapter {
         this.channel = channel;
         this.port = port;
         this.tls = tls;
-        peer = (InetSocketAddress) channel.remoteAddress();
-        peerAddress = NetUtil.toAddressString(peer.getAddress());
+        peer = ((InetSocketAddress) channel.remoteAddress()).getAddress();
+        peerText = NetUtil.toAddressString(peer);
+    }
+
+    /** Returns the address of the other side, or the one that it has named by the PROXY protocol. */
+    InetAddress peer() {
+        return peer;
+    }
+
+    String peerText() {
+        return peerText;
+    }
+
+    void setPeer(InetAddress address) {
+        peer = address;
+        peerText = NetUtil.toAddressString(address);
     }
 
     @Override
@@ -85,9 +100,9 @@ final class InboundConnection extends ChannelInboundHandlerAdapter {
     void logFailure(Throwable cause) {
         if (cause instanceof IOException || cause instanceof CodecException || cause instanceof Http2Exception
                 || cause instanceof Http2FrameStreamException) {
-            log.debug("HTTP connection from {} failed: {}", peerAddress, cause.toString());
+            log.debug("HTTP connection from {} failed: {}", peerText, cause.toString());
         } else {
-            log.warn("HTTP connection from {} failed", peerAddress, cause);
+            log.warn("HTTP connection from {} failed", peerText, cause);
         }
     }
 

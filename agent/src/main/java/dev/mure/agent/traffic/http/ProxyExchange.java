@@ -68,6 +68,7 @@ final class ProxyExchange {
     private State state = State.CONNECTING;
     private boolean connecting;
     private boolean requestComplete;
+    private boolean clientHalfClosed;
     /** The protocols to which the client asks to switch. */
     private Optional<String> upgrade = Optional.empty();
     /** True while registered with {@link OpenStreams}. */
@@ -116,7 +117,7 @@ final class ProxyExchange {
             respond(LocalResponses.error(HttpResponseStatus.SERVICE_UNAVAILABLE));
             return;
         }
-        switch (proxy.router.route(request, proxy.hosts(), client.connection.peer, client.connection.tls)) {
+        switch (proxy.router.route(request, proxy.hosts(), client.connection.peer(), client.connection.tls)) {
             case Routing.Respond(FullHttpResponse response) -> respond(response);
             case Routing.Forward forward -> {
                 route = forward;
@@ -152,7 +153,7 @@ final class ProxyExchange {
         HttpHeaders headers = request.headers();
         upgrade = ProxyHeaders.requestedUpgrade(request);
         visitor = site().domain().getSticky() ? Optional.of(Visitor.of(headers)) : Optional.empty();
-        ProxyHeaders.prepareRequest(headers, Objects.requireNonNull(route), client.connection.peerAddress);
+        ProxyHeaders.prepareRequest(headers, Objects.requireNonNull(route), client.connection.peerText());
         upgrade.ifPresent(protocols -> ProxyHeaders.addUpgrade(headers, protocols));
         if (protocol() == Domain.Protocol.H2C) {
             body.retainSent();
@@ -212,6 +213,9 @@ final class ProxyExchange {
         taskId = selection.target().getTaskId();
         attempt = new RequestAttempt(proxy.counters.of(selection.target()), visitor,
                 () -> proxy.pool(client.channel).isNodeReachable(selection.target(), selection.port()));
+        if (clientHalfClosed) {
+            attempt.countAbandoned();
+        }
         newConnections += task.isReused() ? 0 : 1;
         task.attach(this);
         client.timer.restart(site().timeout());
@@ -244,6 +248,19 @@ final class ProxyExchange {
             bytes.release();
         } else {
             upstream.write(bytes);
+        }
+    }
+
+    /**
+     * Continues although the client has finished sending. It may also have left, which looks the same, so the outcome
+     * is not judged.
+     */
+    void onClientHalfClosed() {
+        clientHalfClosed = true;
+        if (state == State.UPGRADED) {
+            Objects.requireNonNull(upstream).endOutput();
+        } else if (attempt != null) {
+            attempt.countAbandoned();
         }
     }
 
@@ -307,6 +324,7 @@ final class ProxyExchange {
             return;
         }
         begin(State.RESPONDING, head);
+        ProxyHeaders.addDate(head.headers());
         client.prepareResponse(head);
         if (head instanceof HttpContent whole) {
             onResponseContent(whole);
@@ -326,6 +344,9 @@ final class ProxyExchange {
         client.switchToRawBytes();
         if (upstream != null) {
             upstream.switchToRawBytes();
+        }
+        if (upstream != null && clientHalfClosed) {
+            upstream.endOutput();
         }
     }
 
@@ -433,7 +454,8 @@ final class ProxyExchange {
      * server does not understand an upgrade.
      */
     private void countBrokenConnection() {
-        if (proxy.hosts().hasTarget(taskId) && !(upgrade.isPresent() && site().domain().getProtocol() == Domain.Protocol.H2C)) {
+        if (proxy.hosts().hasTarget(taskId)
+                && !(upgrade.isPresent() && site().domain().getProtocol() == Domain.Protocol.H2C)) {
             Objects.requireNonNull(attempt).countError();
         }
     }
@@ -474,6 +496,7 @@ final class ProxyExchange {
         if (request.method().equals(HttpMethod.HEAD)) {
             response.content().clear();
         }
+        ProxyHeaders.addDate(response.headers());
         client.prepareResponse(response);
         end();
         client.onResponseEnd(client.channel.writeAndFlush(response));
@@ -498,7 +521,7 @@ final class ProxyExchange {
         body.discard();
         if (route != null && site().domain().getAccessLog()) {
             // Without the query, which may hold tokens.
-            accessLog.info("{} {} {} {} {} {}B {}ms", client.connection.peerAddress, request.method(),
+            accessLog.info("{} {} {} {} {} {}B {}ms", client.connection.peerText(), request.method(),
                     route.target().host(), route.target().path(), status == 0 ? "-" : status, responseBytes,
                     TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos));
         }

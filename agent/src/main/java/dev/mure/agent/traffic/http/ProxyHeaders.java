@@ -1,6 +1,8 @@
 package dev.mure.agent.traffic.http;
 
+import dev.mure.agent.traffic.http.HostTable.VirtualHost;
 import dev.mure.agent.traffic.http.RequestRouter.Routing;
+import io.netty.handler.codec.DateFormatter;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaderValues;
 import io.netty.handler.codec.http.HttpHeaders;
@@ -8,16 +10,22 @@ import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http2.HttpConversionUtil.ExtensionHeaderNames;
 import io.netty.util.AsciiString;
+import io.netty.util.NetUtil;
+import java.net.InetAddress;
+import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Date;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Rewrites the headers of a message for its next hop. Pure. */
+/** Rewrites the headers of a message for its next hop. */
 final class ProxyHeaders {
-    static final AsciiString FORWARDED_PROTO = AsciiString.cached("X-Forwarded-Proto");
+    private static final AsciiString FORWARDED_PORT = AsciiString.cached("X-Forwarded-Port");
+    private static final AsciiString FORWARDED_PROTO = AsciiString.cached("X-Forwarded-Proto");
     private static final AsciiString FORWARDED_FOR = AsciiString.cached("X-Forwarded-For");
     private static final AsciiString FORWARDED_HOST = AsciiString.cached("X-Forwarded-Host");
     private static final AsciiString REAL_IP = AsciiString.cached("X-Real-Ip");
@@ -36,13 +44,32 @@ final class ProxyHeaders {
      */
     private static final Pattern FORWARDING =
             Pattern.compile("(?i)forwarded|x[-_](forwarded[-_].*|real[-_]ip|(original|rewrite)[-_]url)");
+    private static final Pattern REAL_IP_SPELLINGS = Pattern.compile("(?i)x[-_]real[-_]ip");
     /** Protocols that carry further HTTP requests, with which a client could bypass the routes and their passwords. */
     private static final Pattern CARRIES_HTTP = Pattern.compile("(?i)(?<![\\w-])(h2c?(-[0-9]+)?|http|tls)(?![\\w-])");
     /** The statuses that blame the server: UNKNOWN, DEADLINE_EXCEEDED, UNIMPLEMENTED to DATA_LOSS. */
     private static final Set<String> GRPC_ERRORS = Set.of("2", "4", "12", "13", "14", "15");
     private static final AsciiString GRPC_STATUS = AsciiString.cached("grpc-status");
+    /** An address with a port, as Azure's load balancers write it, or in brackets. */
+    private static final Pattern ADDRESS_AND_PORT = Pattern.compile("([0-9.]+|\\[.*])(?::[0-9]+)?");
+
+    private record FormattedDate(long epochSecond, AsciiString text) {}
+
+    /** Formatted once a second. */
+    private static volatile FormattedDate date = new FormattedDate(0, AsciiString.EMPTY_STRING);
 
     private ProxyHeaders() {}
+
+    /** True if the first of the proxies in front of this node was reached over TLS. */
+    static boolean isForwardedFromTls(HttpHeaders headers) {
+        String scheme = firstValue(headers.get(FORWARDED_PROTO, ""));
+        return scheme.equalsIgnoreCase("https") || scheme.equalsIgnoreCase("wss");
+    }
+
+    private static String firstValue(String list) {
+        int comma = list.indexOf(',');
+        return (comma < 0 ? list : list.substring(0, comma)).strip();
+    }
 
     /** Returns the protocols to which a request asks to switch; empty if it does not, or may not. */
     static Optional<String> requestedUpgrade(HttpRequest request) {
@@ -84,17 +111,69 @@ final class ProxyHeaders {
         }
         headers.set(HOST, forward.target().authority());
         String chain = peer;
-        if (!forward.trusted()) {
+        String client = peer;
+        boolean secure = forward.secure();
+        if (forward.trusted()) {
+            if (headers.contains(FORWARDED_FOR)) {
+                String earlier = String.join(", ", headers.getAll(FORWARDED_FOR));
+                chain = earlier + ", " + peer;
+                client = findClient(earlier, forward.host()).orElse(peer);
+            }
+            if (headers.contains(FORWARDED_PROTO)) {
+                secure = isForwardedFromTls(headers);
+            }
+            removeMatching(headers, REAL_IP_SPELLINGS);
+        } else {
             removeForwarding(headers);
-        } else if (headers.contains(FORWARDED_FOR)) {
-            chain = String.join(", ", headers.getAll(FORWARDED_FOR)) + ", " + peer;
         }
-        headers.set(FORWARDED_FOR, chain);
-        setIfAbsent(headers, FORWARDED_PROTO, forward.secure() ? "https" : "http");
+        headers.set(FORWARDED_FOR, chain).set(REAL_IP, client).set(FORWARDED_PROTO, secure ? "https" : "http");
         setIfAbsent(headers, FORWARDED_HOST, forward.target().authority());
-        if (!forward.trusted()) {
-            headers.set(REAL_IP, peer);
+        setIfAbsent(headers, FORWARDED_PORT, portOf(firstValue(headers.get(FORWARDED_HOST)), secure));
+    }
+
+    /**
+     * Returns the last address that is not trusted, because that party may have invented all before it. If there is
+     * none, returns the earliest proxy that is known.
+     */
+    private static Optional<String> findClient(String chain, VirtualHost host) {
+        InetAddress client = null;
+        for (String entry : List.of(chain.split(",")).reversed()) {
+            Matcher withPort = ADDRESS_AND_PORT.matcher(entry.strip());
+            InetAddress address =
+                    NetUtil.createInetAddressFromIpAddressString(
+                            withPort.matches() ? withPort.group(1) : entry.strip());
+            if (address == null) {
+                break;
+            }
+            client = address;
+            if (!host.trusts(address)) {
+                break;
+            }
         }
+        return Optional.ofNullable(client).map(NetUtil::toAddressString);
+    }
+
+    /** Returns the port that the client has addressed, which a router or proxy may have mapped to this node's. */
+    private static String portOf(String authority, boolean secure) {
+        int colon = authority.lastIndexOf(':');
+        if (colon > authority.lastIndexOf(']') && colon < authority.length() - 1) {
+            return authority.substring(colon + 1);
+        }
+        return secure ? "443" : "80";
+    }
+
+    /** Adds the Date that caches need, unless the task has sent one. */
+    static void addDate(HttpHeaders response) {
+        if (response.contains(HttpHeaderNames.DATE)) {
+            return;
+        }
+        Instant now = Instant.now();
+        FormattedDate current = date;
+        if (current.epochSecond() != now.getEpochSecond()) {
+            current = new FormattedDate(now.getEpochSecond(), AsciiString.of(DateFormatter.format(Date.from(now))));
+            date = current;
+        }
+        response.add(HttpHeaderNames.DATE, current.text());
     }
 
     static void addUpgrade(HttpHeaders headers, String protocols) {
@@ -120,10 +199,15 @@ final class ProxyHeaders {
 
     /** Removes the fields by which a client could claim another address, scheme or path. */
     static void removeForwarding(HttpHeaders headers) {
+        removeMatching(headers, FORWARDING);
+    }
+
+    /** Removes fields whose names start with X or F. */
+    private static void removeMatching(HttpHeaders headers, Pattern names) {
         List<CharSequence> claims = new ArrayList<>(0);
         for (var fields = headers.iteratorCharSequence(); fields.hasNext();) {
             CharSequence name = fields.next().getKey();
-            if ("xXfF".indexOf(name.charAt(0)) >= 0 && FORWARDING.matcher(name).matches()) {
+            if ("xXfF".indexOf(name.charAt(0)) >= 0 && names.matcher(name).matches()) {
                 claims.add(name);
             }
         }

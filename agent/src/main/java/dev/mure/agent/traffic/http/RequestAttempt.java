@@ -70,6 +70,7 @@ final class RequestAttempt {
             return;
         }
         pending = false;
+        failed = true; // A response that follows is not counted.
         RevisionCounter revision = counter.get().revision();
         long now = System.nanoTime();
         long latencyNanos = now - sentNanos;

@@ -3,12 +3,15 @@ package dev.mure.agent.traffic.http;
 import dev.mure.agent.traffic.http.HostTable.VirtualHost;
 import dev.mure.v1.Domain;
 import io.netty.handler.codec.http.FullHttpResponse;
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpHeaderValues;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpResponseStatus;
+import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.TooLongHttpHeaderException;
 import io.netty.handler.codec.http.TooLongHttpLineException;
-import java.net.InetSocketAddress;
+import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -16,6 +19,7 @@ import java.util.Optional;
 /** Decides whether a request is proxied, or answered by the node itself. Pure. */
 final class RequestRouter {
     private static final String CHALLENGE_PATH = "/.well-known/acme-challenge/";
+    private static final String HEALTH_PATH = "/.well-known/mure/health";
     private static final int DEFAULT_HTTPS_PORT = 443;
 
     /** The decision for a request. */
@@ -29,21 +33,26 @@ final class RequestRouter {
          * @param trusted true if the peer is a proxy whose forwarding headers are retained
          * @param secure true if the client uses HTTPS, to this node or to that proxy
          */
-        record Forward(Site site, List<Site> guards, RequestTarget target, boolean trusted,
+        record Forward(VirtualHost host, Site site, List<Site> guards, RequestTarget target, boolean trusted,
                 boolean secure) implements Routing {}
     }
 
+    private final String nodeId;
     private final int httpsPort;
 
-    RequestRouter(int httpsPort) {
+    RequestRouter(String nodeId, int httpsPort) {
+        this.nodeId = nodeId;
         this.httpsPort = httpsPort;
     }
 
     /** Routes by the request's own host, not by the TLS handshake: clients reuse a connection for other names. */
-    Routing route(HttpRequest request, HostTable hosts, InetSocketAddress peer, boolean tls) {
+    Routing route(HttpRequest request, HostTable hosts, InetAddress peer, boolean tls) {
         Optional<HttpResponseStatus> refusal = refusal(request);
         if (refusal.isPresent()) {
             return respond(refusal.get());
+        }
+        if (isHealthCheck(request.uri())) {
+            return health(hosts);
         }
         Optional<RequestTarget> target = RequestTarget.of(request);
         if (target.isEmpty()) {
@@ -54,8 +63,22 @@ final class RequestRouter {
             return respond(HttpResponseStatus.NOT_FOUND);
         }
         boolean trusted = host.get().trusts(peer);
-        boolean secure = tls || (trusted && request.headers().contains(ProxyHeaders.FORWARDED_PROTO, "https", true));
-        return route(target.get(), host.get(), trusted, secure);
+        boolean secure = tls || (trusted && ProxyHeaders.isForwardedFromTls(request.headers()));
+        return route(request, target.get(), host.get(), trusted, secure);
+    }
+
+    private static boolean isHealthCheck(String uri) {
+        return uri.startsWith(HEALTH_PATH)
+                && (uri.length() == HEALTH_PATH.length() || uri.charAt(HEALTH_PATH.length()) == '?');
+    }
+
+    /** A drained node goes on serving. The failure only has load balancers turn away before the node is shut down. */
+    private Routing health(HostTable hosts) {
+        FullHttpResponse response = hosts.isDrained(nodeId)
+                ? LocalResponses.text(HttpResponseStatus.SERVICE_UNAVAILABLE, "drained\n")
+                : LocalResponses.text(HttpResponseStatus.OK, "ok\n");
+        response.headers().set(HttpHeaderNames.CACHE_CONTROL, HttpHeaderValues.NO_STORE);
+        return new Routing.Respond(response);
     }
 
     private static Optional<HttpResponseStatus> refusal(HttpRequest request) {
@@ -77,7 +100,8 @@ final class RequestRouter {
                 : Optional.empty();
     }
 
-    private Routing route(RequestTarget target, VirtualHost host, boolean trusted, boolean secure) {
+    private Routing route(HttpRequest request, RequestTarget target, VirtualHost host, boolean trusted,
+            boolean secure) {
         Optional<String> challenge = target.uri().startsWith(CHALLENGE_PATH)
                 ? host.challengeResponse(target.path().substring(CHALLENGE_PATH.length()))
                 : Optional.empty();
@@ -111,7 +135,15 @@ final class RequestRouter {
         if (site.passwords().isPresent()) {
             guards.add(site);
         }
-        return new Routing.Forward(site, guards, target, trusted, secure);
+        guards.removeIf(guard -> guard.domain().getAllowPreflight() && isPreflight(request));
+        return new Routing.Forward(host, site, guards, target, trusted, secure);
+    }
+
+    /** Browsers send a CORS preflight without credentials, and without a body. */
+    private static boolean isPreflight(HttpRequest request) {
+        return request.method().equals(HttpMethod.OPTIONS) && request.headers().contains(HttpHeaderNames.ORIGIN)
+                && request.headers().contains(HttpHeaderNames.ACCESS_CONTROL_REQUEST_METHOD)
+                && !HttpUtil.isTransferEncodingChunked(request) && HttpUtil.getContentLength(request, 0L) == 0;
     }
 
     /** A client that names no port may be behind a router that maps the standard ports to this node's. */

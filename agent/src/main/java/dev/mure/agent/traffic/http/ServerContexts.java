@@ -2,6 +2,7 @@ package dev.mure.agent.traffic.http;
 
 import com.google.protobuf.ByteString;
 import dev.mure.agent.traffic.http.HostTable.VirtualHost;
+import dev.mure.trust.CertificateAuthority;
 import dev.mure.trust.ServerCredentials;
 import dev.mure.trust.grpc.GrpcTls;
 import io.netty.handler.codec.http2.Http2SecurityUtil;
@@ -14,17 +15,21 @@ import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
 import io.netty.handler.ssl.SupportedCipherSuiteFilter;
+import java.security.SecureRandom;
+import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 import javax.net.ssl.SSLException;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Caches a TLS context for each certificate, built at its first handshake. Thread-safe. */
 final class ServerContexts {
     private static final Logger log = LoggerFactory.getLogger(ServerContexts.class);
+    private static final String FALLBACK_NAME = "mure.invalid";
     private static final ApplicationProtocolConfig ALPN = new ApplicationProtocolConfig(
             ApplicationProtocolConfig.Protocol.ALPN, ApplicationProtocolConfig.SelectorFailureBehavior.NO_ADVERTISE,
             ApplicationProtocolConfig.SelectedListenerFailureBehavior.ACCEPT, ApplicationProtocolNames.HTTP_2,
@@ -32,6 +37,9 @@ final class ServerContexts {
 
     /** By the certificate's PEM. Empty for one that is unusable, so that it is reported once. */
     private final Map<ByteString, Optional<SslContext>> contexts = new ConcurrentHashMap<>();
+    private @Nullable Fallback fallback;
+
+    private record Fallback(Optional<SslContext> context, Instant notAfter) {}
 
     ServerContexts() {
         if (GrpcTls.PROVIDER == SslProvider.JDK) {
@@ -43,7 +51,25 @@ final class ServerContexts {
     /** Returns empty while the host has no certificate. */
     Optional<SslContext> of(VirtualHost host) {
         ByteString pem = host.route().getCertificate();
-        return pem.isEmpty() ? Optional.empty() : contexts.computeIfAbsent(pem, _ -> build(host, pem));
+        return pem.isEmpty()
+                ? Optional.empty()
+                : contexts.computeIfAbsent(pem, _ -> build(host.toString(), pem.toByteArray()));
+    }
+
+    /**
+     * Returns the context for a client that names no host, such as a load balancer. Nobody trusts its certificate. That
+     * of a domain would tell anyone who scans addresses which names the node serves.
+     */
+    synchronized Optional<SslContext> fallback() {
+        Instant now = Instant.now();
+        if (fallback == null || now.isAfter(fallback.notAfter())) {
+            SecureRandom random = new SecureRandom();
+            ServerCredentials credentials = CertificateAuthority.createForDomains(FALLBACK_NAME, random, now)
+                    .issueForDomain(FALLBACK_NAME, random, now);
+            fallback = new Fallback(build(FALLBACK_NAME, credentials.toPem()),
+                    credentials.chain().getFirst().getNotAfter().toInstant());
+        }
+        return fallback.context();
     }
 
     /** Forgets the certificates that are no longer in use. Established connections are unaffected. */
@@ -53,9 +79,9 @@ final class ServerContexts {
                         table.hosts().stream().map(host -> host.route().getCertificate()).collect(Collectors.toSet()));
     }
 
-    private static Optional<SslContext> build(VirtualHost host, ByteString pem) {
+    private static Optional<SslContext> build(String name, byte[] pem) {
         try {
-            ServerCredentials credentials = ServerCredentials.parse(pem.toByteArray());
+            ServerCredentials credentials = ServerCredentials.parse(pem);
             SslContext context = SslContextBuilder.forServer(credentials.key(), credentials.chain())
                     .sslProvider(GrpcTls.PROVIDER)
                     .protocols("TLSv1.3", "TLSv1.2")
@@ -71,7 +97,7 @@ final class ServerContexts {
             }
             return Optional.of(context);
         } catch (SSLException | IllegalArgumentException e) {
-            log.warn("Cannot use the certificate of domain {}: {}", host, e.getMessage());
+            log.warn("Cannot use the certificate of domain {}: {}", name, e.getMessage());
             return Optional.empty();
         }
     }

@@ -71,8 +71,9 @@ final class StrictRequestDecoder extends HttpRequestDecoder {
     private static boolean isAmbiguous(HttpRequest request) {
         HttpHeaders fields = request.headers();
         boolean current = request.protocolVersion().equals(HttpVersion.HTTP_1_1);
-        if ((!current && !request.protocolVersion().equals(HttpVersion.HTTP_1_0))
-                || fields.getAll(HttpHeaderNames.HOST).size() != 1) {
+        // HTTP/1.0 needs no Host, and the health checks of HAProxy have none.
+        int hosts = fields.getAll(HttpHeaderNames.HOST).size();
+        if (current ? hosts != 1 : hosts > 1 || !request.protocolVersion().equals(HttpVersion.HTTP_1_0)) {
             return true;
         }
         if (!fields.contains(HttpHeaderNames.TRANSFER_ENCODING)) {

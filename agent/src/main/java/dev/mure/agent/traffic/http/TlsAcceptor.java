@@ -8,6 +8,7 @@ import io.netty.handler.ssl.AbstractSniHandler;
 import io.netty.handler.ssl.ApplicationProtocolNames;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslHandler;
+import io.netty.util.NetUtil;
 import io.netty.util.concurrent.Future;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -33,8 +34,12 @@ final class TlsAcceptor extends AbstractSniHandler<Optional<SslContext>> {
 
     @Override
     protected Future<Optional<SslContext>> lookup(ChannelHandlerContext context, @Nullable String name) {
-        return context.executor().newSucceededFuture(
-                Optional.ofNullable(name).flatMap(connection.proxy.hosts()::find).flatMap(connection.proxy.tls::of));
+        // Some health checks send the node's address as the name, which RFC 6066 forbids.
+        if (name == null || NetUtil.isValidIpV4Address(name) || NetUtil.isValidIpV6Address(name)) {
+            return context.executor().newSucceededFuture(connection.proxy.tls.fallback());
+        }
+        return context.executor()
+                .newSucceededFuture(connection.proxy.hosts().find(name).flatMap(connection.proxy.tls::of));
     }
 
     @Override

@@ -151,7 +151,7 @@ class HttpProxyTest extends ProxyFixture {
         String pipelined = Stream.of("GET /1 HTTP/1.1", "HEAD /2 HTTP/1.1", "GET /3 HTTP/1.0")
                 .map(line -> line + "\r\nHost: localhost\r\n\r\n").collect(Collectors.joining());
 
-        assertThat(shop.exchange(pipelined).split("\r\n")).containsExactly(
+        assertThat(shop.exchange(pipelined).replaceAll("date: .*\r\n", "").split("\r\n")).containsExactly(
                 "HTTP/1.1 200 OK", "transfer-encoding: chunked", "", "5", "hello", "0", "",
                 "HTTP/1.1 200 OK", "",
                 "HTTP/1.1 200 OK", "connection: close", "", "hello");

@@ -2,10 +2,13 @@ package dev.mure.agent.traffic.http;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.sun.net.httpserver.HttpHandler;
 import com.sun.net.httpserver.HttpServer;
+import dev.mure.agent.network.HostCommandRunner;
 import dev.mure.agent.traffic.TestNodes;
 import dev.mure.agent.traffic.TestNodes.TestNode;
 import dev.mure.agent.traffic.TestServer;
@@ -28,6 +31,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Timeout;
@@ -111,6 +115,16 @@ abstract class ProxyFixture {
 
     static HttpResponse<String> send(HttpClient client, HttpRequest.Builder request) throws Exception {
         return client.send(request.build(), BodyHandlers.ofString());
+    }
+
+    /** Runs a program that must succeed, and returns its output. Skips the test if it is not installed. */
+    static String run(String... command) throws IOException, InterruptedException {
+        assumeTrue(HostCommandRunner.onHost().isInstalled(command[0]), "needs " + command[0]);
+        Process process = new ProcessBuilder(Stream.concat(Stream.of("timeout", "60"), Stream.of(command)).toList())
+                .redirectErrorStream(true).start();
+        String output = new String(process.getInputStream().readAllBytes(), UTF_8);
+        assertThat(process.waitFor()).as(output).isZero();
+        return output;
     }
 
     static RouteTarget refusingTask(TestNode node, String id) {

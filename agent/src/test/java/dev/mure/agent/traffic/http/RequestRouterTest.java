@@ -16,7 +16,6 @@ import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpVersion;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
@@ -30,8 +29,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests where requests go, and what their tasks are told about the client. */
 class RequestRouterTest {
-    private static final InetSocketAddress CLIENT = new InetSocketAddress(InetAddress.ofLiteral("192.0.2.7"), 4711);
-    private static final InetSocketAddress PROXY = new InetSocketAddress(InetAddress.ofLiteral("10.1.2.3"), 4711);
+    private static final InetAddress CLIENT = InetAddress.ofLiteral("192.0.2.7");
+    private static final InetAddress PROXY = InetAddress.ofLiteral("10.1.2.3");
     private static final HostTable HOSTS = HostTable.of(new RouteTable(Map.of(
             "shop", route("shop", domain("shop.test", ""), domain("*.shop.test", ""),
                     domain("www.test", "").setRedirect("shop.test"), domain("plain.test", "").setTls(Domain.Tls.OFF)),
@@ -39,14 +38,15 @@ class RequestRouterTest {
             "locked", route("locked", domain("site.test", ""), locked("site.test", "/admin"),
                     domain("site.test", "/admin/public"), domain("site.test", "/admin.css"),
                     locked("site.test", "/Blog/edit"), domain("site.test", "/blog/Edit"),
-                    locked("staging.test", ""), domain("staging.test", "/hooks"), locked("staging.test", "/admin")),
+                    locked("staging.test", ""), locked("site.test", "/api").setAllowPreflight(true),
+                    domain("staging.test", "/hooks"), locked("staging.test", "/admin")),
             "v2", route("v2", domain("shop.test", "/api/v2")),
             "host", Route.newBuilder().setHost(HostRoute.newBuilder().setName("shop.test")
                     .addChallenges(HttpChallenge.newBuilder().setToken("token").setResponse("proof"))
                     .addTrustedProxies("10.0.0.0/8").addTrustedProxies("2001:db8::1")).build()),
             Set.of(), Mesh.getDefaultInstance()));
 
-    private final RequestRouter router = new RequestRouter(8443);
+    private final RequestRouter router = new RequestRouter("here", 8443);
 
     private static Domain.Builder domain(String name, String path) {
         return Domain.newBuilder().setName(name).setPath(path).setTarget(80).setTls(Domain.Tls.AUTO);
@@ -172,7 +172,7 @@ class RequestRouterTest {
     void replacesTheForwardingHeadersOfAClient() {
         assertThat(forwardedHeaders(CLIENT, true)).containsExactlyInAnyOrder("host: shop.test", "content-length: 0",
                 "x-forwarded-for: 192.0.2.7", "x-forwarded-proto: https", "x-forwarded-host: shop.test",
-                "x-real-ip: 192.0.2.7");
+                "x-forwarded-port: 443", "x-real-ip: 192.0.2.7");
     }
 
     /** The proxy has terminated TLS, so a redirect would loop. */
@@ -182,7 +182,68 @@ class RequestRouterTest {
                 "x-forwarded-proto: https", "forwarded: for=198.51.100.1");
     }
 
-    private List<String> forwardedHeaders(InetSocketAddress peer, boolean tls) {
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            X-Forwarded-For   | 198.51.100.1                         | X-Real-Ip         | 198.51.100.1
+            X-Forwarded-For   | 203.0.113.9, 198.51.100.1, 10.0.0.1  | X-Real-Ip         | 198.51.100.1
+            X-Forwarded-For   | 10.0.0.2,10.0.0.1                    | X-Real-Ip         | 10.0.0.2
+            X-Forwarded-For   | 198.51.100.1:4711                    | X-Real-Ip         | 198.51.100.1
+            X-Forwarded-For   | [2001:db8::7]:4711, 2001:db8::1      | X-Real-Ip         | 2001:db8::7
+            X-Forwarded-For   | 203.0.113.9, unknown                 | X-Real-Ip         | 10.1.2.3
+            X-Real-Ip         | 203.0.113.9                          | X-Real-Ip         | 10.1.2.3
+            X_Real_Ip         | 203.0.113.9                          | X_Real_Ip         |
+            X-Forwarded-Proto | wss                                  | X-Forwarded-Proto | https
+            X-Forwarded-Proto | https, https                         | X-Forwarded-Proto | https
+            X-Forwarded-Proto | ws                                   | X-Forwarded-Proto | http
+            X-Forwarded-Proto | http                                 | X-Forwarded-Port  | 80
+            X-Forwarded-Host  | shop.test:9443                       | X-Forwarded-Port  | 9443
+            X-Forwarded-Port  | 444                                  | X-Forwarded-Port  | 444
+            Host              | shop.test:8443                       | X-Forwarded-Port  | 8443
+            """)
+    void derivesTheClientFromWhatATrustedProxySends(String sent, String value, String derived, String expected) {
+        HttpRequest request = request("shop.test", "/");
+        request.headers().set(sent, value);
+        Routing.Forward forward = (Routing.Forward) router.route(request, HOSTS, PROXY, true);
+
+        ProxyHeaders.prepareRequest(request.headers(), forward, PROXY.getHostAddress());
+
+        assertThat(request.headers().get(derived)).isEqualTo(expected);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            HTTPS        | shop /
+            wss          | shop /
+            https, https | shop /
+            https,http   | shop /
+            http, https  | 308 https://shop.test/
+            ws           | 308 https://shop.test/
+            """)
+    void redirectsOnlyIfTheFirstProxyWasReachedWithoutTls(String schemes, String expected) {
+        HttpRequest request = request("shop.test", "/");
+        request.headers().set("X-Forwarded-Proto", schemes);
+
+        assertThat(describe(router.route(request, HOSTS, PROXY, false))).isEqualTo(expected);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            OPTIONS | /api   | Origin         | ''
+            OPTIONS | /API   | Origin         | ''
+            OPTIONS | /admin | Origin         | site.test/admin
+            GET     | /api   | Origin         | site.test/api
+            OPTIONS | /api   | Referer        | site.test/api
+            """)
+    void aPreflightNeedsNoPasswordWhereTheDomainAllowsIt(String method, String uri, String field, String expected) {
+        HttpRequest request = request("site.test", uri).setMethod(HttpMethod.valueOf(method));
+        request.headers().set(field, "https://app.test").set("Access-Control-Request-Method", "PUT");
+
+        assertThat(guards(request)).isEqualTo(expected);
+        request.headers().set("Content-Length", 1);
+        assertThat(guards(request)).isNotEmpty();
+    }
+
+    private List<String> forwardedHeaders(InetAddress peer, boolean tls) {
         HttpRequest request = request("shop.test", "/");
         request.headers().add("X-Forwarded-For", "198.51.100.1").add("X_Forwarded_For", "198.51.100.1")
                 .add("Forwarded", "for=198.51.100.1").add("X-Forwarded-Proto", "https").add("Content-Length", "0")
@@ -190,7 +251,7 @@ class RequestRouterTest {
                 .add("X-Original-URL", "/admin").add("X-Rewrite-URL", "/admin");
         Routing.Forward forward = (Routing.Forward) router.route(request, HOSTS, peer, tls);
 
-        ProxyHeaders.prepareRequest(request.headers(), forward, peer.getAddress().getHostAddress());
+        ProxyHeaders.prepareRequest(request.headers(), forward, peer.getHostAddress());
 
         return request.headers().entries().stream()
                 .map(field -> field.getKey().toLowerCase(Locale.ROOT) + ": " + field.getValue()).toList();

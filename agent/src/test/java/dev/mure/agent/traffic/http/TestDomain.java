@@ -28,6 +28,7 @@ import java.util.List;
 import javax.net.ssl.SNIHostName;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLParameters;
+import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManagerFactory;
 
 /** The domain {@code localhost} on one node, with a certificate that its clients trust. */
@@ -89,6 +90,15 @@ final class TestDomain {
             socket.getOutputStream().write(request.getBytes(ISO_8859_1));
             return new String(socket.getInputStream().readAllBytes(), ISO_8859_1);
         }
+    }
+
+    /** Starts TLS on a connection to the HTTPS port, without HTTP/2. */
+    Socket startTls(Socket plain) throws IOException {
+        SSLSocket socket = (SSLSocket) tls.getSocketFactory().createSocket(plain, NAME, httpsPort(), false);
+        SSLParameters parameters = socket.getSSLParameters();
+        parameters.setServerNames(List.of(new SNIHostName(NAME)));
+        socket.setSSLParameters(parameters);
+        return socket;
     }
 
     HttpClient client(HttpClient.Version version) {

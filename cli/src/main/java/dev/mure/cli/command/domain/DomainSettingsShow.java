@@ -40,7 +40,9 @@ final class DomainSettingsShow implements Command {
                         : "not agreed: read them, then run 'mure swarm update --acme-agree-terms'")
                 + "\nACME email:      " + orElse(settings.getAcmeEmail(), "none")
                 + "\nACME roots:      " + (roots == 0 ? "public" : roots + " from --acme-roots")
-                + "\nTrusted proxies: " + orElse(String.join(", ", settings.getTrustedProxiesList()), "none") + '\n';
+                + "\nTrusted proxies: " + orElse(String.join(", ", settings.getTrustedProxiesList()), "none")
+                + "\nPROXY protocol:  " + (settings.getProxyProtocol() ? "accepted from trusted proxies" : "off")
+                + '\n';
     }
 
     private static String orElse(String value, String fallback) {

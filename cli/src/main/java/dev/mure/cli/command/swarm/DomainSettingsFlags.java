@@ -24,6 +24,7 @@ final class DomainSettingsFlags {
     private static final String EMAIL = "--acme-email";
     private static final String ROOTS = "--acme-roots";
     private static final String TRUSTED_PROXY = "--trusted-proxy";
+    private static final String PROXY_PROTOCOL = "--proxy-protocol";
 
     private DomainSettingsFlags() {}
 
@@ -37,7 +38,9 @@ final class DomainSettingsFlags {
                 .value(ROOTS, "FILE", "PEM file with the root certificates that verify the directory's own certificate;"
                         + " empty = the public roots (default).")
                 .list(TRUSTED_PROXY, "CIDR", "Address or range of a proxy in front of the nodes, whose X-Forwarded-"
-                        + " headers are retained. Replaces the list; empty = none. May be repeated.");
+                        + " headers are retained. Replaces the list; empty = none. May be repeated.")
+                .flag(PROXY_PROTOCOL, "Accept the PROXY protocol, version 1 or 2, from trusted proxies on the ports of"
+                        + " domains; disable it with " + PROXY_PROTOCOL + "=false.");
     }
 
     /** Returns the requested changes; empty if none of the flags is given. */
@@ -50,6 +53,9 @@ final class DomainSettingsFlags {
         Optional.ofNullable(flags.value(EMAIL)).ifPresent(update::setAcmeEmail);
         Optional.ofNullable(flags.value(ROOTS))
                 .ifPresent(file -> update.setAcmeRoots(file.isEmpty() ? "" : readRoots(file)));
+        if (flags.has(PROXY_PROTOCOL)) {
+            update.setProxyProtocol(flags.isSet(PROXY_PROTOCOL));
+        }
         update.setSetTrustedProxies(flags.has(TRUSTED_PROXY))
                 .addAllTrustedProxies(flags.values(TRUSTED_PROXY).stream().filter(range -> !range.isEmpty()).toList());
         return Optional.of(update.build()).filter(built -> !built.equals(DomainSettingsUpdate.getDefaultInstance()));

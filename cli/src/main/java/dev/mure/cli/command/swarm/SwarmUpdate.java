@@ -53,7 +53,8 @@ final class SwarmUpdate implements Command {
         if (!flags.has("--autolock") && !flags.has("--cert-expiry") && !flags.isSet("--rotate-data-key")
                 && !flags.has(HISTORY_LIMIT_FLAG) && !flags.has(HOST_ACCESS_FLAG) && domainSettings.isEmpty()) {
             throw new CliUsageException("nothing to change: give --autolock, --cert-expiry, " + HOST_ACCESS_FLAG
-                    + ", --rotate-data-key, " + HISTORY_LIMIT_FLAG + ", --trusted-proxy or an --acme-… flag");
+                    + ", --rotate-data-key, " + HISTORY_LIMIT_FLAG + ", --trusted-proxy, --proxy-protocol"
+                    + " or an --acme-… flag");
         }
         OptionalInt history =
                 flags.has(HISTORY_LIMIT_FLAG)

@@ -174,6 +174,7 @@ class DomainCommandsTest extends TestWithManager {
                 ACME email:      none
                 ACME roots:      public
                 Trusted proxies: 10.0.0.0/8, ::1
+                PROXY protocol:  off
                 """);
     }
 
@@ -184,6 +185,8 @@ class DomainCommandsTest extends TestWithManager {
             --acme-directory https://acme.test/dir          | acme_directory: 'https://acme.test/dir'
             --acme-directory= --acme-roots=                 | acme_directory: '' acme_roots: ''
             --trusted-proxy 10.0.0.0/8 --trusted-proxy ::1  | set_trusted_proxies: true trusted_proxies: ['10.0.0.0/8', '::1']
+            --proxy-protocol                                | proxy_protocol: true
+            --proxy-protocol=false                          | proxy_protocol: false
             --trusted-proxy=                                | set_trusted_proxies: true
             """)
     void swarmUpdateSendsOnlyTheGivenSettings(String flags, String expected) throws IOException {

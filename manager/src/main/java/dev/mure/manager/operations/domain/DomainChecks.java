@@ -9,7 +9,9 @@ import dev.mure.manager.state.spec.ServiceDomain;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.HostPort;
 import dev.mure.spec.domain.DomainClaims;
+import dev.mure.spec.domain.DomainSyntax;
 import dev.mure.spec.domain.DomainText;
+import dev.mure.spec.domain.RedirectLoops;
 import dev.mure.v1.Domain;
 import dev.mure.v1.EndpointSpec;
 import dev.mure.v1.Revision;
@@ -59,12 +61,36 @@ public final class DomainChecks {
                             : stack.isEmpty() || !StackLabel.belongsTo(other.service().getLabelsList(), stack.get())));
             DomainSecrets.check(state, domain);
         }
+        Stream<Domain> all = Stream.concat(after.getEndpoint().getDomainsList().stream(),
+                others(state, serviceId)
+                        .filter(other -> stack.isEmpty()
+                                || !StackLabel.belongsTo(other.service().getLabelsList(), stack.get()))
+                        .map(ServiceDomain::domain));
+        // In a stack, another service's step may yet serve a path, or a name that a wildcard covers.
+        requireNoLoop(added, all.filter(domain -> stack.isEmpty()
+                || (domain.getPath().isEmpty() && !DomainSyntax.isWildcard(domain.getName()))));
     }
 
-    /** Checks, in the state that a deployment leads to, that the service agrees with all others about TLS. */
+    /** Checks, in the state that a deployment leads to, that the service agrees with all others. */
     public static void checkDeployed(ClusterState state, Service service) throws RejectedException {
         for (Domain domain : service.getEndpoint().getDomainsList()) {
             requireNoConflict(domain, others(state, service.getId()));
+        }
+        List<Domain> own = service.getEndpoint().getDomainsList();
+        requireNoLoop(own, Stream.concat(own.stream(), others(state, service.getId()).map(ServiceDomain::domain)));
+    }
+
+    private static void requireNoLoop(List<Domain> checked, Stream<Domain> all) throws RejectedException {
+        if (checked.stream().allMatch(domain -> domain.getRedirect().isEmpty())) {
+            return;
+        }
+        RedirectLoops loops = new RedirectLoops(all.toList());
+        for (Domain domain : checked) {
+            Optional<String> loop = loops.findThrough(domain);
+            if (loop.isPresent()) {
+                throw invalid("domain " + DomainText.address(domain) + " redirects in a loop (" + loop.get()
+                        + "): give one of these names a target port");
+            }
         }
     }
 

@@ -56,7 +56,7 @@ public record SetDomainSettings(DomainSettingsUpdate update) implements Decision
         }
         List<Mutation> mutations = new ArrayList<>();
         mutations.add(Mutation.newBuilder().setPutCluster(cluster.toBuilder().setDomainSettings(after)).build());
-        if (!after.toBuilder().clearTrustedProxies().build().equals(before.toBuilder().clearTrustedProxies().build())) {
+        if (!withoutProxies(after).equals(withoutProxies(before))) {
             mutations.addAll(retryFailed(pending, isSameAuthority(before, after), nowMillis));
         }
         return new DecisionResult<>(mutations, Optional.empty(), true);
@@ -80,7 +80,17 @@ public record SetDomainSettings(DomainSettingsUpdate update) implements Decision
         if (update.getSetTrustedProxies()) {
             settings.clearTrustedProxies().addAllTrustedProxies(normalizeProxies(update.getTrustedProxiesList()));
         }
+        if (update.hasProxyProtocol()) {
+            settings.setProxyProtocol(update.getProxyProtocol());
+        }
+        RequestChecks.require(!settings.getProxyProtocol() || settings.getTrustedProxiesCount() > 0,
+                "proxy-protocol: is accepted only from trusted proxies: name them with --trusted-proxy, or give"
+                        + " --proxy-protocol=false");
         return settings.build();
+    }
+
+    private static DomainSettings withoutProxies(DomainSettings settings) {
+        return settings.toBuilder().clearTrustedProxies().clearProxyProtocol().build();
     }
 
     private static boolean isSameAuthority(DomainSettings first, DomainSettings second) {

@@ -35,7 +35,8 @@ final class HostRoutes {
                 .forEach((name, domains) -> {
                     HostRoute.Builder host = HostRoute.newBuilder().setName(name)
                             .addAllPasswords(passwords(state, domains))
-                            .addAllTrustedProxies(CertificateSource.settings(state).getTrustedProxiesList());
+                            .addAllTrustedProxies(CertificateSource.settings(state).getTrustedProxiesList())
+                            .setProxyProtocol(CertificateSource.settings(state).getProxyProtocol());
                     Optional.ofNullable(sources.get(name)).ifPresent(source -> addTls(host, state, source));
                     routes.put(PREFIX + name, Route.newBuilder().setServiceId(PREFIX + name).setHost(host).build());
                 });

@@ -27,7 +27,7 @@ import java.util.stream.Collectors;
 /**
  * All routing data that agents receive; also builds the messages that take an agent from one snapshot to another.
  *
- * @param services the routes by service id, including those of {@link ContainerRoutes} and {@link HostRoutes}
+ * @param services the routes by service id, including those of {@link NodeRoutes} and {@link HostRoutes}
  * @param removedNodes the ids of removed nodes
  */
 public record RouteSnapshot(Map<String, Route> services, List<String> removedNodes, Mesh mesh) {
@@ -84,8 +84,8 @@ public record RouteSnapshot(Map<String, Route> services, List<String> removedNod
     }
 
     private void addIfChanged(ClusterState state, String routeId, Map<String, Optional<Route>> changed) {
-        Optional<Route> current = ContainerRoutes.nodeOf(routeId)
-                .map(node -> ContainerRoutes.of(state, node))
+        Optional<Route> current = NodeRoutes.nodeOf(routeId)
+                .map(node -> NodeRoutes.of(state, node))
                 .orElseGet(() -> ServiceRoutes.of(state, routeId));
         if (!current.equals(Optional.ofNullable(services.get(routeId)))) {
             changed.put(routeId, current);
@@ -118,10 +118,10 @@ public record RouteSnapshot(Map<String, Route> services, List<String> removedNod
             services.values().stream().filter(route -> !route.hasHost()).map(Route::getServiceId)
                     .forEach(affected::add);
             state.services().stream().map(Service::getId).forEach(affected::add);
-            state.nodes().forEach(node -> affected.add(ContainerRoutes.id(node.getId())));
+            state.nodes().forEach(node -> affected.add(NodeRoutes.id(node.getId())));
         }
         for (String node : delta.nodes()) {
-            affected.add(ContainerRoutes.id(node));
+            affected.add(NodeRoutes.id(node));
             state.tasksOnNode(node).stream().map(Task::getServiceId).forEach(affected::add);
         }
         return affected;

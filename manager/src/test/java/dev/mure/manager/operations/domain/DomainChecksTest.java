@@ -2,6 +2,7 @@ package dev.mure.manager.operations.domain;
 
 import static dev.mure.manager.certificates.DomainFixture.NAME;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
@@ -44,6 +45,28 @@ class DomainChecksTest {
         cluster.put("first", first);
 
         assertThatThrownBy(() -> cluster.put("second", second)).hasMessageContaining(message);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            a.test,redirect=b.test                        | b.test,redirect=a.test   | b.test -> a.test -> b.test
+            ''         | a.test,redirect=b.test b.test,redirect=a.test                | a.test -> b.test -> a.test
+            a.test,redirect=b.test b.test,redirect=c.test | c.test,redirect=a.test   | c.test -> a.test -> b.test -> c.test
+            a.test:1 a.test/x,redirect=b.test             | b.test,redirect=a.test   | b.test/x -> a.test/x -> b.test/x
+            ''         | *.a.test,redirect=www.a.test,tls=off                         | *.a.test -> www.a.test
+            """)
+    void rejectsARedirectLoop(String first, String second, String loop) throws RejectedException {
+        cluster.put("first", first);
+
+        assertThatThrownBy(() -> cluster.put("second", second)).hasMessageContaining("in a loop (" + loop + ")");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"a.test/x,redirect=b.test b.test/y,redirect=a.test",
+        "a.test/x,redirect=b.test b.test,redirect=a.test b.test/x:1",
+        "*.a.test,redirect=www.a.test,tls=off www.a.test:1"})
+    void acceptsRedirectsThatEnd(String domains) {
+        assertThatCode(() -> cluster.put("shop", domains)).doesNotThrowAnyException();
     }
 
     @Test

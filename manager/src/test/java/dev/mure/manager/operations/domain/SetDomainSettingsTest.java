@@ -35,6 +35,7 @@ class SetDomainSettingsTest {
             trusted_proxies: '::1/129',                    trusted-proxy
             trusted_proxies: '::ffff:10.0.0.1/128',        trusted-proxy
             trusted_proxies: 'proxy.test',                 trusted-proxy
+            proxy_protocol: true,                          proxy-protocol
             """)
     void rejectsAnInvalidValue(String text, String setting) {
         assertThatThrownBy(() -> update("set_trusted_proxies: true " + text)).isInstanceOf(RejectedException.class)

@@ -63,6 +63,16 @@ class StackDomainsTest {
     }
 
     @Test
+    void reversesARedirectButRejectsALoop() throws RejectedException {
+        define("x.test:1", "y.test,redirect=x.test").deploySuccessfully();
+
+        assertThatThrownBy(() -> define("x.test,redirect=y.test", "y.test,redirect=x.test").deploy())
+                .hasMessageContaining("redirects in a loop (x.test -> y.test -> x.test)");
+        define("x.test,redirect=y.test", "y.test:1").deploy();
+        assertThat(shop.runToEndListening()).isEqualTo(RolloutState.ROLLOUT_STATE_COMPLETED);
+    }
+
+    @Test
     void checksAChangedSecretAgainstTheDomainsAfterTheDeployment() throws RejectedException {
         deployWithCertificate("x.test", "x.test");
 

@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.mure.manager.certificates.DomainFixture;
+import dev.mure.manager.operations.domain.SetDomainSettings;
 import dev.mure.manager.state.spec.DomainPorts;
 import dev.mure.manager.state.store.StateDelta;
 import dev.mure.v1.DomainProblem;
+import dev.mure.v1.DomainSettingsUpdate;
 import dev.mure.v1.HostRoute;
 import dev.mure.v1.HttpChallenge;
 import dev.mure.v1.PasswordSecret;
@@ -76,6 +78,16 @@ class HostRoutesTest {
         assertThat(host().getChallengesList()).extracting(HttpChallenge::getResponse)
                 .containsExactly(cluster.record().getProbeToken());
         assertThat(routes().hasChallenges()).isTrue();
+    }
+
+    @Test
+    void carriesTheSettingsForProxies() throws Exception {
+        cluster.put("shop", NAME + ":1");
+        cluster.decide(new SetDomainSettings(DomainSettingsUpdate.newBuilder().setSetTrustedProxies(true)
+                .addTrustedProxies("10.0.0.1").setProxyProtocol(true).build()));
+
+        assertThat(host().getTrustedProxiesList()).containsExactly("10.0.0.1");
+        assertThat(host().getProxyProtocol()).isTrue();
     }
 
     @Test

@@ -166,7 +166,8 @@ public final class SpecTable {
             new ListFlags<>("", "--domain", "DOMAIN", "NAME[/PATH]", "a domain that every node serves over HTTPS",
                     "NAME[/PATH]:PORT, for example shop.example.com:8080, or name=NAME with target=PORT or"
                             + " redirect=NAME. Other keys, after either form: path, tls=auto|internal|off,"
-                            + " certificate=SECRET, protocol=http|h2c, basic-auth=SECRET, sticky, timeout, access-log.",
+                            + " certificate=SECRET, protocol=http|h2c, basic-auth=SECRET, allow-preflight, sticky,"
+                            + " timeout, access-log.",
                     "endpoint.domains", new DomainEdits()),
             new ListFlags<>("", "--network", "NETWORK", "NETWORK", "a network attachment",
                     "Its name, or name=NETWORK,alias=NAME to give the service an alias there; host uses the node's"

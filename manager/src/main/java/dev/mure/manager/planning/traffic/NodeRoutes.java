@@ -13,17 +13,18 @@ import dev.mure.v1.NamedObject;
 import dev.mure.v1.Network;
 import dev.mure.v1.Node;
 import dev.mure.v1.Route;
+import java.util.List;
 import java.util.Optional;
 
 /**
- * Builds the routes that carry the names of plain containers to agents. There is one route per node, so that a change
- * affects only that node's route.
+ * Builds the routes that tell agents about a node: the names of its plain containers, and that it is drained. There is
+ * one route per node, so that a change affects only that node's route.
  */
-final class ContainerRoutes {
+final class NodeRoutes {
 
     private static final String PREFIX = "node:";
 
-    private ContainerRoutes() {}
+    private NodeRoutes() {}
 
     /** Returns the id of a node's route, which cannot collide with a service id. */
     static String id(String nodeId) {
@@ -35,16 +36,28 @@ final class ContainerRoutes {
         return routeId.startsWith(PREFIX) ? Optional.of(routeId.substring(PREFIX.length())) : Optional.empty();
     }
 
-    /** Returns the node's route; empty if the node has no plain containers in attachable networks, or is down. */
+    /** Returns the node's route; empty if it has nothing to tell. */
     static Optional<Route> of(ClusterState state, String nodeId) {
-        return state.node(nodeId).filter(TaskStates::isProxying).filter(MeshNodes::isMember)
-                .map(node -> node.getContainers().getContainersList().stream()
-                        .map(container -> withOwnEndpoints(state, node, container))
-                        .filter(container -> container.getEndpointsCount() > 0)
-                        .toList())
-                .filter(containers -> !containers.isEmpty())
-                .map(containers -> Route.newBuilder().setServiceId(id(nodeId))
-                        .setContainers(AttachedContainers.newBuilder().addAllContainers(containers)).build());
+        List<AttachedContainer> containers = containers(state, nodeId);
+        boolean drained = state.node(nodeId).filter(node -> node.getAvailability() == Node.Availability.DRAIN)
+                .isPresent();
+        if (containers.isEmpty() && !drained) {
+            return Optional.empty();
+        }
+        Route.Builder route = Route.newBuilder().setServiceId(id(nodeId)).setDrainedNodeId(drained ? nodeId : "");
+        if (!containers.isEmpty()) {
+            route.setContainers(AttachedContainers.newBuilder().addAllContainers(containers));
+        }
+        return Optional.of(route.build());
+    }
+
+    /** Returns the node's plain containers in attachable networks; none if it is down. */
+    private static List<AttachedContainer> containers(ClusterState state, String nodeId) {
+        return state.node(nodeId).filter(TaskStates::isProxying).filter(MeshNodes::isMember).stream()
+                .flatMap(node -> node.getContainers().getContainersList().stream()
+                        .map(container -> withOwnEndpoints(state, node, container)))
+                .filter(container -> container.getEndpointsCount() > 0)
+                .toList();
     }
 
     /**

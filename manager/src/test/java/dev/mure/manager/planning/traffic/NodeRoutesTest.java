@@ -9,12 +9,14 @@ import dev.mure.v1.ContainerEndpoint;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.Network;
+import dev.mure.v1.Node;
+import dev.mure.v1.Route;
 import dev.mure.v1.SetNodeContainers;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-class ContainerRoutesTest {
+class NodeRoutesTest {
 
     private final Scenario cluster = Scenario.nodes(2).joinMesh("n1").joinMesh("n2")
             .createNetwork("closed", "10.80.0.0/18")
@@ -41,13 +43,21 @@ class ContainerRoutesTest {
     void routesOnlyANodesOwnAddressesInAttachableNetworks(String network, String address, boolean routed) {
         report(network, address);
 
-        assertThat(ContainerRoutes.of(cluster.state(), "n1").isPresent()).isEqualTo(routed);
+        assertThat(NodeRoutes.of(cluster.state(), "n1").isPresent()).isEqualTo(routed);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"DRAIN, n1", "PAUSE, ''", "ACTIVE, ''"})
+    void namesANodeWhileItIsDrained(Node.Availability availability, String named) {
+        cluster.availability("n1", availability);
+
+        assertThat(NodeRoutes.of(cluster.state(), "n1").map(Route::getDrainedNodeId).orElse("")).isEqualTo(named);
     }
 
     @Test
     void containersOnADownNodeHaveNoRoutes() {
         report("open", "10.81.0.130");
 
-        assertThat(ContainerRoutes.of(cluster.nodeDown("n1").state(), "n1")).isEmpty();
+        assertThat(NodeRoutes.of(cluster.nodeDown("n1").state(), "n1")).isEmpty();
     }
 }

@@ -5,8 +5,10 @@ import dev.mure.cli.command.FieldFlag;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.LabelEdits;
 import dev.mure.cli.command.ListFlags;
+import dev.mure.cli.process.CliEnvironment;
 import dev.mure.docker.text.ShellWords;
 import dev.mure.spec.host.DeviceText;
+import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -234,5 +236,32 @@ public final class SpecTable {
             throw Flags.invalid(name, text, "a number");
         }
         return Long.parseLong(text);
+    }
+
+    /** Applies flag changes to a list of strings without duplicates. */
+    private static final class StringSetEdits implements ListFlags.Rule<String> {
+
+        @Override
+        public List<String> change(List<String> list, List<String> removed, List<String> added, String removeFlag,
+                String addFlag, CliEnvironment environment) {
+            List<String> result = new ArrayList<>(list);
+            result.removeAll(removed);
+            for (String text : added) {
+                if (!result.contains(text)) {
+                    result.add(text);
+                }
+            }
+            return result;
+        }
+
+        @Override
+        public boolean matchesAny(List<String> list, String removed, String removeFlag) {
+            return list.contains(removed);
+        }
+
+        @Override
+        public List<String> names(List<String> list) {
+            return list;
+        }
     }
 }

@@ -6,8 +6,8 @@ import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.process.InterruptHooks;
 import dev.mure.cli.process.Screen;
 import dev.mure.cli.process.TimeSource;
+import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
-import java.io.InputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
@@ -27,6 +27,11 @@ public record CliRun(ExitCode exitCode, String out, String err) {
         return of(Map.of("MURE_HOST", manager.address()), new FakeTime(), arguments);
     }
 
+    /** Runs a command against a manager, with a text on standard input. */
+    public static CliRun withInput(StubHttpManager manager, String input, String... arguments) {
+        return of(Map.of("MURE_HOST", manager.address()), new FakeTime(), Screen.NONE, input, arguments);
+    }
+
     /** Runs a command on a terminal. */
     public static CliRun onTerminal(StubHttpManager manager, int columns, String... arguments) {
         return onTerminal(Map.of("MURE_HOST", manager.address()), columns, arguments);
@@ -44,15 +49,16 @@ public record CliRun(ExitCode exitCode, String out, String err) {
             public int columns() {
                 return columns;
             }
-        }, arguments);
+        }, "", arguments);
     }
 
     /** Runs a command with the given environment variables. */
     public static CliRun of(Map<String, String> variables, TimeSource time, String... arguments) {
-        return of(variables, time, Screen.NONE, arguments);
+        return of(variables, time, Screen.NONE, "", arguments);
     }
 
-    private static CliRun of(Map<String, String> variables, TimeSource time, Screen screen, String... arguments) {
+    private static CliRun of(Map<String, String> variables, TimeSource time, Screen screen, String input,
+            String[] arguments) {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         ByteArrayOutputStream err = new ByteArrayOutputStream();
         int[] requestCounter = {0};
@@ -60,7 +66,8 @@ public record CliRun(ExitCode exitCode, String out, String err) {
         try (PrintStream outStream = new PrintStream(out, false, StandardCharsets.UTF_8);
                 PrintStream errStream = new PrintStream(err, false, StandardCharsets.UTF_8)) {
             exitCode = new Mure(
-                    new CliEnvironment(InputStream.nullInputStream(), outStream, errStream, new HashMap<>(variables),
+                    new CliEnvironment(new ByteArrayInputStream(input.getBytes(StandardCharsets.UTF_8)), outStream,
+                            errStream, new HashMap<>(variables),
                             time,
                             () -> "request-" + ++requestCounter[0], screen, InterruptHooks.NONE))
                     .run(arguments);

@@ -1,5 +1,6 @@
 package dev.mure.it.security;
 
+import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -7,17 +8,20 @@ import com.sun.net.httpserver.HttpServer;
 import dev.mure.it.SharedCluster;
 import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
+import dev.mure.lab.FreePorts;
 import dev.mure.lab.LabFailure;
 import dev.mure.lab.ManagerNode;
 import dev.mure.lab.Network;
 import dev.mure.lab.Polling;
 import dev.mure.lab.SystemCommand;
+import dev.mure.v1.GetClusterRequest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.Base64;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
@@ -30,7 +34,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Gets certificates from Pebble, while the leader is killed at each step of an order and of a renewal. */
+/** Gets certificates from Pebble through a proxy, while the leader is killed at each step of an order and a renewal. */
 @Tag("long-5")
 class AcmeIT {
 
@@ -43,6 +47,7 @@ class AcmeIT {
     private static final String VALIDATE = "/chalZ";
     private static final String FINALIZE = "/finalize-order";
     private static final String DOWNLOAD = "/certZ";
+    private static final int PROXY_PORT = FreePorts.next();
 
     @TempDir
     static Path directory;
@@ -62,6 +67,7 @@ class AcmeIT {
         @Override
         public Host host(String node) {
             return new Host("127.0.0.1", List.of("env", "MURE_HTTP_PORT=80", "MURE_HTTPS_PORT=443",
+                    "HTTPS_PROXY=http://" + AcmeRelay.LOGIN + "@127.0.0.1:" + PROXY_PORT, "NO_PROXY=other.test",
                     "MURE_HTTP_ADDR=" + AGENTS.getOrDefault(node, "127.57.0.3"),
                     "MURE_JAVA_OPTS=" + System.getenv().getOrDefault("MURE_JAVA_OPTS", "")
                             + " -Dsun.net.inetaddr.ttl=0 -Dsun.net.inetaddr.negative.ttl=0"
@@ -82,7 +88,7 @@ class AcmeIT {
 
     private static void resolveTo(Collection<String> addresses) {
         String lines = addresses.stream().map(address -> address + ' ' + SHOP + ' ' + API + '\n')
-                .collect(Collectors.joining("", "127.0.0.1 localhost " + Pebble.HOST + '\n', ""));
+                .collect(Collectors.joining("", "127.0.0.1 localhost\n", ""));
         try {
             Files.move(Files.writeString(directory.resolve("hosts.new"), lines), directory.resolve("hosts"),
                     StandardCopyOption.ATOMIC_MOVE);
@@ -93,23 +99,25 @@ class AcmeIT {
 
     @Test
     void anyLeaderFinishesAnOrder() throws Exception {
-        try (Pebble pebble = new Pebble(directory); AcmeRelay relay = new AcmeRelay(pebble.tls(), pebble.port())) {
+        HttpServer router = HttpServer.create(new InetSocketAddress(ELSEWHERE, 80), 0);
+        router.start();
+        try (Pebble pebble = new Pebble(directory);
+                AcmeRelay relay = new AcmeRelay(PROXY_PORT, pebble.tls(), pebble.port())) {
             pebble.start("127.57.0.2");
             Path root = pebble.issuingRoot();
             mure("swarm", "update", "--acme-agree-terms", "--acme-email", "admin@example.test", "--acme-directory",
-                    "https://" + Pebble.HOST + ':' + relay.port() + "/dir", "--acme-roots",
-                    pebble.serverRoot().toString());
+                    "https://" + Pebble.HOST + ':' + pebble.port() + "/dir", "--acme-roots",
+                    pebble.serverRoot().toString(), "--acme-eab-key-id", "kid", "--acme-eab-key-file",
+                    Files.writeString(directory.resolve("key"), Pebble.EXTERNAL_KEY + '\n').toString());
 
             createWhileTheNamePointsElsewhere();
             assertThat(relay.requests()).isEmpty();
 
-            killLeaders(relay, List.of(NEW_ACCOUNT, NEW_ORDER, VALIDATE, FINALIZE, DOWNLOAD), () -> {
-                resolveTo(AGENTS.values());
-                renew(SHOP);
-            });
+            // As behind a router without hairpin NAT, only the authority reaches the agents by the name.
+            killLeaders(relay, List.of(NEW_ACCOUNT, NEW_ORDER, VALIDATE, FINALIZE, DOWNLOAD), () -> renew(SHOP));
             awaitServed(SHOP, root, "");
 
-            // Another name, because one would use up its four orders an hour.
+            resolveTo(AGENTS.values());
             mure("service", "update", "--detach", "--domain-add", API + ":8080", "shop");
             String first = awaitServed(API, root, "");
             killLeaders(relay, List.of(NEW_ORDER, VALIDATE, FINALIZE, DOWNLOAD), () -> renew(API));
@@ -117,25 +125,27 @@ class AcmeIT {
 
             assertThat(pebble.issuedCount()).isEqualTo(3);
             assertThat(relay.requests()).filteredOn(FINALIZE::equals).hasSize(3);
+            assertThat(relay.requests()).filteredOn(VALIDATE::equals).hasSize(3);
+            assertSecretsAreNotShown();
+        } finally {
+            router.stop(0);
         }
     }
 
-    private static void createWhileTheNamePointsElsewhere() throws IOException {
-        HttpServer other = HttpServer.create(new InetSocketAddress(ELSEWHERE, 80), 0);
-        other.start();
-        try {
-            mure("service", "create", "--detach", "--name", "shop", "--domain", SHOP + ":8080", "web:1");
-            Polling.until("the problem is explained", ClusterHarness.CONVERGENCE_TIMEOUT,
-                    () -> SHARED.get().cli().run("explain").out()
-                            .contains(SHOP + " has no certificate: another server responds at " + ELSEWHERE));
-            // An address that stops responding would count as inconclusive, and allow an order.
-            resolveTo(List.of());
-            Polling.until("the name no longer resolves", ClusterHarness.CONVERGENCE_TIMEOUT, () -> {
-                renew(SHOP);
-                return mure("domain", "ls").contains("no DNS record");
-            });
-        } finally {
-            other.stop(0);
+    private static void createWhileTheNamePointsElsewhere() {
+        mure("service", "create", "--detach", "--name", "shop", "--domain", SHOP + ":8080", "web:1");
+        Polling.until("the problem is explained", ClusterHarness.CONVERGENCE_TIMEOUT,
+                () -> SHARED.get().cli().run("explain").out()
+                        .contains(SHOP + " has no certificate: another server responds at " + ELSEWHERE));
+    }
+
+    private static void assertSecretsAreNotShown() {
+        assertThat(mure("domain", "settings")).contains("ACME EAB key id: kid");
+        String decodedKey = new String(Base64.getUrlDecoder().decode(Pebble.EXTERNAL_KEY), US_ASCII);
+        assertThat(SHARED.get().awaitLeader().control().control().getCluster(GetClusterRequest.getDefaultInstance())
+                .toString()).doesNotContain(decodedKey);
+        for (ManagerNode manager : SHARED.get().managers()) {
+            assertThat(manager.process().log()).doesNotContain(Pebble.EXTERNAL_KEY, decodedKey, AcmeRelay.LOGIN);
         }
     }
 

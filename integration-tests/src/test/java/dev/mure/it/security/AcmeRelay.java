@@ -2,11 +2,13 @@ package dev.mure.it.security;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.util.Base64;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -18,10 +20,12 @@ import java.util.regex.Pattern;
 import javax.net.ssl.SSLContext;
 
 /**
- * A TLS relay in front of an ACME authority that withholds the responses to chosen requests. The authority has then
- * acted, and its client does not know: the worst moment for the client to die.
+ * An HTTP proxy with a password that leads only to one ACME authority. Decrypts the traffic, and withholds the responses
+ * to chosen requests. The authority has then acted, and its client does not know: the worst moment for the client to die.
  */
 final class AcmeRelay implements AutoCloseable {
+
+    static final String LOGIN = "ann:proxy-password";
 
     private static final Pattern REQUEST_LINE = Pattern.compile("(?:GET|HEAD|POST) (/[\\w-]+)\\S* HTTP/1.1");
 
@@ -32,15 +36,11 @@ final class AcmeRelay implements AutoCloseable {
     private final Queue<String> toWithhold = new ConcurrentLinkedQueue<>();
     private final List<String> withheld = new CopyOnWriteArrayList<>();
 
-    AcmeRelay(SSLContext tls, int authorityPort) throws IOException {
+    AcmeRelay(int port, SSLContext tls, int authorityPort) throws IOException {
         this.tls = tls;
         this.authorityPort = authorityPort;
-        this.listener = tls.getServerSocketFactory().createServerSocket(0, 0, InetAddress.ofLiteral("127.0.0.1"));
+        this.listener = new ServerSocket(port, 0, InetAddress.ofLiteral("127.0.0.1"));
         Thread.ofVirtual().start(this::accept);
-    }
-
-    int port() {
-        return listener.getLocalPort();
     }
 
     /** Returns the first path segment of every request so far. */
@@ -69,9 +69,29 @@ final class AcmeRelay implements AutoCloseable {
         }
     }
 
-    private void relay(Socket client) {
+    /** Responds to the CONNECT request, and returns the server's side of the TLS connection within it. */
+    private Socket openTunnel(Socket connection) throws IOException {
+        StringBuilder head = new StringBuilder();
+        while (head.indexOf("\r\n\r\n") < 0) {
+            int next = connection.getInputStream().read();
+            if (next < 0) {
+                throw new EOFException();
+            }
+            head.append((char) next);
+        }
+        if (head.indexOf("CONNECT " + Pebble.HOST + ':' + authorityPort + ' ') != 0
+                || head.indexOf(": Basic " + Base64.getEncoder().encodeToString(LOGIN.getBytes(ISO_8859_1))) < 0) {
+            throw new IOException("the request is for another host, or lacks the password");
+        }
+        connection.getOutputStream().write("HTTP/1.1 200 OK\r\n\r\n".getBytes(ISO_8859_1));
+        return tls.getSocketFactory().createSocket(connection, InputStream.nullInputStream(), true);
+    }
+
+    private void relay(Socket connection) {
         AtomicReference<String> path = new AtomicReference<>("");
-        try (client; Socket authority = tls.getSocketFactory().createSocket("127.0.0.1", authorityPort)) {
+        try (connection;
+                Socket client = openTunnel(connection);
+                Socket authority = tls.getSocketFactory().createSocket("127.0.0.1", authorityPort)) {
             Thread.ofVirtual().start(() -> copy(authority, client, _ -> !withholds(path)));
             copy(client, authority, text -> {
                 Matcher line = REQUEST_LINE.matcher(text);

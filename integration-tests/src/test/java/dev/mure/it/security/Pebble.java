@@ -31,6 +31,8 @@ final class Pebble implements AutoCloseable {
 
     /** The name in the certificate of Pebble's own server. */
     static final String HOST = "acme.test";
+    /** The external account key that Pebble requires, in Base64. Its id is {@code kid}. */
+    static final String EXTERNAL_KEY = "dGhlIGV4dGVybmFsIGFjY291bnQga2V5IG9mIHRlc3Rz";
 
     private final Path directory;
     private final CertificateAuthority serverCa;
@@ -52,8 +54,9 @@ final class Pebble implements AutoCloseable {
         Files.writeString(serverRoot(), Certificates.toPem(Certificates.encoded(serverCa.root().certificate())));
         Path config = Files.writeString(directory.resolve("pebble.json"), """
                 {"pebble": {"listenAddress": "127.0.0.1:%d", "managementListenAddress": "127.0.0.1:%d",
-                    "certificate": "%s", "privateKey": "%s", "httpPort": 80, "tlsPort": 443}}
-                """.formatted(port, managementPort, pem, pem));
+                    "certificate": "%s", "privateKey": "%s", "httpPort": 80, "tlsPort": 443,
+                    "externalAccountBindingRequired": true, "externalAccountMACKeys": {"kid": "%s"}}}
+                """.formatted(port, managementPort, pem, pem, EXTERNAL_KEY));
         String dns = "127.0.0.1:" + FreePorts.next();
         int dnsManagementPort = FreePorts.next();
         launch("pebble-challtestsrv", "-dns01", dns, "-defaultIPv4", address, "-defaultIPv6", "", "-http01", "",

@@ -3,8 +3,8 @@ package dev.mure.manager.certificates;
 import dev.mure.features.ProtoTime;
 import dev.mure.manager.certificates.CertificateStore.StepAbortedException;
 import dev.mure.manager.certificates.acme.AcmeClient;
+import dev.mure.manager.certificates.acme.AcmeClient.OrderStatus;
 import dev.mure.manager.certificates.acme.AcmeFailure;
-import dev.mure.manager.certificates.acme.AcmeKeys;
 import dev.mure.manager.planning.certificates.CertificateObjects;
 import dev.mure.manager.planning.certificates.CertificateProgress;
 import dev.mure.manager.planning.certificates.CertificateSchedule;
@@ -14,11 +14,9 @@ import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.RandomId;
 import dev.mure.trust.ServerCredentials;
-import dev.mure.v1.AcmeAccount;
 import dev.mure.v1.AcmeOrder;
 import dev.mure.v1.DomainCertificate;
 import dev.mure.v1.DomainSettings;
-import dev.mure.v1.Mutation;
 import dev.mure.v1.ServerCertificate;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
@@ -34,7 +32,8 @@ import org.slf4j.LoggerFactory;
  *
  * @param probe requests a token through a name
  */
-record AcmeSteps(CertificateStore store, RouteBarrier routes, Probe probe, RandomGenerator random) {
+record AcmeSteps(CertificateStore store, AcmeAccounts accounts, RouteBarrier routes, Probe probe,
+        RandomGenerator random) {
 
     private static final Logger log = LoggerFactory.getLogger(AcmeSteps.class);
 
@@ -44,13 +43,15 @@ record AcmeSteps(CertificateStore store, RouteBarrier routes, Probe probe, Rando
         Optional<DomainProbe.Failure> run(String name, String token) throws InterruptedException;
     }
 
-    /** Probes the name, and places an order unless the name leads elsewhere. */
-    void order(ClusterState state, String name) throws StepAbortedException, InterruptedException {
-        Optional<DomainProbe.Failure> failure = probe.run(name, publishToken(state, name));
-        if (failure.isPresent() && !(failure.get().isInconclusive()
-                && new CertificateSchedule(state, store.now()).allowsOrderWithoutProbe(name))) {
-            store.update(name, progress -> progress.attemptFailed(failure.get().kind(), failure.get().message()));
-            return;
+    /** Probes the name unless its record says otherwise, and places an order if one is due then. */
+    void order(ClusterState state, String name, CertificateSource source)
+            throws StepAbortedException, InterruptedException {
+        if (!new CertificateProgress(CertificateObjects.record(state, name), store.now()).skipsProbe()) {
+            Optional<DomainProbe.Failure> failure = probe.run(name, publishToken(state, name));
+            store.update(name, progress -> failure.isEmpty()
+                    ? progress.probePassed()
+                    : progress.probeFailed(failure.get().kind(), failure.get().message(),
+                            source.issued(progress.record())));
         }
         // The probe takes time, during which the settings or the domain may have changed.
         ClusterState latest = store.read();
@@ -58,12 +59,12 @@ record AcmeSteps(CertificateStore store, RouteBarrier routes, Probe probe, Rando
             return;
         }
         DomainSettings settings = CertificateSource.settings(latest);
-        try (AcmeClient client = logIn(latest)) {
+        try (AcmeClient client = accounts.logIn(latest)) {
             if (countOrder(name, settings)) {
                 placeOrder(client, latest, name);
             }
         } catch (AcmeFailure e) {
-            recordFailure(name, settings, e, false);
+            recordFailure(latest, name, e, false);
         }
     }
 
@@ -91,6 +92,9 @@ record AcmeSteps(CertificateStore store, RouteBarrier routes, Probe probe, Rando
             if (!isOrderDue(pending, name, now) || !CertificateSource.settings(pending).equals(settings)) {
                 return DecisionResult.unchanged(false);
             }
+            if (!CertificateSource.usesLetsEncrypt(pending)) {
+                return DecisionResult.unchanged(true);
+            }
             DomainCertificate counted =
                     new CertificateProgress(CertificateObjects.record(pending, name), now).orderAttempted();
             return new DecisionResult<>(List.of(CertificateObjects.put(name, counted)), Optional.empty(), true);
@@ -99,68 +103,70 @@ record AcmeSteps(CertificateStore store, RouteBarrier routes, Probe probe, Rando
 
     private void placeOrder(AcmeClient client, ClusterState state, String name)
             throws StepAbortedException, InterruptedException {
-        DomainSettings settings = CertificateSource.settings(state);
-        String directory = CertificateSource.directory(settings);
+        String directory = CertificateSource.directory(CertificateSource.settings(state));
         DomainCertificate record = CertificateObjects.record(state, name);
         AcmeOrder placed;
         try {
             placed = client.placeOrder(name,
                     record.getCurrent().getSource().equals(directory) ? Optional.of(leaf(record)) : Optional.empty());
         } catch (AcmeFailure e) {
-            recordFailure(name, settings, e, true);
+            recordFailure(state, name, e, true);
             return;
         }
         Instant now = store.now();
         store.apply(pending -> CertificateObjects.putIfChanged(pending, name,
                 new CertificateProgress(CertificateObjects.record(pending, name), now)
-                        .orderPlaced(placed.toBuilder().setPublishedIndex(pending.index() + 1).build())));
+                        .orderPlaced(placed.toBuilder().setDirectory(directory).setPublishedIndex(pending.index() + 1)
+                                .build())));
         log.info("Certificate ordered: name {}, order {}", name, placed.getUrl());
     }
 
     /** Advances the order in progress by one status. */
     void continueOrder(ClusterState state, String name, CertificateSource source)
             throws StepAbortedException, InterruptedException {
-        AcmeOrder order = CertificateObjects.record(state, name).getOrder();
-        try (AcmeClient client = logIn(state)) {
-            switch (client.status(order)) {
-                case AWAITS_VALIDATION -> {
-                    routes.await(order.getPublishedIndex());
-                    client.validate(order);
-                }
-                case AWAITS_FINALIZATION -> {
-                    store.update(name, CertificateProgress::finalizing);
-                    client.finalizeOrder(order);
-                }
-                case IN_PROGRESS -> {
-                }
-                case ISSUED -> {
-                    storeCertificate(client, name, order, source);
-                    return;
-                }
+        DomainCertificate record = CertificateObjects.record(state, name);
+        AcmeOrder order = record.getOrder();
+        boolean counted = CertificateSource.usesLetsEncrypt(state);
+        try (AcmeClient client = accounts.logIn(state)) {
+            OrderStatus status = client.status(order);
+            if (status == OrderStatus.ISSUED) {
+                storeCertificate(client, name, order, source, counted);
+                return;
+            }
+            boolean validates = status == OrderStatus.AWAITS_RETRY || (status == OrderStatus.NOT_VALIDATED
+                    && !new CertificateProgress(record, store.now()).awaitsValidationResult());
+            boolean finalizes = status == OrderStatus.AWAITS_FINALIZATION;
+            if (validates) {
+                routes.await(order.getPublishedIndex());
+                store.update(name, CertificateProgress::validationRequested);
+                client.validate(order);
+            } else if (finalizes) {
+                store.update(name, progress -> progress.finalizing(counted));
+                client.finalizeOrder(order);
             }
             Instant retryAfter = client.retryAfter();
-            store.update(name, progress -> new CertificateProgress(progress.orderPending(), progress.now())
-                    .retryAfter(retryAfter));
+            store.update(name, progress -> progress.orderPending(validates || finalizes, retryAfter));
         } catch (AcmeFailure e) {
-            recordFailure(name, CertificateSource.settings(state), e, e.isFinal());
+            recordFailure(state, name, e, e.isFinal());
         }
     }
 
-    private void storeCertificate(AcmeClient client, String name, AcmeOrder order, CertificateSource source)
-            throws AcmeFailure, StepAbortedException, InterruptedException {
+    private void storeCertificate(AcmeClient client, String name, AcmeOrder order, CertificateSource source,
+            boolean counted) throws AcmeFailure, StepAbortedException, InterruptedException {
         ServerCertificate.Builder certificate = CertificateStore.toStored(source, client.download(order, name));
         if (client.offersRenewalInfo()) {
             certificate.setNextRenewalCheck(ProtoTime.toTimestamp(store.now()));
         }
         store.update(name,
-                progress -> new CertificateProgress(progress.finalizing(), progress.now()).issued(certificate.build()));
+                progress -> new CertificateProgress(progress.finalizing(counted), progress.now())
+                        .issued(certificate.build()));
         log.info("Certificate issued: name {}, source {}", name, source.id());
     }
 
     /** A failed query is no problem for the name, because its renewal has a time already. */
     void checkRenewal(ClusterState state, String name) throws StepAbortedException, InterruptedException {
         Instant retryAfter;
-        try (AcmeClient client = logIn(state)) {
+        try (AcmeClient client = accounts.logIn(state)) {
             AcmeClient.RenewalWindow window = client.renewalWindow(leaf(CertificateObjects.record(state, name)));
             double fraction = random.nextDouble();
             store.update(name, progress -> progress.renewalWindow(window.start(), window.end(), fraction));
@@ -173,46 +179,19 @@ record AcmeSteps(CertificateStore store, RouteBarrier routes, Probe probe, Rando
         store.update(name, progress -> progress.renewalChecked(notBefore));
     }
 
-    /** Registers an account if there is none. Its key is committed first, so that a retry finds the same account. */
-    private AcmeClient logIn(ClusterState state) throws AcmeFailure, StepAbortedException, InterruptedException {
-        DomainSettings settings = CertificateSource.settings(state);
-        String directory = CertificateSource.directory(settings);
-        AcmeAccount account = CertificateObjects
-                .account(CertificateObjects.account(state, directory).isPresent() ? state : createKey(directory),
-                        directory)
-                .orElseThrow();
-        if (account.getUrl().isEmpty()) {
-            AcmeAccount registered = AcmeClient.register(settings, account);
-            store.apply(_ -> List.of(CertificateObjects.putAccount(directory, registered)));
-            return AcmeClient.logIn(settings, registered);
-        }
-        return AcmeClient.logIn(settings, account);
-    }
-
-    private ClusterState createKey(String directory) throws StepAbortedException, InterruptedException {
-        Mutation put =
-                CertificateObjects.putAccount(directory, AcmeAccount.newBuilder().setKey(AcmeKeys.generate()).build());
-        return store.apply(
-                pending -> CertificateObjects.account(pending, directory).isPresent() ? List.of() : List.of(put));
-    }
-
     /** @param endsOrder true if the failure has cost an order */
-    private void recordFailure(String name, DomainSettings settings, AcmeFailure failure, boolean endsOrder)
+    private void recordFailure(ClusterState state, String name, AcmeFailure failure, boolean endsOrder)
             throws StepAbortedException, InterruptedException {
-        if (failure.isAccountUnknown()) {
-            String directory = CertificateSource.directory(settings);
-            store.apply(pending -> CertificateObjects.account(pending, directory).stream()
-                    .map(account -> CertificateObjects.putAccount(directory, account.toBuilder().clearUrl().build()))
-                    .toList());
-        }
+        boolean uncounts = failure.isFinal() && CertificateSource.usesLetsEncrypt(state);
         ClusterState after = store.update(name, progress -> {
             Instant now = progress.now();
             DomainCertificate failed = endsOrder
-                    ? new CertificateProgress(failure.isFinal() ? progress.notIssued() : progress.record(), now)
+                    ? new CertificateProgress(uncounts ? progress.notIssued() : progress.record(), now)
                             .orderFailed(failure.kind(), failure.reason())
                     : progress.attemptFailed(failure.kind(), failure.reason());
             return new CertificateProgress(failed, now).retryAfter(failure.retryAfter());
         });
+        accounts.discardIfUnusable(CertificateSource.settings(state), failure);
         log.warn("Certificate not issued: name {}, {}", name,
                 CertificateObjects.record(after, name).getProblem().getMessage());
     }

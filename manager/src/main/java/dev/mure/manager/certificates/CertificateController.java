@@ -1,6 +1,7 @@
 package dev.mure.manager.certificates;
 
 import dev.mure.manager.certificates.CertificateStore.StepAbortedException;
+import dev.mure.manager.certificates.acme.AcmeEndpoint;
 import dev.mure.manager.planning.certificates.CertificateSchedule;
 import dev.mure.manager.planning.certificates.CertificateStep;
 import dev.mure.manager.replication.leader.Decisions;
@@ -60,7 +61,8 @@ public final class CertificateController extends LeaderTask {
         this.idleWait = idleWait;
         this.store = new CertificateStore(decisions, InstantSource.system());
         this.runner = new CertificateStepRunner(store, new LocalSteps(store, random),
-                new AcmeSteps(store, new RouteBarrier(state, acks), new DomainProbe(DomainPorts.HTTP)::run, random));
+                new AcmeSteps(store, new AcmeAccounts(store, AcmeEndpoint::of), new RouteBarrier(state, acks),
+                        new DomainProbe(DomainPorts.HTTP)::run, random));
     }
 
     @Override

@@ -30,9 +30,10 @@ record CertificateStepRunner(CertificateStore store, LocalSteps local, AcmeSteps
             case DELETE -> local.delete(name);
             case READ_SECRET -> local.readSecret(latest, name, source.orElseThrow());
             case ISSUE_INTERNAL -> local.issueInternal(latest, name, source.orElseThrow());
-            case ORDER -> acme.order(latest, name);
+            case ORDER -> acme.order(latest, name, source.orElseThrow());
             case CONTINUE_ORDER -> acme.continueOrder(latest, name, source.orElseThrow());
             case CHECK_RENEWAL -> acme.checkRenewal(latest, name);
+            case UPDATE_CONTACT -> acme.accounts().updateContact(latest);
         }
     }
 }

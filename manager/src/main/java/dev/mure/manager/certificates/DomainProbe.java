@@ -33,13 +33,7 @@ public final class DomainProbe {
     private static final Pattern STATUS = Pattern.compile("HTTP/1\\.[01] ([0-9]{3})");
 
     /** The reason why a name may not lead to the cluster. */
-    public record Failure(DomainProblem.Kind kind, String message) {
-
-        /** True if nothing responded. A host often cannot reach its own public address, although others can. */
-        public boolean isInconclusive() {
-            return kind == DomainProblem.Kind.PORT_CLOSED;
-        }
-    }
+    public record Failure(DomainProblem.Kind kind, String message) {}
 
     private final int port;
 

@@ -2,39 +2,44 @@ package dev.mure.manager.certificates;
 
 import static dev.mure.manager.certificates.DomainFixture.NAME;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.mure.manager.certificates.StubAuthority.Refusal;
+import dev.mure.manager.certificates.BoulderModel.Refusal;
+import dev.mure.manager.certificates.CertificateStore.StepAbortedException;
 import dev.mure.manager.operations.domain.RenewDomain;
-import dev.mure.manager.operations.domain.SetDomainSettings;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.spec.ServiceDomain;
 import dev.mure.trust.ServerCredentials;
 import dev.mure.v1.DomainProblem;
 import dev.mure.v1.DomainProblem.Kind;
-import dev.mure.v1.DomainSettingsUpdate;
 import java.io.IOException;
 import java.security.PrivateKey;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Runs the schedule and the ACME client against a stub, over days of simulated time. */
+/** Runs the schedule and the ACME client against a model of Let's Encrypt, over days of simulated time. */
 class AcmeStepsTest {
 
     private static final Duration MINUTE = Duration.ofMinutes(1);
 
     private final DomainFixture cluster = new DomainFixture();
     private final Instant start = cluster.now();
-    private final StubAuthority authority = new StubAuthority(cluster::now);
+    private final BoulderModel authority =
+            new BoulderModel(cluster::now, token -> cluster.challengeResponse(token).isPresent());
 
     AcmeStepsTest() throws IOException, RejectedException {
         cluster.useAuthority(authority.directory());
+        cluster.useLetsEncrypt();
         cluster.put("shop", NAME + ":8080");
     }
 
@@ -76,38 +81,125 @@ class AcmeStepsTest {
 
     @Test
     void contactsNoAuthorityBeforeTheTermsAreAgreed() throws Exception {
-        cluster.decide(new SetDomainSettings(DomainSettingsUpdate.newBuilder().setAcmeTermsAgreed(false).build()));
+        cluster.updateSettings("acme_terms_agreed: false");
         cluster.runFor(Duration.ofDays(1));
         assertThat(authority.paths).isEmpty();
 
-        cluster.decide(new SetDomainSettings(DomainSettingsUpdate.newBuilder().setAcmeTermsAgreed(true).build()));
+        cluster.updateSettings("acme_terms_agreed: true");
         cluster.runFor(MINUTE);
         assertThat(cluster.events()).containsExactly("terms-not-agreed", "none", "issued");
     }
 
+    /** Boulder waits 10 s for a silent IPv6 address before it tries IPv4. */
+    @ParameterizedTest
+    @ValueSource(ints = {4, 11, 45})
+    void requestsASlowValidationOnce(int seconds) throws Exception {
+        authority.validationTime = Duration.ofSeconds(seconds);
+        cluster.runFor(Duration.ofSeconds(seconds * 5 / 4 + 5));
+
+        assertThat(cluster.events()).containsExactly("issued");
+        assertThat(authority.paths).containsOnlyOnce("/new-order", "/challenge");
+    }
+
+    @Test
+    void theNextLeaderDoesNotRequestTheValidationAgain() throws Exception {
+        authority.validationTime = Duration.ofSeconds(11);
+        authority.beforeResponse = path -> cluster.decisions.leading(!path.equals("/challenge"));
+        assertThatThrownBy(() -> cluster.runFor(MINUTE)).isInstanceOf(StepAbortedException.class);
+
+        cluster.decisions.leading(true);
+        cluster.runFor(MINUTE);
+        assertThat(cluster.events()).containsExactly("issued");
+        assertThat(authority.paths).containsOnlyOnce("/new-order", "/challenge");
+    }
+
+    @Test
+    void theNextLeaderSendsARequestToValidateThatWasRecordedButNotSent() throws Exception {
+        authority.beforeResponse = _ -> {
+            if (cluster.record().getOrder().hasValidationRequestedAt()) {
+                throw new IllegalStateException("closes the connection before the request to validate");
+            }
+        };
+        cluster.runFor(Duration.ofSeconds(5));
+        assertThat(cluster.record().getOrder().hasValidationRequestedAt()).isTrue();
+        assertThat(authority.paths).doesNotContain("/challenge");
+
+        authority.beforeResponse = _ -> {};
+        cluster.runFor(Duration.ofMinutes(3));
+        assertThat(cluster.view().hasCertificate()).isTrue();
+        assertThat(authority.paths).containsOnlyOnce("/new-order", "/challenge");
+    }
+
+    @Test
+    void aConflictMeansThatTheValidationIsInProgress() throws Exception {
+        authority.validationTime = Duration.ofMinutes(3);
+        cluster.runFor(Duration.ofMinutes(4));
+
+        assertThat(authority.paths).containsOnlyOnce("/new-order").filteredOn("/challenge"::equals).hasSize(2);
+        assertThat(cluster.events()).containsExactly("issued");
+    }
+
+    @Test
+    void renewKeepsAnOrderThatMakesProgressAndReplacesOneThatIsStuck() throws Exception {
+        authority.issuanceTime = Duration.ofDays(1);
+        cluster.runFor(MINUTE);
+        renew();
+        assertThat(authority.orders).hasSize(1);
+
+        cluster.runFor(Duration.ofMinutes(15));
+        assertThat(cluster.view().getProblem().getMessage()).isEqualTo("the authority has not finished the order yet");
+        authority.issuanceTime = Duration.ZERO;
+        renew();
+        assertThat(authority.orders).hasSize(2);
+        assertThat(cluster.view().hasCertificate()).isTrue();
+    }
+
     @ParameterizedTest
     @CsvSource({"UNRESOLVED", "POINTS_ELSEWHERE"})
-    void ordersNothingUntilTheNameLeadsToTheCluster(Kind kind) throws Exception {
+    void waitsForANewNameToLeadToTheCluster(Kind kind) throws Exception {
         cluster.failProbes(kind);
-        cluster.runFor(Duration.ofHours(2));
+        cluster.runFor(Duration.ofMinutes(4));
         assertThat(authority.paths).isEmpty();
         assertThat(cluster.view().getProblem().getKind()).isEqualTo(kind);
 
         cluster.passProbes();
-        cluster.runFor(Duration.ofMinutes(6));
+        cluster.runFor(Duration.ofMinutes(2));
         assertThat(cluster.events()).containsExactly(ServiceDomain.problemCode(kind), "issued none");
     }
 
-    @Test
-    void ordersAtMostHourlyAfterInconclusiveProbes() throws Exception {
-        cluster.failProbes(Kind.PORT_CLOSED);
-        authority.validationError = "connection";
-        for (int i = 0; i < 13; i++) {
-            renew();
-            cluster.runFor(Duration.ofMinutes(9));
-        }
+    @ParameterizedTest
+    @CsvSource({"UNRESOLVED,10", "POINTS_ELSEWHERE,10", "PORT_CLOSED,0"})
+    void ordersAndRenewsAlthoughOnlyTheAuthorityReachesTheName(Kind kind, long delay) throws Exception {
+        cluster.failProbes(kind);
+        cluster.runFor(Duration.ofDays(61));
 
-        assertThat(minutesOfOrders()).containsExactly(0L, 60L, 120L);
+        assertThat(minutesOfOrders()).containsExactly(delay, delay + Duration.ofDays(60).toMinutes());
+        assertThat(cluster.events().getLast()).isEqualTo("issued");
+    }
+
+    @Test
+    void ordersRarelyWhileProbesAndValidationsFailAndSoonAfterTheFix() throws Exception {
+        cluster.failProbes(Kind.POINTS_ELSEWHERE);
+        authority.validationError = "caa";
+        cluster.runFor(Duration.ofHours(28));
+        assertThat(minutesOfOrders()).containsExactly(10L, 70L, 190L, 430L, 910L, 1630L);
+        assertThat(cluster.view().getProblem().getMessage()).isEqualTo("the authority reports: refused as caa");
+
+        cluster.passProbes();
+        authority.validationError = "";
+        cluster.runFor(Duration.ofMinutes(6));
+        assertThat(cluster.view().hasCertificate()).isTrue();
+    }
+
+    @Test
+    void renewSkipsTheProbe() throws Exception {
+        cluster.failProbes(Kind.POINTS_ELSEWHERE);
+        cluster.runFor(MINUTE);
+        int probes = cluster.probeCount();
+        renew();
+
+        assertThat(cluster.view().hasCertificate()).isTrue();
+        assertThat(cluster.probeCount()).isEqualTo(probes);
     }
 
     @ParameterizedTest
@@ -155,6 +247,68 @@ class AcmeStepsTest {
     }
 
     @Test
+    void anotherAuthorityKeepsCertificatesOfADayValid() throws Exception {
+        cluster.useAuthority(authority.directory());
+        authority.lifetime = Duration.ofDays(1);
+        cluster.runFor(Duration.ofDays(7).plus(MINUTE.multipliedBy(5)));
+
+        assertThat(minutesOfOrders()).isEqualTo(LongStream.rangeClosed(0, 14).map(i -> i * 12 * 60).boxed().toList());
+        assertThat(cluster.events()).containsOnly("issued");
+    }
+
+    @Test
+    void ordersFromAnotherAuthorityDoNotCountForLetsEncrypt() throws Exception {
+        cluster.useAuthority(authority.directory());
+        for (int i = 0; i < 6; i++) {
+            renew();
+        }
+        cluster.useLetsEncrypt();
+        cluster.runFor(MINUTE);
+
+        assertThat(authority.orders).hasSize(7);
+        assertThat(cluster.record().getRecentIssuancesList()).hasSize(1);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void ordersAtMostOnceAMinuteIfEveryCertificateIsDueAtOnce(boolean byWindow) throws Exception {
+        cluster.useAuthority(authority.directory());
+        if (byWindow) {
+            authority.window = Optional.of(start.minus(Duration.ofDays(1)));
+        } else {
+            authority.lifetime = Duration.ofSeconds(2);
+        }
+        cluster.runFor(Duration.ofSeconds(150));
+
+        assertThat(minutesOfOrders()).containsExactly(0L, 1L, 2L);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"3,2", "86400,59", "99999999999,0", "soon,0"})
+    void followsTheRetryAfterOfAnOrderForAtMostAMinute(String header, int minSeconds) throws Exception {
+        // The header counts from the real time of the response, which is years after the simulated one.
+        authority.pollRetryAfter = header.equals("3")
+                ? DateTimeFormatter.RFC_1123_DATE_TIME.format(start.plusSeconds(3).atOffset(ZoneOffset.UTC))
+                : header;
+        cluster.runFor(Duration.ofSeconds(minSeconds));
+        assertThat(authority.paths).doesNotContain("/finalize");
+
+        cluster.runFor(Duration.ofSeconds(minSeconds + 5));
+        assertThat(cluster.events()).containsExactly("issued");
+        assertThat(cluster.record().hasNextOrder()).isFalse();
+    }
+
+    @Test
+    void theRetryAfterOfAFailedOrderDelaysNothing() throws Exception {
+        authority.pollRetryAfter = "86400";
+        authority.validationError = "connection";
+        cluster.runFor(Duration.ofMinutes(2));
+        renew();
+
+        assertThat(authority.orders).hasSize(2);
+    }
+
+    @Test
     void countsNoIssuanceForARefusedFinalization() throws Exception {
         authority.refusals.put("/finalize", new Refusal("caa", Instant.EPOCH));
         cluster.runFor(MINUTE);
@@ -189,7 +343,7 @@ class AcmeStepsTest {
         authority.refusals.put(path, new Refusal("serverInternal", Instant.EPOCH));
         cluster.runFor(MINUTE);
         authority.refusals.clear();
-        cluster.runFor(MINUTE);
+        cluster.runFor(Duration.ofMinutes(3));
 
         assertThat(cluster.events()).containsExactly("failed", "issued none");
         assertThat(cluster.record().getRecentOrdersList()).hasSize(1);
@@ -205,6 +359,61 @@ class AcmeStepsTest {
 
         assertThat(authority.paths).filteredOn("/account"::equals).hasSize(2);
         assertThat(cluster.view().hasCertificate()).isTrue();
+    }
+
+    @Test
+    void replacesADeactivatedAccountForTheRenewal() throws Exception {
+        authority.window = Optional.of(start.plus(Duration.ofDays(2)));
+        cluster.runFor(Duration.ofDays(1));
+        authority.deactivateAccounts();
+        authority.beforeResponse = path -> {
+            if (path.equals("/finalize")) {
+                authority.window = Optional.of(start.plus(Duration.ofDays(70)));
+            }
+        };
+        cluster.runFor(Duration.ofHours(26));
+
+        assertThat(cluster.events()).containsExactly("issued", "failed", "issued none");
+        assertThat(authority.accountCount()).isEqualTo(2);
+    }
+
+    @Test
+    void keepsTheAccountIfOnlyAnOrderIsUnauthorized() throws Exception {
+        authority.refusals.put("/new-order", new Refusal("unauthorized", Instant.EPOCH));
+        cluster.runFor(Duration.ofMinutes(20));
+
+        assertThat(authority.orders).hasSize(3);
+        assertThat(authority.paths).containsOnlyOnce("/account");
+    }
+
+    @Test
+    void aRefusedContactAddressIsRetriedHourlyAndDelaysNoCertificate() throws Exception {
+        cluster.runFor(MINUTE);
+        authority.refusals.put("/registration", new Refusal("invalidContact", Instant.EPOCH));
+        cluster.updateSettings("acme_email: 'ann@a.test'");
+        renew();
+        cluster.runFor(Duration.ofMinutes(90));
+        assertThat(authority.paths).filteredOn("/registration"::equals).hasSize(2);
+        assertThat(cluster.events()).containsExactly("issued", "issued");
+
+        authority.refusals.clear();
+        cluster.updateSettings("acme_email: 'bob@a.test'");
+        cluster.runFor(MINUTE);
+        assertThat(authority.accountUpdates).containsExactly("{\"contact\":[\"mailto:bob@a.test\"]}");
+    }
+
+    @Test
+    void anotherExternalKeyReplacesTheAccountAndItsOrder() throws Exception {
+        authority.validationTime = Duration.ofSeconds(30);
+        cluster.runFor(Duration.ofSeconds(5));
+        for (int i = 0; i < 2; i++) {
+            cluster.updateSettings("acme_eab { id: 'kid' key: 'secret' }");
+            cluster.runFor(MINUTE);
+        }
+
+        assertThat(authority.accountCount()).isEqualTo(2);
+        assertThat(authority.orders).hasSize(2);
+        assertThat(cluster.events()).containsExactly("issued");
     }
 
     @ParameterizedTest

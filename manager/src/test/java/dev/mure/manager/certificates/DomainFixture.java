@@ -1,12 +1,17 @@
 package dev.mure.manager.certificates;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import com.google.protobuf.ByteString;
+import com.google.protobuf.TextFormat;
 import dev.mure.features.FeatureLevel;
 import dev.mure.features.ProtoTime;
 import dev.mure.manager.api.common.FakeState;
 import dev.mure.manager.api.common.ImmediateDecisions;
 import dev.mure.manager.api.common.SpecSamples;
 import dev.mure.manager.api.control.FileDecisions;
+import dev.mure.manager.certificates.acme.AcmeEndpoint;
+import dev.mure.manager.operations.domain.SetDomainSettings;
 import dev.mure.manager.operations.service.CreateService;
 import dev.mure.manager.operations.service.RequestLogin;
 import dev.mure.manager.operations.service.ResolvedImage;
@@ -14,6 +19,7 @@ import dev.mure.manager.operations.service.UpdateService;
 import dev.mure.manager.planning.StateTime;
 import dev.mure.manager.planning.certificates.CertificateObjects;
 import dev.mure.manager.planning.certificates.CertificateSchedule;
+import dev.mure.manager.planning.certificates.CertificateSource;
 import dev.mure.manager.planning.certificates.CertificateStep;
 import dev.mure.manager.planning.certificates.DomainViews;
 import dev.mure.manager.replication.leader.Decision;
@@ -25,13 +31,16 @@ import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.RandomId;
 import dev.mure.spec.domain.DomainText;
 import dev.mure.trust.CertificateAuthority;
+import dev.mure.v1.AcmeAccount;
 import dev.mure.v1.Cluster;
 import dev.mure.v1.DomainCertificate;
 import dev.mure.v1.DomainProblem;
 import dev.mure.v1.DomainSettings;
+import dev.mure.v1.DomainSettingsUpdate;
 import dev.mure.v1.DomainView;
 import dev.mure.v1.Event;
 import dev.mure.v1.FileKind;
+import dev.mure.v1.HttpChallenge;
 import dev.mure.v1.Label;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.NamedObject.KindCase;
@@ -47,6 +56,7 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
@@ -64,12 +74,30 @@ public final class DomainFixture {
     private final Random random = new Random(1);
     private final CertificateStore store = new CertificateStore(decisions, this::now);
     private Optional<DomainProbe.Failure> probeFailure = Optional.empty();
+    /** All requests go here, whatever the settings say, so that no test can reach a real authority. */
+    private String authorityUrl = "";
+    private int probes;
     private final CertificateStepRunner runner = new CertificateStepRunner(store, new LocalSteps(store, random),
-            new AcmeSteps(store, new RouteBarrier(state::current, new RouteAcks()), (_, _) -> probeFailure, random));
+            new AcmeSteps(store, new AcmeAccounts(store, this::endpoint),
+                    new RouteBarrier(state::current, new RouteAcks()), this::probe, random));
 
     public DomainFixture() {
         state.apply(Mutation.newBuilder()
                 .setPutCluster(Cluster.newBuilder().setId("cluster").setFeatureLevel(FeatureLevel.CURRENT)).build());
+    }
+
+    AcmeEndpoint endpoint(DomainSettings settings) {
+        return new AcmeEndpoint(authorityUrl, settings.getAcmeRoots(), Map.of());
+    }
+
+    private Optional<DomainProbe.Failure> probe(String name, String token) {
+        assertThat(CertificateObjects.record(state(), name).getProbeToken()).isEqualTo(token);
+        probes++;
+        return probeFailure;
+    }
+
+    int probeCount() {
+        return probes;
     }
 
     public ClusterState state() {
@@ -154,8 +182,35 @@ public final class DomainFixture {
 
     /** Agrees to the terms of an authority. Bypasses the validation, which requires HTTPS. */
     public void useAuthority(String directory) {
+        authorityUrl = directory;
+        agreeTo(directory);
+    }
+
+    /** Agrees to the terms of Let's Encrypt. Its requests still go to the last authority of {@link #useAuthority}. */
+    public void useLetsEncrypt() {
+        agreeTo("");
+    }
+
+    private void agreeTo(String directory) {
         state.apply(Mutation.newBuilder().setPutCluster(state().cluster().orElseThrow().toBuilder().setDomainSettings(
                 DomainSettings.newBuilder().setAcmeDirectory(directory).setAcmeTermsAgreed(true))).build());
+    }
+
+    /** Changes the settings, as a {@link DomainSettingsUpdate} in text format says. */
+    public void updateSettings(String text) throws TextFormat.ParseException, RejectedException {
+        decide(new SetDomainSettings(TextFormat.parse(text, DomainSettingsUpdate.class)));
+    }
+
+    /** Returns the account with the current authority. */
+    public AcmeAccount account() {
+        return CertificateObjects.account(state(), CertificateSource.directory(CertificateSource.settings(state())))
+                .orElseThrow();
+    }
+
+    /** Returns what the nodes respond to the challenge of {@link #NAME} with this token. */
+    Optional<String> challengeResponse(String token) {
+        HttpChallenge challenge = record().getOrder().getChallenge();
+        return challenge.getToken().equals(token) ? Optional.of(challenge.getResponse()) : Optional.empty();
     }
 
     /** Makes all further probes fail. */
@@ -170,7 +225,7 @@ public final class DomainFixture {
     /** Performs the certificate steps that fall due within the duration, each at its time. */
     public void runFor(Duration duration) throws Exception {
         Instant end = now().plus(duration);
-        for (int count = 0; count < 1_000; count++) {
+        for (int count = 0; count < 2_000; count++) {
             Optional<CertificateStep> next = new CertificateSchedule(state(), now()).steps().stream().findFirst()
                     .filter(step -> step.isDue(end));
             Instant until = next.map(CertificateStep::at).orElse(end);

@@ -49,8 +49,8 @@ public final class DomainCommands implements CommandGroup {
             return FlagSpecs.command("NAME",
                     "Replace the certificate and key of a domain now, or retry a failed attempt.",
                     "", "Certificates renew automatically; use this after fixing a problem, or if a key was exposed. It"
-                            + " stays within the authority's rate limits, and does not wait: 'mure domain ls' shows the"
-                            + " result.")
+                            + " skips the check that the name leads to the cluster, stays within the authority's"
+                            + " rate limits, and does not wait: 'mure domain ls' shows the result.")
                     .build();
         }
 

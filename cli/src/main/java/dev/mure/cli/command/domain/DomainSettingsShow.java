@@ -39,6 +39,7 @@ final class DomainSettingsShow implements Command {
                         ? "agreed"
                         : "not agreed: read them, then run 'mure swarm update --acme-agree-terms'")
                 + "\nACME email:      " + orElse(settings.getAcmeEmail(), "none")
+                + (settings.getAcmeEabKeyId().isEmpty() ? "" : "\nACME EAB key id: " + settings.getAcmeEabKeyId())
                 + "\nACME roots:      " + (roots == 0 ? "public" : roots + " from --acme-roots")
                 + "\nTrusted proxies: " + orElse(String.join(", ", settings.getTrustedProxiesList()), "none")
                 + "\nPROXY protocol:  " + (settings.getProxyProtocol() ? "accepted from trusted proxies" : "off")

@@ -49,7 +49,7 @@ final class SwarmUpdate implements Command {
     public ExitCode run(Invocation invocation) {
         Flags flags = invocation.flags();
         flags.requireNoArguments();
-        Optional<DomainSettingsUpdate> domainSettings = DomainSettingsFlags.parse(flags);
+        Optional<DomainSettingsUpdate> domainSettings = DomainSettingsFlags.parse(flags, invocation.in());
         if (!flags.has("--autolock") && !flags.has("--cert-expiry") && !flags.isSet("--rotate-data-key")
                 && !flags.has(HISTORY_LIMIT_FLAG) && !flags.has(HOST_ACCESS_FLAG) && domainSettings.isEmpty()) {
             throw new CliUsageException("nothing to change: give --autolock, --cert-expiry, " + HOST_ACCESS_FLAG

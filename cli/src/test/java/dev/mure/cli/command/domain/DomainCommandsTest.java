@@ -2,6 +2,7 @@ package dev.mure.cli.command.domain;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.TextFormat;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.testing.CliRun;
@@ -12,6 +13,7 @@ import dev.mure.node.Pem;
 import dev.mure.spec.domain.DomainText;
 import dev.mure.v1.Consistency;
 import dev.mure.v1.DomainSettingsUpdate;
+import dev.mure.v1.ExternalAccountKey;
 import dev.mure.v1.GetClusterResponse;
 import dev.mure.v1.GetServiceResponse;
 import dev.mure.v1.GetSwarmStatusResponse;
@@ -31,6 +33,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests {@code mure domain}, and the flags of {@code swarm update} for domains. */
 class DomainCommandsTest extends TestWithManager {
@@ -187,12 +190,51 @@ class DomainCommandsTest extends TestWithManager {
             --trusted-proxy 10.0.0.0/8 --trusted-proxy ::1  | set_trusted_proxies: true trusted_proxies: ['10.0.0.0/8', '::1']
             --proxy-protocol                                | proxy_protocol: true
             --proxy-protocol=false                          | proxy_protocol: false
+            --acme-eab-key-id=                              | acme_eab {}
             --trusted-proxy=                                | set_trusted_proxies: true
             """)
     void swarmUpdateSendsOnlyTheGivenSettings(String flags, String expected) throws IOException {
         assertThat(mure(("swarm update " + flags).split(" ", -1)))
                 .isEqualTo(new CliRun(ExitCode.OK, "Swarm updated.\n", ""));
         assertThat(sentSettings()).isEqualTo(TextFormat.parse(expected, DomainSettingsUpdate.class));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"-_-_AQ", "+/+/AQ==\r\n"})
+    void readsTheExternalAccountKeyFromAFileOrStandardInput(String content) throws IOException {
+        Path file = Files.writeString(directory.resolve("key"), content);
+        ExternalAccountKey expected =
+                ExternalAccountKey.newBuilder().setId("kid").setKey(ByteString.fromHex("fbffbf01")).build();
+
+        mure("swarm", "update", "--acme-eab-key-id", "kid", "--acme-eab-key-file", file.toString());
+        CliRun.withInput(manager, content, "swarm", "update", "--acme-eab-key-id", "kid", "--acme-eab-key-file", "-");
+
+        assertThat(manager.bodies("UpdateSwarm")).hasSize(2).allSatisfy(body -> assertThat(
+                UpdateSwarmRequest.parseFrom(body).getSwarmUpdate().getDomainSettings().getAcmeEab())
+                .isEqualTo(expected));
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            --acme-eab-key-id kid                             | c2VjcmV0      | give both
+            --acme-eab-key-file -                             | c2VjcmV0      | give both
+            --acme-eab-key-id kid --acme-eab-key-file -       | key: c2VjcmV0 | expected only the HMAC key in Base64
+            --acme-eab-key-id kid --acme-eab-key-file -       | c2VjcmV0A     | expected only the HMAC key in Base64
+            --acme-eab-key-id kid --acme-eab-key-file -       | ''            | expected only the HMAC key in Base64
+            --acme-eab-key-id k --acme-eab-key-file c2VjcmV0  | ''            | the file can't be read
+            """)
+    void anUnusableExternalAccountKeyIsNeitherSentNorShown(String flags, String input, String problem) {
+        assertThat(CliRun.withInput(manager, input, ("swarm update " + flags).split(" ", -1)).err()).contains(problem)
+                .doesNotContain("c2VjcmV0");
+        assertThat(manager.requests()).isEmpty();
+    }
+
+    @Test
+    void showsTheIdOfTheExternalAccountKey() throws IOException {
+        manager.respond("GetCluster",
+                TextFormat.parse("cluster { domain_settings { acme_eab_key_id: 'kid' } }", GetClusterResponse.class));
+
+        assertThat(mure("domain", "settings").out()).contains("\nACME EAB key id: kid\n");
     }
 
     @Test

@@ -2,7 +2,6 @@ package dev.mure.cli.command.swarm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mure.cli.command.swarm.SwarmUnlock.SecretInput;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;

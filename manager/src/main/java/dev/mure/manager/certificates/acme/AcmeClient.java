@@ -1,10 +1,9 @@
 package dev.mure.manager.certificates.acme;
 
-import dev.mure.manager.planning.certificates.CertificateSource;
+import dev.mure.manager.certificates.acme.AcmeFailure.Subject;
 import dev.mure.trust.ServerCredentials;
 import dev.mure.v1.AcmeAccount;
 import dev.mure.v1.AcmeOrder;
-import dev.mure.v1.DomainSettings;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.channels.ClosedChannelException;
@@ -15,6 +14,8 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import javax.crypto.spec.SecretKeySpec;
+import org.shredzone.acme4j.Account;
 import org.shredzone.acme4j.AccountBuilder;
 import org.shredzone.acme4j.Authorization;
 import org.shredzone.acme4j.Login;
@@ -23,12 +24,16 @@ import org.shredzone.acme4j.Problem;
 import org.shredzone.acme4j.RenewalInfo;
 import org.shredzone.acme4j.Session;
 import org.shredzone.acme4j.Status;
+import org.shredzone.acme4j.challenge.Challenge;
 import org.shredzone.acme4j.challenge.Http01Challenge;
+import org.shredzone.acme4j.connector.Connection;
 import org.shredzone.acme4j.connector.Resource;
 import org.shredzone.acme4j.exception.AcmeException;
 import org.shredzone.acme4j.exception.AcmeLazyLoadingException;
 import org.shredzone.acme4j.exception.AcmeProtocolException;
 import org.shredzone.acme4j.exception.AcmeServerException;
+import org.shredzone.acme4j.exception.AcmeUnauthorizedException;
+import org.shredzone.acme4j.toolbox.JSONBuilder;
 
 /**
  * A session with an ACME authority (RFC 8555), for one step of one name. Retains nothing that another session would
@@ -40,7 +45,10 @@ public final class AcmeClient implements AutoCloseable {
 
     /** The status of an order that has not failed, by the party that has to act. */
     public enum OrderStatus {
-        AWAITS_VALIDATION,
+        /** The validation has not been requested, or is in progress: Boulder and Pebble show no difference. */
+        NOT_VALIDATED,
+        /** An attempt to validate has failed, and the authority makes another one only on request, as step-ca does. */
+        AWAITS_RETRY,
         AWAITS_FINALIZATION,
         /** The authority is validating the name or issuing the certificate. */
         IN_PROGRESS,
@@ -61,31 +69,38 @@ public final class AcmeClient implements AutoCloseable {
     private final Session session;
     private boolean offersRenewalInfo;
 
-    private AcmeClient(DomainSettings settings, AcmeAccount account) {
-        this.directory = CertificateSource.directory(settings);
+    private AcmeClient(AcmeEndpoint endpoint, AcmeAccount account) throws AcmeFailure {
+        this.directory = endpoint.directory();
         this.account = account;
-        this.transport = new AcmeTransport(settings.getAcmeRoots());
+        this.transport = new AcmeTransport(endpoint);
         this.session = new Session(URI.create(directory), transport);
     }
 
     /** Returns the account with its URL. Idempotent: the authority has one account per key. */
-    public static AcmeAccount register(DomainSettings settings, AcmeAccount account) throws AcmeFailure {
+    public static AcmeAccount register(AcmeEndpoint endpoint, AcmeAccount account, String email) throws AcmeFailure {
         AccountBuilder builder =
                 new AccountBuilder().agreeToTermsOfService().useKeyPair(AcmeKeys.decode(account.getKey()));
-        try (AcmeClient client = new AcmeClient(settings, account)) {
+        if (account.hasExternalKey()) {
+            // acme4j would choose by the key's length, but Google accepts only HS256.
+            builder.withMacAlgorithm("HS256").withKeyIdentifier(account.getExternalKey().getId(),
+                    new SecretKeySpec(account.getExternalKey().getKey().toByteArray(), "HMAC"));
+        }
+        try (AcmeClient client = new AcmeClient(endpoint, account)) {
             return client.send(() -> {
-                if (!settings.getAcmeEmail().isEmpty()) {
-                    builder.addEmail(settings.getAcmeEmail());
-                }
+                contacts(email).forEach(builder::addContact);
                 return account.toBuilder().setUrl(builder.createLogin(client.session).getAccountLocation().toString())
-                        .build();
+                        .setEmail(email).build();
             });
         }
     }
 
+    private static List<String> contacts(String email) {
+        return email.isEmpty() ? List.of() : List.of("mailto:" + email);
+    }
+
     /** Opens a session and reads the directory, so that an unreachable authority is noticed before an order counts. */
-    public static AcmeClient logIn(DomainSettings settings, AcmeAccount account) throws AcmeFailure {
-        AcmeClient client = new AcmeClient(settings, account);
+    public static AcmeClient logIn(AcmeEndpoint endpoint, AcmeAccount account) throws AcmeFailure {
+        AcmeClient client = new AcmeClient(endpoint, account);
         try {
             client.offersRenewalInfo =
                     client.send(() -> client.session.resourceUrlOptional(Resource.RENEWAL_INFO).isPresent());
@@ -101,6 +116,17 @@ public final class AcmeClient implements AutoCloseable {
         return offersRenewalInfo;
     }
 
+    /** Replaces the account's contact address. Builds the request itself, because acme4j cannot send an empty list. */
+    public void updateContact(String email) throws AcmeFailure {
+        send(() -> {
+            try (Connection connection = session.connect()) {
+                Login login = login();
+                return connection.sendSignedRequest(login.getAccountLocation(),
+                        new JSONBuilder().array("contact", contacts(email)), login);
+            }
+        });
+    }
+
     /**
      * Places an order with a new key.
      *
@@ -109,7 +135,7 @@ public final class AcmeClient implements AutoCloseable {
     public AcmeOrder placeOrder(String name, Optional<X509Certificate> replaced) throws AcmeFailure {
         Order order = createOrder(name, replaced);
         return send(() -> {
-            AcmeOrder.Builder placed = AcmeOrder.newBuilder().setDirectory(directory)
+            AcmeOrder.Builder placed = AcmeOrder.newBuilder().setAccount(account.getUrl())
                     .setUrl(order.getLocation().toString()).setKey(AcmeKeys.generate());
             if (order.getStatus() == Status.PENDING) {
                 Http01Challenge challenge = challenge(order);
@@ -125,7 +151,7 @@ public final class AcmeClient implements AutoCloseable {
                 return send(() -> login().newOrder().domain(name).replaces(replaced.get()).create());
             } catch (AcmeFailure e) {
                 // Usually "alreadyReplaced", but a certificate of a lost account cannot be replaced either.
-                if (!e.isFinal()) {
+                if (!e.isFinal() || e.isAccountDeactivated()) {
                     throw e;
                 }
             }
@@ -136,15 +162,13 @@ public final class AcmeClient implements AutoCloseable {
     /**
      * Queries the status of an order.
      *
-     * @throws AcmeFailure also if the order has failed
+     * @throws AcmeFailure also if the order has failed, or the authority is retrying a failed validation
      */
     public OrderStatus status(AcmeOrder stored) throws AcmeFailure {
         return send(() -> {
             Order order = bind(stored);
             return switch (order.getStatus()) {
-                case PENDING -> challenge(order).getStatus() == Status.PENDING
-                        ? OrderStatus.AWAITS_VALIDATION
-                        : OrderStatus.IN_PROGRESS;
+                case PENDING -> statusOf(challenge(order));
                 case READY -> OrderStatus.AWAITS_FINALIZATION;
                 case PROCESSING -> OrderStatus.IN_PROGRESS;
                 case VALID -> OrderStatus.ISSUED;
@@ -153,25 +177,61 @@ public final class AcmeClient implements AutoCloseable {
         });
     }
 
-    /** Prefers the error of the challenge, because that of the order only says that an authorization failed. */
-    private AcmeFailure failureOf(Order order) {
-        Optional<Problem> problem;
-        try {
-            problem = order.getAuthorizations().stream().flatMap(each -> each.getChallenges().stream())
-                    .flatMap(challenge -> challenge.getError().stream()).findFirst().or(order::getError);
-        } catch (AcmeLazyLoadingException e) {
-            // The authorizations of an expired order may be gone.
-            problem = order.getError();
+    private OrderStatus statusOf(Challenge challenge) throws AcmeFailure {
+        if (challenge.getStatus() == Status.PENDING) {
+            return challenge.getError().isPresent() ? OrderStatus.AWAITS_RETRY : OrderStatus.NOT_VALIDATED;
         }
-        return problem.map(found -> failureOf(found, true)).orElseGet(() -> unusable("the order has expired"));
+        requireNoError(challenge);
+        return OrderStatus.IN_PROGRESS;
     }
 
-    /** Has the authority request the challenge. */
+    /** step-ca leaves the order pending until it expires, so only the challenge shows a failure. */
+    private void requireNoError(Challenge challenge) throws AcmeFailure {
+        Optional<Problem> error = challenge.getError();
+        if (challenge.getStatus() == Status.INVALID) {
+            throw error.map(problem -> failureOf(problem, Subject.VALIDATION))
+                    .orElseGet(() -> unusable("the validation has failed, and the authority gives no reason"));
+        }
+        if (challenge.getStatus() != Status.VALID && error.isPresent()) {
+            throw failureOf(error.get(), Subject.VALIDATION_ATTEMPT);
+        }
+    }
+
+    /** Prefers the error of the challenge, because that of the order only says that an authorization failed. */
+    private AcmeFailure failureOf(Order order) {
+        Optional<Problem> ofChallenge;
+        try {
+            ofChallenge = order.getAuthorizations().stream().flatMap(each -> each.getChallenges().stream())
+                    .flatMap(challenge -> challenge.getError().stream()).findFirst();
+        } catch (AcmeLazyLoadingException e) {
+            // The authorizations of an expired order may be gone.
+            ofChallenge = Optional.empty();
+        }
+        if (ofChallenge.isPresent()) {
+            return failureOf(ofChallenge.get(), Subject.VALIDATION);
+        }
+        return order.getError().map(problem -> failureOf(problem, Subject.ORDER))
+                .orElseGet(() -> unusable("the order has expired"));
+    }
+
+    /**
+     * Has the authority request the challenge, unless it is doing so already.
+     *
+     * @throws AcmeFailure also if the authority validates before it responds, and that fails
+     */
     public void validate(AcmeOrder stored) throws AcmeFailure {
-        send(() -> {
-            challenge(bind(stored)).trigger();
-            return true;
-        });
+        try {
+            send(() -> {
+                Challenge challenge = challenge(bind(stored));
+                challenge.trigger();
+                requireNoError(challenge);
+                return true;
+            });
+        } catch (AcmeFailure e) {
+            if (!e.isConflict()) {
+                throw e;
+            }
+        }
     }
 
     /** Has the authority issue the certificate for the order's key. */
@@ -233,10 +293,32 @@ public final class AcmeClient implements AutoCloseable {
         } catch (AcmeException | IOException | AcmeLazyLoadingException | AcmeProtocolException
                 | IllegalArgumentException | IllegalStateException e) {
             Throwable failure = e instanceof AcmeLazyLoadingException && e.getCause() != null ? e.getCause() : e;
-            throw failure instanceof AcmeServerException refusal
-                    ? failureOf(refusal.getProblem(), false)
-                    : new AcmeFailure(AcmeFailure.NO_RESPONSE, "the request to " + directory + " failed: "
-                            + describe(failure), false, retryAfter());
+            if (failure instanceof AcmeUnauthorizedException && isDeactivated()) {
+                throw new AcmeFailure(AcmeFailure.ACCOUNT_DEACTIVATED,
+                        "the authority has deactivated the account: the next attempt creates another one",
+                        Subject.REQUEST, account.getUrl(), Instant.EPOCH);
+            }
+            if (failure instanceof AcmeServerException refusal) {
+                throw failureOf(refusal.getProblem(), Subject.REQUEST);
+            }
+            String route = transport.proxy().map(proxy -> " through the proxy " + proxy).orElse("");
+            throw new AcmeFailure(AcmeFailure.NO_RESPONSE,
+                    "the request to " + directory + route + " failed: " + describe(failure), Subject.REQUEST,
+                    account.getUrl(), retryAfter());
+        }
+    }
+
+    /** "unauthorized" has many causes, but only a deactivated account may not even read itself (RFC 8555, 7.3.6). */
+    private boolean isDeactivated() {
+        if (account.getUrl().isEmpty()) {
+            return false;
+        }
+        try {
+            Account remote = login().getAccount();
+            remote.fetch();
+            return remote.getStatus() == Status.DEACTIVATED || remote.getStatus() == Status.REVOKED;
+        } catch (AcmeException | IOException | AcmeProtocolException e) {
+            return e instanceof AcmeUnauthorizedException;
         }
     }
 
@@ -254,13 +336,19 @@ public final class AcmeClient implements AutoCloseable {
         };
     }
 
-    private AcmeFailure failureOf(Problem problem, boolean orderInvalid) {
-        return new AcmeFailure(problem.getType().toString().replace(ERROR_NAMESPACE, ""),
-                "the authority reports: " + problem, orderInvalid, retryAfter());
+    /** Retry-After delays a name only as part of an error response; on an order it is a hint for polling. */
+    private AcmeFailure failureOf(Problem problem, Subject subject) {
+        String type = problem.getType().toString().replace(ERROR_NAMESPACE, "");
+        String reason = type.equals("externalAccountRequired")
+                ? "the authority requires an external account: set its key with"
+                        + " 'mure swarm update --acme-eab-key-id ID --acme-eab-key-file FILE'"
+                : "the authority reports: " + problem;
+        return new AcmeFailure(type, reason, subject, account.getUrl(),
+                subject == Subject.REQUEST ? retryAfter() : Instant.EPOCH);
     }
 
     private AcmeFailure unusable(String reason) {
-        return new AcmeFailure(AcmeFailure.UNUSABLE, reason, false, retryAfter());
+        return new AcmeFailure(AcmeFailure.UNUSABLE, reason, Subject.ORDER, account.getUrl(), Instant.EPOCH);
     }
 
     @Override

@@ -13,23 +13,40 @@ public final class AcmeFailure extends Exception {
     static final String NO_RESPONSE = "";
     /** The type of a response that is unusable, and will be the same at every retry. */
     static final String UNUSABLE = "unusable";
+    /** The type of a refusal whose cause is that the account is deactivated or revoked. */
+    static final String ACCOUNT_DEACTIVATED = "accountDeactivated";
 
     private static final Set<String> TRANSIENT_TYPES =
             Set.of(NO_RESPONSE, "serverInternal", "badNonce", "rateLimited", "orderNotReady");
 
+    /** The thing that has failed. */
+    enum Subject {
+        REQUEST,
+        /** One attempt to validate the name. The order remains usable. */
+        VALIDATION_ATTEMPT,
+        VALIDATION,
+        ORDER
+    }
+
     private final String type;
-    private final boolean orderInvalid;
+    private final Subject subject;
+    private final String account;
     private final Instant retryAfter;
 
     /**
      * @param type an error type of RFC 8555 without its namespace, or one of the constants
-     * @param orderInvalid true if the failure is the reason for the status "invalid" of an order
+     * @param account the URL of the session's account; empty if it has none
      */
-    AcmeFailure(String type, String reason, boolean orderInvalid, Instant retryAfter) {
+    AcmeFailure(String type, String reason, Subject subject, String account, Instant retryAfter) {
         super(reason);
         this.type = type;
-        this.orderInvalid = orderInvalid;
+        this.subject = subject;
+        this.account = account;
         this.retryAfter = retryAfter;
+    }
+
+    static AcmeFailure notSent(String reason) {
+        return new AcmeFailure(NO_RESPONSE, reason, Subject.REQUEST, "", Instant.EPOCH);
     }
 
     public String reason() {
@@ -38,7 +55,21 @@ public final class AcmeFailure extends Exception {
 
     /** True if retrying the request for the same order is pointless. */
     public boolean isFinal() {
-        return orderInvalid || !TRANSIENT_TYPES.contains(type);
+        return switch (subject) {
+            case REQUEST -> !TRANSIENT_TYPES.contains(type);
+            case VALIDATION_ATTEMPT -> false;
+            case VALIDATION, ORDER -> true;
+        };
+    }
+
+    /** True if the authority is already doing what was requested. */
+    boolean isConflict() {
+        return subject == Subject.REQUEST && type.equals("conflict");
+    }
+
+    /** Returns the URL of the account that has sent the request; empty for a registration. */
+    public String account() {
+        return account;
     }
 
     /** True if the authority has lost the account, as test authorities do when they restart. */
@@ -46,7 +77,12 @@ public final class AcmeFailure extends Exception {
         return type.equals("accountDoesNotExist");
     }
 
-    /** Returns the time of the response's Retry-After header; the epoch if it has none. */
+    /** True if the authority will never accept the account's key again. */
+    public boolean isAccountDeactivated() {
+        return type.equals(ACCOUNT_DEACTIVATED);
+    }
+
+    /** Returns the time of an error response's Retry-After header; the epoch if there is none. */
     public Instant retryAfter() {
         return retryAfter;
     }
@@ -59,8 +95,11 @@ public final class AcmeFailure extends Exception {
             case "connection" -> reason().matches("(?is).*(could not resolve|no such host|NXDOMAIN).*")
                     ? DomainProblem.Kind.UNRESOLVED
                     : DomainProblem.Kind.PORT_CLOSED;
-            case "unauthorized", "incorrectResponse" ->
-                    orderInvalid ? DomainProblem.Kind.POINTS_ELSEWHERE : DomainProblem.Kind.FAILED;
+            // step-ca reports a wrong response to its challenge as "rejectedIdentifier".
+            case "unauthorized", "incorrectResponse", "rejectedIdentifier" ->
+                    subject == Subject.VALIDATION || subject == Subject.VALIDATION_ATTEMPT
+                            ? DomainProblem.Kind.POINTS_ELSEWHERE
+                            : DomainProblem.Kind.FAILED;
             default -> DomainProblem.Kind.FAILED;
         };
     }

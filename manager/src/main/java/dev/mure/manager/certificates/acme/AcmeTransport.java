@@ -2,6 +2,8 @@ package dev.mure.manager.certificates.acme;
 
 import dev.mure.trust.Certificates;
 import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.ProxySelector;
 import java.net.URI;
 import java.net.URL;
 import java.net.http.HttpClient;
@@ -11,6 +13,7 @@ import java.security.KeyStore;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -20,26 +23,37 @@ import org.shredzone.acme4j.Session;
 import org.shredzone.acme4j.connector.Connection;
 import org.shredzone.acme4j.connector.DefaultConnection;
 import org.shredzone.acme4j.connector.NetworkSettings;
+import org.shredzone.acme4j.exception.AcmeProtocolException;
 import org.shredzone.acme4j.provider.GenericAcmeProvider;
 
 /**
- * The HTTP client of one ACME session. Trusts the configured roots, and records Retry-After for every kind of response,
- * which acme4j does only for some.
+ * The HTTP client of one ACME session. Trusts the configured roots, uses the proxy, and records Retry-After for every
+ * kind of response, which acme4j does only for some.
  */
 final class AcmeTransport extends GenericAcmeProvider implements AutoCloseable {
 
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(15);
+    /** step-ca validates before it responds, for up to 30 s. */
+    private static final Duration RESPONSE_TIMEOUT = Duration.ofMinutes(1);
     /** Bounds a session, because acme4j has no timeout for reading a response body. */
     private static final Duration SESSION_TIMEOUT = Duration.ofMinutes(3);
 
+    static {
+        // By default the JDK withholds a password from a proxy. The manager has no other user of the JDK's client.
+        System.getProperties().putIfAbsent("jdk.http.auth.tunneling.disabledSchemes", "");
+    }
+
     private final HttpClient http;
+    private final Optional<HttpsProxy> proxy;
     private final CompletableFuture<Boolean> closed = new CompletableFuture<>();
     private Instant retryAfter = Instant.EPOCH;
 
-    /** @param roots PEM; empty for the public roots */
-    AcmeTransport(String roots) {
+    AcmeTransport(AcmeEndpoint endpoint) throws AcmeFailure {
+        proxy = HttpsProxy.select(endpoint.environment(), URI.create(endpoint.directory()));
         HttpClient.Builder builder = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1)
                 .connectTimeout(CONNECT_TIMEOUT).followRedirects(HttpClient.Redirect.NORMAL);
+        proxy.ifPresent(via -> builder.proxy(ProxySelector.of(new InetSocketAddress(via.host(), via.port()))));
+        String roots = endpoint.roots();
         HttpClient client = (roots.isEmpty() ? builder : builder.sslContext(trusting(roots))).build();
         var _ = closed.completeOnTimeout(true, SESSION_TIMEOUT.toSeconds(), TimeUnit.SECONDS)
                 .thenRun(client::shutdownNow);
@@ -75,10 +89,30 @@ final class AcmeTransport extends GenericAcmeProvider implements AutoCloseable {
             protected void sendRequest(Session session, URL url, Consumer<HttpRequest.Builder> request)
                     throws IOException {
                 retryAfter = Instant.EPOCH;
-                super.sendRequest(session, url, request);
+                super.sendRequest(session, url, request.andThen(AcmeTransport.this::configure));
                 retryAfter = getRetryAfter().orElse(Instant.EPOCH);
             }
+
+            @Override
+            public Optional<Instant> getRetryAfter() {
+                try {
+                    return super.getRetryAfter();
+                } catch (AcmeProtocolException e) {
+                    // A malformed or overflowing value must not make the response unusable.
+                    return Optional.empty();
+                }
+            }
         };
+    }
+
+    private void configure(HttpRequest.Builder request) {
+        request.timeout(RESPONSE_TIMEOUT);
+        // The JDK sends this header only to the proxy. An Authenticator would also intercept the authority's 401.
+        proxy.flatMap(HttpsProxy::authorization).ifPresent(value -> request.header("Proxy-Authorization", value));
+    }
+
+    Optional<HttpsProxy> proxy() {
+        return proxy;
     }
 
     /** Returns the time of the last response's Retry-After header; the epoch if it has none. */

@@ -13,10 +13,12 @@ import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.AddressRange;
 import dev.mure.spec.SpecValidation;
 import dev.mure.trust.Certificates;
+import dev.mure.v1.AcmeAccount;
 import dev.mure.v1.Cluster;
 import dev.mure.v1.DomainCertificate;
 import dev.mure.v1.DomainSettings;
 import dev.mure.v1.DomainSettingsUpdate;
+import dev.mure.v1.ExternalAccountKey;
 import dev.mure.v1.Mutation;
 import java.net.Inet6Address;
 import java.net.InetAddress;
@@ -42,6 +44,8 @@ public record SetDomainSettings(DomainSettingsUpdate update) implements Decision
     /** Bounds the transaction. Further names are retried when their backoff ends. */
     private static final int MAX_RETRIED_NAMES = 50;
     private static final int IPV6_BITS = 128;
+    private static final int MAX_KEY_BYTES = 1024;
+    private static final Pattern KEY_ID = Pattern.compile("\\p{Graph}{1," + MAX_TEXT_LENGTH + "}");
     private static final Pattern EMAIL = Pattern.compile("[\\w.+'-]+@[A-Za-z0-9-]+(?:\\.[A-Za-z0-9-]+)+");
     private static final Pattern IPV6_RANGE = Pattern.compile("([0-9a-f:.]+)(?:/([0-9]{1,3}))?");
 
@@ -50,19 +54,26 @@ public record SetDomainSettings(DomainSettingsUpdate update) implements Decision
         Cluster cluster = pending.cluster().orElseThrow(() -> new RejectedException(
                 RejectedException.Kind.FAILED_PRECONDITION, "this cluster is not initialised yet"));
         DomainSettings before = cluster.getDomainSettings();
-        DomainSettings after = applyTo(before);
-        if (after.equals(before)) {
+        DomainSettings.Builder settings = applyTo(before);
+        String directory = CertificateSource.directory(settings.build());
+        AcmeAccount stored = CertificateObjects.account(pending, directory).orElseGet(AcmeAccount::getDefaultInstance);
+        AcmeAccount account = applyTo(stored);
+        DomainSettings after = settings.setAcmeEabKeyId(account.getExternalKey().getId()).build();
+        if (after.equals(before) && account.equals(stored)) {
             return DecisionResult.unchanged(false);
         }
         List<Mutation> mutations = new ArrayList<>();
         mutations.add(Mutation.newBuilder().setPutCluster(cluster.toBuilder().setDomainSettings(after)).build());
-        if (!withoutProxies(after).equals(withoutProxies(before))) {
+        if (!account.equals(stored)) {
+            mutations.add(CertificateObjects.putAccount(directory, account));
+        }
+        if (!account.equals(stored) || !withoutProxies(after).equals(withoutProxies(before))) {
             mutations.addAll(retryFailed(pending, isSameAuthority(before, after), nowMillis));
         }
         return new DecisionResult<>(mutations, Optional.empty(), true);
     }
 
-    private DomainSettings applyTo(DomainSettings before) throws RejectedException {
+    private DomainSettings.Builder applyTo(DomainSettings before) throws RejectedException {
         DomainSettings.Builder settings = before.toBuilder();
         if (update.hasAcmeDirectory()) {
             settings.setAcmeDirectory(checkDirectory(update.getAcmeDirectory()));
@@ -86,7 +97,27 @@ public record SetDomainSettings(DomainSettingsUpdate update) implements Decision
         RequestChecks.require(!settings.getProxyProtocol() || settings.getTrustedProxiesCount() > 0,
                 "proxy-protocol: is accepted only from trusted proxies: name them with --trusted-proxy, or give"
                         + " --proxy-protocol=false");
-        return settings.build();
+        return settings;
+    }
+
+    private AcmeAccount applyTo(AcmeAccount before) throws RejectedException {
+        AcmeAccount.Builder account = before.toBuilder();
+        if (update.hasAcmeEmail()) {
+            account.clearNextContactUpdate();
+        }
+        ExternalAccountKey key = update.getAcmeEab();
+        if (!update.hasAcmeEab() || key.equals(before.getExternalKey())) {
+            return account.build();
+        }
+        if (key.equals(ExternalAccountKey.getDefaultInstance())) {
+            return account.clearExternalKey().build();
+        }
+        RequestChecks.require(KEY_ID.matcher(key.getId()).matches(),
+                "acme-eab-key-id: expected 1 to 254 ASCII characters without spaces");
+        RequestChecks.require(!key.getKey().isEmpty() && key.getKey().size() <= MAX_KEY_BYTES,
+                "acme-eab-key-file: expected a key of 1 to " + MAX_KEY_BYTES + " bytes");
+        // An authority binds an account only when it creates it.
+        return AcmeAccount.newBuilder().setExternalKey(key).build();
     }
 
     private static DomainSettings withoutProxies(DomainSettings settings) {

@@ -17,6 +17,16 @@ public record CertificateProgress(DomainCertificate record, Instant now) {
             new ExponentialBackoff(Duration.ofSeconds(10), Duration.ofMinutes(5));
     private static final ExponentialBackoff ORDER_BACKOFF =
             new ExponentialBackoff(Duration.ofMinutes(5), Duration.ofHours(12));
+    private static final ExponentialBackoff UNPROBED_ORDER_BACKOFF =
+            new ExponentialBackoff(Duration.ofHours(1), Duration.ofHours(12));
+    /** How long a failing probe delays the first order, because a new name's DNS records often come a little later. */
+    private static final Duration FIRST_UNPROBED_ORDER = Duration.ofMinutes(10);
+    /** Longer than a validation takes. A request without a result by then may never have arrived. */
+    private static final Duration VALIDATION_TIMEOUT = Duration.ofMinutes(2);
+    /** ZeroSSL has asked for a day between polls of orders that it finished within a minute. */
+    private static final Duration MAX_POLL_RETRY_AFTER = Duration.ofMinutes(1);
+    /** Prevents a loop of orders if an authority's certificates or renewal windows are always due at once. */
+    private static final Duration MIN_RENEWAL_DELAY = Duration.ofMinutes(1);
     private static final Duration MIN_POLL_INTERVAL = Duration.ofSeconds(1);
     private static final Duration SLOW_ORDER = Duration.ofMinutes(10);
     /** The longest window of a known rate limit. Keeps a faulty Retry-After from blocking a name for good. */
@@ -33,6 +43,45 @@ public record CertificateProgress(DomainCertificate record, Instant now) {
                 .build();
     }
 
+    /** True if the next order needs no probe. */
+    public boolean skipsProbe() {
+        return record.hasSkipProbeAt() && !skipProbeAt().isAfter(now);
+    }
+
+    public DomainCertificate probePassed() {
+        return record.toBuilder().clearSkipProbeAt().build();
+    }
+
+    /**
+     * Records a failed probe, which only delays the order: the leader may see the name differently from the authority,
+     * because of split DNS or a router without hairpin NAT.
+     *
+     * @param renewal true if the authority has validated the name before
+     */
+    public DomainCertificate probeFailed(DomainProblem.Kind kind, String message, boolean renewal) {
+        // Silence says least, because many hosts cannot reach their own public address.
+        Instant skipAt = renewal || kind == DomainProblem.Kind.PORT_CLOSED ? now : now.plus(FIRST_UNPROBED_ORDER);
+        boolean failedWithoutProbe = record.hasSkipProbeAt() && record.getFailedOrders() > 0;
+        if (failedWithoutProbe || (record.hasSkipProbeAt() && skipAt.isAfter(skipProbeAt()))) {
+            skipAt = skipProbeAt();
+        }
+        if (!skipAt.isAfter(now)) {
+            return record.toBuilder().setSkipProbeAt(ProtoTime.toTimestamp(skipAt)).build();
+        }
+        DomainCertificate.Builder next = attemptFailed(kind, message).toBuilder();
+        if (failedWithoutProbe && record.hasProblem()) {
+            // The authority's reason counts, and may be another one than the probe's.
+            next.setProblem(record.getProblem());
+        }
+        Instant nextAttempt = Instants.min(skipAt, ProtoTime.toInstant(next.getNextAttempt()));
+        return next.setSkipProbeAt(ProtoTime.toTimestamp(skipAt)).setNextAttempt(ProtoTime.toTimestamp(nextAttempt))
+                .build();
+    }
+
+    private Instant skipProbeAt() {
+        return ProtoTime.toInstant(record.getSkipProbeAt());
+    }
+
     /** Counts an order before it is sent, because the leader may fail before it learns the outcome. */
     public DomainCertificate orderAttempted() {
         DomainCertificate.Builder next = record.toBuilder().addRecentOrders(ProtoTime.toTimestamp(now));
@@ -41,30 +90,72 @@ public record CertificateProgress(DomainCertificate record, Instant now) {
     }
 
     public DomainCertificate orderPlaced(AcmeOrder order) {
-        return record.toBuilder().setOrder(order).clearNextAttempt().clearFailedAttempts().build();
+        return record.toBuilder().setOrder(order.toBuilder().setPlacedAt(ProtoTime.toTimestamp(now)))
+                .clearNextAttempt().clearFailedAttempts().build();
     }
 
-    /** Schedules the next poll of an order that the authority is working on. Older orders are polled less often. */
-    public DomainCertificate orderPending() {
-        Instant placedAt = record.getRecentOrdersCount() == 0
-                ? now
-                : ProtoTime.toInstant(record.getRecentOrdersList().getLast());
-        Duration age = Duration.between(placedAt, now);
-        Instant next = Instants.min(now.plus(ATTEMPT_BACKOFF.max()),
-                Instants.max(now.plus(MIN_POLL_INTERVAL), now.plus(age.dividedBy(4))));
-        DomainCertificate base = age.compareTo(SLOW_ORDER) < 0
-                ? record
-                : withProblem(DomainProblem.Kind.FAILED, "the authority has not finished the order yet");
-        return base.toBuilder().setNextAttempt(ProtoTime.toTimestamp(next)).clearFailedAttempts().build();
+    /** True if this or an earlier leader has requested the validation, and its result can still be expected. */
+    public boolean awaitsValidationResult() {
+        return ProtoTime.toInstant(record.getOrder().getValidationRequestedAt()).plus(VALIDATION_TIMEOUT).isAfter(now);
     }
 
-    /** Counts the issuance before the order is finalized, once per order, and withdraws the challenge. */
-    public DomainCertificate finalizing() {
+    /** Records the request to validate before it is sent, so that no leader sends it again. */
+    public DomainCertificate validationRequested() {
+        DomainCertificate.Builder next = record.toBuilder();
+        if (record.hasOrder()) {
+            next.getOrderBuilder().setValidationRequestedAt(ProtoTime.toTimestamp(now));
+        }
+        return next.build();
+    }
+
+    /**
+     * Schedules the next poll of an order that the authority is working on. Older orders are polled less often.
+     *
+     * @param advanced true if the step has requested the validation or the finalization, whose result may come soon
+     * @param retryAfter the time that the authority suggests
+     */
+    public DomainCertificate orderPending(boolean advanced, Instant retryAfter) {
+        if (!record.hasOrder()) {
+            return record;
+        }
+        Duration waited = advanced ? Duration.ZERO : orderAge();
+        Instant byAge = Instants.min(now.plus(ATTEMPT_BACKOFF.max()),
+                Instants.max(now.plus(MIN_POLL_INTERVAL), now.plus(waited.dividedBy(4))));
+        Instant poll = Instants.max(byAge, Instants.min(retryAfter, now.plus(MAX_POLL_RETRY_AFTER)));
+        DomainCertificate.Builder next = (isOrderSlow() && !advanced
+                ? withProblem(DomainProblem.Kind.FAILED, "the authority has not finished the order yet")
+                : record).toBuilder();
+        if (!record.getOrder().hasPlacedAt()) {
+            // An older release has placed the order.
+            next.getOrderBuilder().setPlacedAt(ProtoTime.toTimestamp(now));
+        }
+        return next.setNextAttempt(ProtoTime.toTimestamp(poll)).clearFailedAttempts().build();
+    }
+
+    private Duration orderAge() {
+        return record.getOrder().hasPlacedAt()
+                ? Duration.between(ProtoTime.toInstant(record.getOrder().getPlacedAt()), now)
+                : Duration.ZERO;
+    }
+
+    private boolean isOrderSlow() {
+        return orderAge().compareTo(SLOW_ORDER) >= 0;
+    }
+
+    /**
+     * Withdraws the challenge before the order is finalized.
+     *
+     * @param counted true to count the issuance for the rate limits, once per order
+     */
+    public DomainCertificate finalizing(boolean counted) {
         if (record.getOrder().getPublishedIndex() == 0) {
             return record;
         }
-        return record.toBuilder().addRecentIssuances(ProtoTime.toTimestamp(now))
-                .setOrder(record.getOrder().toBuilder().clearChallenge().clearPublishedIndex()).build();
+        DomainCertificate.Builder next = record.toBuilder();
+        if (counted) {
+            next.addRecentIssuances(ProtoTime.toTimestamp(now));
+        }
+        return next.setOrder(record.getOrder().toBuilder().clearChallenge().clearPublishedIndex()).build();
     }
 
     /** Takes back the count of {@link #finalizing}, because the authority has definitely issued nothing. */
@@ -76,11 +167,16 @@ public record CertificateProgress(DomainCertificate record, Instant now) {
                 : record;
     }
 
+    /** After an order without a passed probe, only further such orders back off: a fixed name need not wait for hours. */
     public DomainCertificate orderFailed(DomainProblem.Kind kind, String message) {
-        return withProblem(kind, message).toBuilder().clearOrder().clearNextAttempt().clearFailedAttempts()
-                .setFailedOrders(record.getFailedOrders() + 1)
-                .setNextOrder(retryAt(ORDER_BACKOFF, record.getFailedOrders()))
-                .build();
+        int earlier = record.getFailedOrders();
+        DomainCertificate.Builder next = withProblem(kind, message).toBuilder().clearOrder().clearNextAttempt()
+                .clearFailedAttempts().setFailedOrders(earlier + 1);
+        if (record.hasSkipProbeAt()) {
+            return next.setSkipProbeAt(retryAt(UNPROBED_ORDER_BACKOFF, earlier))
+                    .setNextOrder(retryAt(ORDER_BACKOFF, 0)).build();
+        }
+        return next.setNextOrder(retryAt(ORDER_BACKOFF, earlier)).build();
     }
 
     /**
@@ -97,14 +193,20 @@ public record CertificateProgress(DomainCertificate record, Instant now) {
     /** Cancels the backoffs, except for a delay that the authority has demanded. */
     public DomainCertificate retryNow() {
         DomainCertificate.Builder next = record.toBuilder().clearNextAttempt().clearFailedAttempts();
+        if (record.hasSkipProbeAt()) {
+            next.setSkipProbeAt(Timestamp.getDefaultInstance());
+        }
         boolean demanded = record.getFailedOrders() == 0
                 || record.getProblem().getKind() == DomainProblem.Kind.RATE_LIMITED;
         return (demanded ? next : next.clearNextOrder().clearFailedOrders()).build();
     }
 
-    /** Makes the renewal due, whatever window the authority suggests. */
+    /** Makes an order due without a probe, whatever window the authority suggests. Abandons an order that is stuck. */
     public DomainCertificate renewNow() {
-        DomainCertificate.Builder next = retryNow().toBuilder();
+        DomainCertificate.Builder next = retryNow().toBuilder().setSkipProbeAt(Timestamp.getDefaultInstance());
+        if (isOrderSlow() || (record.getOrder().hasChallenge() && record.getFailedAttempts() > 0)) {
+            next.clearOrder();
+        }
         if (record.getCurrent().hasRenewAt()) {
             next.getCurrentBuilder().setRenewAt(ProtoTime.toTimestamp(now)).clearNextRenewalCheck();
         }
@@ -121,9 +223,10 @@ public record CertificateProgress(DomainCertificate record, Instant now) {
         if (!certificate.getPem().isEmpty()) {
             Instant notBefore = ProtoTime.toInstant(certificate.getNotBefore());
             Duration lifetime = Duration.between(notBefore, ProtoTime.toInstant(certificate.getNotAfter()));
-            current.setRenewAt(ProtoTime.toTimestamp(notBefore.plus(lifetime.compareTo(SHORT_LIFETIME) < 0
+            Instant renewAt = notBefore.plus(lifetime.compareTo(SHORT_LIFETIME) < 0
                     ? lifetime.dividedBy(2)
-                    : lifetime.multipliedBy(2).dividedBy(3))));
+                    : lifetime.multipliedBy(2).dividedBy(3));
+            current.setRenewAt(ProtoTime.toTimestamp(Instants.max(renewAt, now.plus(MIN_RENEWAL_DELAY))));
         }
         DomainCertificate.Builder next = DomainCertificate.newBuilder().setCurrent(current)
                 .addAllRecentOrders(record.getRecentOrdersList())
@@ -147,7 +250,8 @@ public record CertificateProgress(DomainCertificate record, Instant now) {
                 || (!renewAt.isBefore(start) && !renewAt.isAfter(last))) {
             return record;
         }
-        Instant chosen = start.plusMillis((long) (Duration.between(start, last).toMillis() * fraction));
+        Instant chosen = Instants.max(now.plus(MIN_RENEWAL_DELAY),
+                start.plusMillis((long) (Duration.between(start, last).toMillis() * fraction)));
         return record.toBuilder().setCurrent(current.toBuilder().setRenewAt(ProtoTime.toTimestamp(chosen))).build();
     }
 

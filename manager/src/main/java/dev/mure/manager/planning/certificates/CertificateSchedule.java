@@ -3,6 +3,8 @@ package dev.mure.manager.planning.certificates;
 import dev.mure.features.ProtoTime;
 import dev.mure.manager.planning.certificates.CertificateStep.Action;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.AcmeAccount;
+import dev.mure.v1.AcmeOrder;
 import dev.mure.v1.DomainCertificate;
 import dev.mure.v1.DomainProblem;
 import dev.mure.v1.NamedObject;
@@ -28,14 +30,16 @@ public final class CertificateSchedule {
     private final List<NamedObject> records;
     private final OrderLimits limits;
     private final boolean termsAgreed;
+    private final String directory;
 
     public CertificateSchedule(ClusterState state, Instant now) {
         this.state = state;
         this.now = now;
         this.sources = CertificateSource.byName(state);
         this.records = CertificateObjects.all(state);
-        this.limits = new OrderLimits(records);
+        this.limits = new OrderLimits(records, CertificateSource.usesLetsEncrypt(state));
         this.termsAgreed = CertificateSource.settings(state).getAcmeTermsAgreed();
+        this.directory = CertificateSource.directory(CertificateSource.settings(state));
     }
 
     /** Returns the source of a name's certificate; empty if no domain needs one for the name. */
@@ -43,14 +47,18 @@ public final class CertificateSchedule {
         return Optional.ofNullable(sources.get(name));
     }
 
-    /** Returns the next step of every name that has one, the earliest first. */
+    /** Returns the next step of every name that has one, and of the account, the earliest first. */
     public List<CertificateStep> steps() {
-        return Stream.concat(sources.keySet().stream(), records.stream().map(NamedObject::getName)).distinct()
-                .flatMap(name -> next(name).stream()).sorted(Comparator.comparing(CertificateStep::at)).toList();
+        Stream<String> names = Stream.concat(sources.keySet().stream(), records.stream().map(NamedObject::getName));
+        return Stream.concat(Stream.of(directory), names).distinct().flatMap(name -> next(name).stream())
+                .sorted(Comparator.comparing(CertificateStep::at)).toList();
     }
 
     /** Returns the next step of a name; empty if only a change of the state can lead to one. */
     public Optional<CertificateStep> next(String name) {
+        if (name.equals(directory)) {
+            return contactUpdate();
+        }
         DomainCertificate record = CertificateObjects.record(state, name);
         if (!reconciled(name).equals(record)) {
             return Optional.of(new CertificateStep(name, Action.RECONCILE, now));
@@ -97,9 +105,12 @@ public final class CertificateSchedule {
                         Instants.max(Instants.max(neededAt, retryAt), limits.allowedAt(record)));
     }
 
-    /** True if the name may be ordered now although its probe was inconclusive. */
-    public boolean allowsOrderWithoutProbe(String name) {
-        return !OrderLimits.allowedWithoutProbeAt(CertificateObjects.record(state, name)).isAfter(now);
+    private Optional<CertificateStep> contactUpdate() {
+        String email = CertificateSource.settings(state).getAcmeEmail();
+        return CertificateObjects.account(state, directory)
+                .filter(account -> termsAgreed && !account.getUrl().isEmpty() && !account.getEmail().equals(email))
+                .map(account -> new CertificateStep(directory, Action.UPDATE_CONTACT,
+                        ProtoTime.toInstant(account.getNextContactUpdate())));
     }
 
     /** Returns a name's record, adjusted to the time and to the current domains and settings. */
@@ -111,7 +122,7 @@ public final class CertificateSchedule {
             record.getCurrentBuilder().setExpiring(true);
         }
         if (source != null && source.kind() == CertificateSource.Kind.ACME && needsCertificate(stored, source)) {
-            return reconcileAcme(record, source);
+            return reconcileAcme(record);
         }
         // The problem of an unusable secret lasts until the secret changes.
         boolean keepsProblem =
@@ -119,7 +130,7 @@ public final class CertificateSchedule {
         return abandonAttempt(keepsProblem ? record : record.clearProblem()).build();
     }
 
-    private DomainCertificate reconcileAcme(DomainCertificate.Builder record, CertificateSource source) {
+    private DomainCertificate reconcileAcme(DomainCertificate.Builder record) {
         if (!termsAgreed) {
             return new CertificateProgress(abandonAttempt(record).build(), now).withProblem(
                     DomainProblem.Kind.TERMS_NOT_AGREED, "nobody has agreed to the authority's terms of service");
@@ -127,7 +138,7 @@ public final class CertificateSchedule {
         if (record.getProblem().getKind() == DomainProblem.Kind.TERMS_NOT_AGREED) {
             record.clearProblem();
         }
-        if (record.hasOrder() && !record.getOrder().getDirectory().equals(source.id())) {
+        if (record.hasOrder() && !belongsToAccount(record.getOrder())) {
             abandonAttempt(record);
         }
         // The problem that made earlier orders fail is more useful than the limit that they have led to.
@@ -135,6 +146,13 @@ public final class CertificateSchedule {
                 ? record.build()
                 : new CertificateProgress(record.build(), now).withProblem(DomainProblem.Kind.RATE_LIMITED,
                         limits.describe(record));
+    }
+
+    /** The orders of older releases name no account. */
+    private boolean belongsToAccount(AcmeOrder order) {
+        String account = CertificateObjects.account(state, directory).map(AcmeAccount::getUrl).orElse("");
+        return order.getDirectory().equals(directory)
+                && (order.getAccount().isEmpty() || order.getAccount().equals(account));
     }
 
     /** Retains the backoff of orders and the counts, so that removing and adding a domain does not reset them. */

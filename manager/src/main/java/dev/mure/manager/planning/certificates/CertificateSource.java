@@ -13,6 +13,7 @@ import dev.mure.v1.ServerCertificate;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 
 /**
  * The origin from which a name gets its certificate.
@@ -25,6 +26,8 @@ public record CertificateSource(Kind kind, String id) {
     public static final String AGREE_COMMAND = "mure swarm update --acme-agree-terms";
 
     private static final String SECRET_PREFIX = "secret:";
+    private static final Pattern LETS_ENCRYPT =
+            Pattern.compile("(?i)https://acme-v02[.]api[.]letsencrypt[.]org[.]?(:443)?/.*");
 
     public enum Kind {
         ACME,
@@ -62,6 +65,11 @@ public record CertificateSource(Kind kind, String id) {
 
     public static String directory(DomainSettings settings) {
         return settings.getAcmeDirectory().isEmpty() ? DEFAULT_DIRECTORY : settings.getAcmeDirectory();
+    }
+
+    /** True if the authority is Let's Encrypt, other than its staging server, which has far higher limits. */
+    public static boolean usesLetsEncrypt(ClusterState state) {
+        return LETS_ENCRYPT.matcher(directory(settings(state))).matches();
     }
 
     /** Returns the content of the secret that a source id refers to; empty for other sources, or if it is removed. */

@@ -5,6 +5,7 @@ import java.time.Instant;
 /**
  * The next step for the certificate of a name.
  *
+ * @param name a domain name; the URL of the directory for {@link Action#UPDATE_CONTACT}
  * @param at the wall time from which the step is due
  */
 public record CertificateStep(String name, Action action, Instant at) {
@@ -17,16 +18,18 @@ public record CertificateStep(String name, Action action, Instant at) {
         /** Records the dates of the certificate in a secret. */
         READ_SECRET,
         ISSUE_INTERNAL,
-        /** Probes the name, and places an order if the probe allows it. */
+        /** Probes the name, and places an order unless a failed probe delays it. */
         ORDER,
         /** Does what the status of the order in progress calls for. */
         CONTINUE_ORDER,
         /** Queries the authority for the certificate's renewal window. */
-        CHECK_RENEWAL;
+        CHECK_RENEWAL,
+        /** Sends a changed contact address to the authority. */
+        UPDATE_CONTACT;
 
         /** True if the step waits for other hosts. */
         public boolean isRemote() {
-            return this == ORDER || this == CONTINUE_ORDER || this == CHECK_RENEWAL;
+            return this == ORDER || this == CONTINUE_ORDER || this == CHECK_RENEWAL || this == UPDATE_CONTACT;
         }
     }
 

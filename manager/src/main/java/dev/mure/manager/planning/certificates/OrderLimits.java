@@ -12,7 +12,8 @@ import java.util.List;
 
 /**
  * Keeps orders below the rate limits of Let's Encrypt, which are 5 failed validations per name and hour, 5 certificates
- * per name and week, and 300 orders per account in 3 hours.
+ * per name and week, and 300 orders per account in 3 hours. Other authorities get only backoffs: certificates
+ * that last for a day need 14 orders a week.
  */
 final class OrderLimits {
 
@@ -34,24 +35,24 @@ final class OrderLimits {
     private static final Limit ORDERS_PER_NAME = new Limit(4, Duration.ofHours(1));
     private static final Limit ISSUANCES_PER_NAME = new Limit(5, Duration.ofDays(7));
     private static final Limit ORDERS_IN_TOTAL = new Limit(250, Duration.ofHours(3));
-    private static final Limit ORDERS_WITHOUT_PROBE = new Limit(1, Duration.ofHours(1));
 
+    private final boolean apply;
     private final Instant anyOrderAt;
 
-    OrderLimits(List<NamedObject> records) {
+    /** @param apply true if the authority is Let's Encrypt */
+    OrderLimits(List<NamedObject> records, boolean apply) {
+        this.apply = apply;
         anyOrderAt = ORDERS_IN_TOTAL.allowedAt(
                 records.stream().flatMap(record -> record.getCertificate().getRecentOrdersList().stream()).toList());
     }
 
     /** Returns the earliest time of the name's next order. */
     Instant allowedAt(DomainCertificateOrBuilder record) {
+        if (!apply) {
+            return Instant.EPOCH;
+        }
         return Instants.max(anyOrderAt, Instants.max(ORDERS_PER_NAME.allowedAt(record.getRecentOrdersList()),
                 ISSUANCES_PER_NAME.allowedAt(record.getRecentIssuancesList())));
-    }
-
-    /** Returns the earliest time of an order after an inconclusive probe, if the other limits allow it. */
-    static Instant allowedWithoutProbeAt(DomainCertificate record) {
-        return ORDERS_WITHOUT_PROBE.allowedAt(record.getRecentOrdersList());
     }
 
     /** Describes the limit that {@link #allowedAt} results from. */

@@ -123,7 +123,9 @@ final class DomainCauses {
                             CertificateSource.AGREE_COMMAND);
             case DOMAIN_UNRESOLVED -> new Advice("create a DNS record with the address of a node, then retry", retry);
             case DOMAIN_POINTS_ELSEWHERE ->
-                    new Advice("point all A and AAAA records of the name at nodes, then retry", retry);
+                    new Advice(
+                            "point all A and AAAA records of the name at nodes unless they do so already, then retry",
+                            retry);
             case DOMAIN_PORT_CLOSED -> new Advice(
                     "open port 80 to the internet at every address of the name, then retry", retry);
             case CERTIFICATE_RATE_LIMITED -> new Advice("wait: it is ordered when the limit allows", "mure domain ls");

@@ -3,12 +3,10 @@ package dev.mure.manager.operations.domain;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.google.protobuf.TextFormat;
 import dev.mure.manager.certificates.DomainFixture;
 import dev.mure.manager.planning.certificates.CertificateSource;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.v1.DomainSettings;
-import dev.mure.v1.DomainSettingsUpdate;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -18,7 +16,7 @@ class SetDomainSettingsTest {
     private final DomainFixture cluster = new DomainFixture();
 
     private DomainSettings update(String text) throws Exception {
-        cluster.decide(new SetDomainSettings(TextFormat.parse(text, DomainSettingsUpdate.class)));
+        cluster.updateSettings(text);
         return CertificateSource.settings(cluster.state());
     }
 
@@ -29,6 +27,9 @@ class SetDomainSettingsTest {
             acme_directory: 'https:// ca',                 acme-directory
             acme_email: 'ann',                             acme-email
             acme_email: 'ann@a.test?subject=x',            acme-email
+            acme_eab { key: 'secret' },                    acme-eab-key-id
+            acme_eab { id: 'a b' key: 'secret' },          acme-eab-key-id
+            acme_eab { id: 'kid' },                        acme-eab-key-file
             acme_roots: 'roots.pem',                       acme-roots
             trusted_proxies: '10',                         trusted-proxy
             trusted_proxies: '10.0.0.0/33',                trusted-proxy
@@ -57,6 +58,19 @@ class SetDomainSettingsTest {
         assertThat(update("acme_directory: 'https://a.test/dir'").getAcmeTermsAgreed()).isFalse();
         assertThat(update("acme_directory: 'https://b.test/dir' acme_terms_agreed: true").getAcmeTermsAgreed())
                 .isTrue();
+    }
+
+    @Test
+    void anExternalKeyBelongsToOneAuthorityAndIsNotInTheSettings() throws Exception {
+        DomainSettings settings = update("acme_directory: 'https://a.test/dir' acme_eab { id: 'kid' key: 'secret' }");
+        assertThat(settings.getAcmeEabKeyId()).isEqualTo("kid");
+        assertThat(cluster.state().cluster().orElseThrow().toString()).doesNotContain("secret");
+        assertThat(cluster.account().getExternalKey().getKey().toStringUtf8()).isEqualTo("secret");
+
+        assertThat(update("acme_directory: 'https://b.test/dir'").getAcmeEabKeyId()).isEmpty();
+        assertThat(update("acme_directory: 'https://a.test/dir'").getAcmeEabKeyId()).isEqualTo("kid");
+        assertThat(update("acme_eab {}").getAcmeEabKeyId()).isEmpty();
+        assertThat(cluster.account().hasExternalKey()).isFalse();
     }
 
     @Test

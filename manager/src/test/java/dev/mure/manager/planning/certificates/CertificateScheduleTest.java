@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class CertificateScheduleTest {
 
-    private static final String DIRECTORY = "https://ca.test/dir";
+    private static final String DIRECTORY = CertificateSource.DEFAULT_DIRECTORY;
 
     private final DomainFixture cluster = new DomainFixture();
     private final Instant now = cluster.now();
@@ -47,6 +47,7 @@ class CertificateScheduleTest {
             auto     | order {directory: CA} next_attempt @1                                | CONTINUE_ORDER 1
             auto     | order {directory: CA} current {source: CA renew_at @50}              | CONTINUE_ORDER 0
             auto     | order {directory: 'https://other.test'}                              | RECONCILE 0
+            auto     | order {directory: CA account: 'https://ca.test/replaced'}            | RECONCILE 0
             auto     | recent_orders [@-61, @-3, @-2, @-1]                                  | ORDER 0
             auto     | recent_orders [@-50, @-3, @-2, @-1]                                  | RECONCILE 0
             auto     | recent_orders [@-50, @-3, @-2, @-1] problem {kind: FAILED}           | ORDER 10
@@ -59,7 +60,7 @@ class CertificateScheduleTest {
             off      | recent_issuances [@-80]                                              | DELETE 10000
             """)
     void choosesTheNextStep(String tls, String record, String step) throws Exception {
-        cluster.useAuthority(DIRECTORY);
+        cluster.useLetsEncrypt();
         cluster.put("shop", NAME + ":8080,tls=" + tls);
         store(NAME, record);
 
@@ -69,10 +70,26 @@ class CertificateScheduleTest {
     @ParameterizedTest
     @CsvSource({"249,ORDER 0", "250,ORDER 170"})
     void limitsTheOrdersOfAllNamesIncludingUnusedOnes(int orders, String step) throws Exception {
-        cluster.useAuthority(DIRECTORY);
+        cluster.useLetsEncrypt();
         cluster.put("shop", NAME + ":8080");
         store(NAME, "problem {kind: RATE_LIMITED}");
         store("other.test", "recent_orders @-10 ".repeat(orders));
+
+        assertThat(next()).isEqualTo(step);
+    }
+
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            https://ACME-v02.api.letsencrypt.org:443/directory,     ORDER 10000
+            https://acme-staging-v02.api.letsencrypt.org/directory, ORDER 0
+            https://acme-v02.api.letsencrypt.org.test/directory,    ORDER 0
+            https://ca.test/dir,                                    ORDER 0
+            """)
+    void limitsOnlyLetsEncrypt(String directory, String step) throws Exception {
+        cluster.updateSettings("acme_terms_agreed: true acme_directory: '" + directory + "'");
+        cluster.put("shop", NAME + ":8080");
+        store(NAME, "problem {kind: FAILED} recent_orders [@-4, @-3, @-2, @-1]"
+                + " recent_issuances [@-80, @-4, @-3, @-2, @-1]");
 
         assertThat(next()).isEqualTo(step);
     }

@@ -143,10 +143,8 @@ final class DomainValidation {
             return true;
         }
         String alternatives = problems.spelling("tls=internal or certificate=SECRET", "tls: internal or certificate");
-        return problems.require(!DomainSyntax.isPrivate(domain.getName()),
-                "no public authority issues a certificate for this name: add " + alternatives)
-                && problems.require(!DomainSyntax.isWildcard(domain.getName()),
-                        "a wildcard certificate cannot be ordered automatically: add " + alternatives);
+        return problems.require(!DomainSyntax.isWildcard(domain.getName()),
+                "a wildcard certificate cannot be ordered automatically: add " + alternatives);
     }
 
     private static void checkConsistency(List<LocatedDomain> domains) {

@@ -76,12 +76,6 @@ class DomainSpecTest {
             a.*.test:80,tls=off         | | misplaced wildcard
             *:80,tls=off                | | misplaced wildcard
             *.a.test:80                 | | a wildcard certificate cannot be ordered automatically: add tls=internal
-            shop:80                     | | no public authority issues a certificate for this name: add tls=internal
-            a.localhost:80              | | no public authority
-            a.local:80                  | | no public authority
-            a.internal:80               | | no public authority
-            a.lan:80                    | | no public authority
-            home.arpa:80                | | no public authority
             a.test:80,path=api          | | the path must start with a slash
             a.test/a%2f:80              | | the path is a plain prefix
             a.test/a?b:80               | | the path is a plain prefix
@@ -116,7 +110,7 @@ class DomainSpecTest {
             a.test:80 | update { shares { percent: 5 } } task { container { mounts { source: 'db' target: '/a' } } } | both write to "db": mount it read-only, or replace the shares with --update-canary 1
             a.test:80 | update { shares { percent: 5 } } task { container { mounts { type: BIND source: '/v' target: '/a' } } } | both write to "/v"
             | labels { key: 'mure.domain.1' value: 'a.test' }           | label "mure.domain.1": invalid value "a.test": expected NAME
-            | labels { key: 'mure.domain' value: 'a.lan:80' }           | label "mure.domain": no public authority
+            | labels { key: 'mure.domain' value: '*.a.test:80' }        | label "mure.domain": a wildcard certificate
             | labels { key: 'mure.update-shares' value: '10' }          | expected percentages
             | labels { key: 'mure.update-shares' value: '10%' }         | give the service a domain
             | labels { key: 'mure.update-canary-wait' value: 'long' }   | expected a duration

@@ -60,6 +60,7 @@ public final class DomainChecks {
                             ? needsFreeAddress
                             : stack.isEmpty() || !StackLabel.belongsTo(other.service().getLabelsList(), stack.get())));
             DomainSecrets.check(state, domain);
+            requireOrderable(state, domain);
         }
         Stream<Domain> all = Stream.concat(after.getEndpoint().getDomainsList().stream(),
                 others(state, serviceId)
@@ -69,6 +70,19 @@ public final class DomainChecks {
         // In a stack, another service's step may yet serve a path, or a name that a wildcard covers.
         requireNoLoop(added, all.filter(domain -> stack.isEmpty()
                 || (domain.getPath().isEmpty() && !DomainSyntax.isWildcard(domain.getName()))));
+    }
+
+    /** Any authority but Let's Encrypt may be a private one, and so decides for itself. */
+    private static void requireOrderable(ClusterState state, Domain domain) throws RejectedException {
+        if (usesAcme(domain) && DomainSyntax.isPrivate(domain.getName()) && CertificateSource.usesLetsEncrypt(state)) {
+            throw invalid("domain " + domain.getName() + ": no public authority issues a certificate for this name:"
+                    + " add tls=internal or certificate=SECRET, or choose a private authority with"
+                    + " 'mure swarm update --acme-directory URL'");
+        }
+    }
+
+    private static boolean usesAcme(Domain domain) {
+        return domain.getTls() == Domain.Tls.AUTO && domain.getCertificate().isEmpty();
     }
 
     /** Checks, in the state that a deployment leads to, that the service agrees with all others. */
@@ -97,7 +111,7 @@ public final class DomainChecks {
     /** Returns a warning if one of the spec's domains cannot get a certificate yet. */
     public static Optional<String> warning(ClusterState state, ServiceSpec spec) {
         return ServiceDomain.requestedIn(spec).stream()
-                .filter(domain -> domain.getTls() == Domain.Tls.AUTO && domain.getCertificate().isEmpty())
+                .filter(DomainChecks::usesAcme)
                 .filter(_ -> !CertificateSource.settings(state).getAcmeTermsAgreed()).findFirst()
                 .map(domain -> "domain " + domain.getName() + " gets no certificate until you agree to the authority's"
                         + " terms of service: run '" + CertificateSource.AGREE_COMMAND + "'");

@@ -6,13 +6,20 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import dev.mure.manager.api.common.SpecSamples;
 import dev.mure.manager.api.control.FileDecisions;
 import dev.mure.manager.certificates.DomainFixture;
+import dev.mure.manager.operations.service.CreateService;
+import dev.mure.manager.operations.service.RequestLogin;
+import dev.mure.manager.operations.service.ResolvedImage;
 import dev.mure.manager.operations.service.RollbackService;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.v1.FileKind;
+import dev.mure.v1.Label;
 import dev.mure.v1.NodeDescription;
 import dev.mure.v1.RollbackServiceRequest;
+import dev.mure.v1.ServiceSpec;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -75,6 +82,26 @@ class DomainChecksTest {
         cluster.put("first", "80 a.test:1");
 
         assertThatThrownBy(() -> cluster.put("second", "8443")).hasMessageContaining("port 8443 serves domains");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"shop", "a.localhost", "a.local", "a.internal", "a.lan", "home.arpa", "nas.home.arpa"})
+    void aPrivateNameNeedsAPrivateAuthority(String name) throws RejectedException {
+        assertThatThrownBy(() -> cluster.put("shop", name + ":1")).hasMessageStartingWith(
+                "domain " + name + ": no public authority issues a certificate for this name: add tls=internal");
+
+        cluster.useAuthority("https://ca.test/dir");
+        assertThat(cluster.put("shop", name + ":1")).isEmpty();
+    }
+
+    @Test
+    void checksAPrivateNameInALabel() {
+        ServiceSpec spec = SpecSamples.redis("shop", "web:1").toBuilder()
+                .addLabels(Label.newBuilder().setKey("mure.domain").setValue("a.lan:80")).build();
+
+        assertThatThrownBy(() -> cluster
+                .decide(new CreateService("shop", spec, new RequestLogin(Optional.empty()), ResolvedImage.NONE)))
+                .hasMessageStartingWith("domain a.lan: no public authority");
     }
 
     @Test

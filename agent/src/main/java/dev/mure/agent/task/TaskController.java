@@ -24,7 +24,6 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.slf4j.Logger;
@@ -54,8 +53,7 @@ final class TaskController {
     private final ShutdownDelayTimer shutdownDelay = new ShutdownDelayTimer();
     private final ResidualDrain residualDrain = new ResidualDrain();
 
-    private final ReentrantLock lock = new ReentrantLock();
-    // Guarded by lock.
+    // Guarded by this.
     private Assignment assignment = Assignment.getDefaultInstance();
     private TaskState observed = TaskState.TASK_STATE_NEW;
     private ContainerState container;
@@ -73,7 +71,7 @@ final class TaskController {
     private boolean deleted;
     private boolean closed;
 
-    // Written under lock, read without it.
+    // Written under the lock, read without it.
     private volatile boolean terminated;
     private volatile boolean present;
     private volatile boolean done;
@@ -136,31 +134,26 @@ final class TaskController {
      *     state than was reported, they have lost it, for example in a restore from a backup, and the status is resent
      * @return false if the supervision has ended, so that the task needs a new controller
      */
-    boolean deliver(Assignment latest, boolean initial) {
-        lock.lock();
-        try {
-            if (done) {
-                return false;
-            }
-            desiredStateChanged = latest.getDesired().getState() != assignment.getDesired().getState();
-            boolean newLogin = latest.hasRegistryLogin()
-                    && !latest.getRegistryLogin().equals(assignment.getRegistryLogin());
-            shutdownDelay.update(latest.getShutdownDelayed(), System.nanoTime());
-            residualDrain.update(assignment, latest, System.nanoTime());
-            assignment = latest;
-            if (newLogin && currentAction == Action.PREPARE && !registryError.isEmpty()) {
-                supervisor.interrupt(); // Retry the pull: the new login may have more permissions.
-            }
-            predecessor = latest.getDesired().getStartAfterStopOf();
-            deleted = false;
-            if (initial && TaskStateOrder.isBefore(latest.getObserved(), observed)) {
-                reporter.resend(observed);
-            }
-            observed = TaskStateOrder.max(observed, latest.getObserved());
-            interruptIfObsolete();
-        } finally {
-            lock.unlock();
+    synchronized boolean deliver(Assignment latest, boolean initial) {
+        if (done) {
+            return false;
         }
+        desiredStateChanged = latest.getDesired().getState() != assignment.getDesired().getState();
+        boolean newLogin = latest.hasRegistryLogin()
+                && !latest.getRegistryLogin().equals(assignment.getRegistryLogin());
+        shutdownDelay.update(latest.getShutdownDelayed(), System.nanoTime());
+        residualDrain.update(assignment, latest, System.nanoTime());
+        assignment = latest;
+        if (newLogin && currentAction == Action.PREPARE && !registryError.isEmpty()) {
+            supervisor.interrupt(); // Retry the pull: the new login may have more permissions.
+        }
+        predecessor = latest.getDesired().getStartAfterStopOf();
+        deleted = false;
+        if (initial && TaskStateOrder.isBefore(latest.getObserved(), observed)) {
+            reporter.resend(observed);
+        }
+        observed = TaskStateOrder.max(observed, latest.getObserved());
+        interruptIfObsolete();
         wake();
         return true;
     }
@@ -178,14 +171,9 @@ final class TaskController {
      * Marks the task as deleted from the cluster state: its container is removed, and no status is reported. Does not
      * block.
      */
-    void markDeleted() {
-        lock.lock();
-        try {
-            deleted = true;
-            interruptIfObsolete();
-        } finally {
-            lock.unlock();
-        }
+    synchronized void markDeleted() {
+        deleted = true;
+        interruptIfObsolete();
         wake();
     }
 
@@ -193,13 +181,8 @@ final class TaskController {
      * Handles a task that the managers did not list: marks it as deleted only if it has no container, because then
      * nothing can be lost. Does not block.
      */
-    void markDeletedIfAbsent() {
-        lock.lock();
-        try {
-            deleted |= container instanceof ContainerState.Absent && currentAction == Action.WAIT;
-        } finally {
-            lock.unlock();
-        }
+    synchronized void markDeletedIfAbsent() {
+        deleted |= container instanceof ContainerState.Absent && currentAction == Action.WAIT;
         wake();
     }
 
@@ -215,16 +198,11 @@ final class TaskController {
     }
 
     /** Stops the supervision and leaves the container as it is. Does not block. */
-    void close() {
-        lock.lock();
-        try {
-            closed = true;
-            prober.stop();
-            portProber.stop();
-            watcher.ifPresent(ContainerWatcher::close);
-        } finally {
-            lock.unlock();
-        }
+    synchronized void close() {
+        closed = true;
+        prober.stop();
+        portProber.stop();
+        watcher.ifPresent(ContainerWatcher::close);
         supervisor.interrupt();
     }
 
@@ -270,36 +248,31 @@ final class TaskController {
      *
      * @throws InterruptedException if the controller was closed
      */
-    Action next() throws InterruptedException {
+    synchronized Action next() throws InterruptedException {
         events.drainPermits();
-        lock.lock();
-        try {
-            if (closed) {
-                throw new InterruptedException();
-            }
-            watchIfRunning();
-            probeWhileRunning();
-            PortProber.Result previousPorts = ports;
-            if (container instanceof ContainerState.Running) {
-                ports = portProber.result();
-            }
-            TaskAction step = TaskStateMachine.next(snapshot());
-            Optional<TaskAction.Report> report = step.report();
-            if (report.isEmpty() && !ports.equals(previousPorts)) {
-                report = TaskStateMachine.portsChanged(snapshot(), ports.closed());
-            }
-            if (report.isPresent()) {
-                observed = report.get().state();
-                reporter.report(report.get(), container, existing, ports, hasVolume());
-            }
-            terminated = TaskStateOrder.isTerminal(observed) && !mayBeRunning(container);
-            present = !(container instanceof ContainerState.Absent);
-            done = deleted && !present;
-            watchIfExited();
-            return step.action();
-        } finally {
-            lock.unlock();
+        if (closed) {
+            throw new InterruptedException();
         }
+        watchIfRunning();
+        probeWhileRunning();
+        PortProber.Result previousPorts = ports;
+        if (container instanceof ContainerState.Running) {
+            ports = portProber.result();
+        }
+        TaskAction step = TaskStateMachine.next(snapshot());
+        Optional<TaskAction.Report> report = step.report();
+        if (report.isEmpty() && !ports.equals(previousPorts)) {
+            report = TaskStateMachine.portsChanged(snapshot(), ports.closed());
+        }
+        if (report.isPresent()) {
+            observed = report.get().state();
+            reporter.report(report.get(), container, existing, ports, hasVolume());
+        }
+        terminated = TaskStateOrder.isTerminal(observed) && !mayBeRunning(container);
+        present = !(container instanceof ContainerState.Absent);
+        done = deleted && !present;
+        watchIfExited();
+        return step.action();
     }
 
     private boolean hasVolume() {
@@ -336,78 +309,53 @@ final class TaskController {
      * Marks an action as in progress, or throws if it has become obsolete since it was chosen. From now on an
      * assignment that makes it obsolete interrupts the thread.
      */
-    void beginAction(Action action) throws InterruptedException {
-        lock.lock();
-        try {
-            desiredStateChanged = false;
-            if (TaskStateMachine.next(snapshot()).action() != action) {
-                throw new InterruptedException("the action is obsolete");
-            }
-            currentAction = action;
-            if (action == Action.PREPARE || action == Action.START) {
-                container = new ContainerState.Unknown(); // If the call's result never arrives, query the runtime.
-                present = true;
-            }
-            neverRan &= action != Action.START;
-        } finally {
-            lock.unlock();
+    synchronized void beginAction(Action action) throws InterruptedException {
+        desiredStateChanged = false;
+        if (TaskStateMachine.next(snapshot()).action() != action) {
+            throw new InterruptedException("the action is obsolete");
         }
+        currentAction = action;
+        if (action == Action.PREPARE || action == Action.START) {
+            container = new ContainerState.Unknown(); // If the call's result never arrives, query the runtime.
+            present = true;
+        }
+        neverRan &= action != Action.START;
     }
 
     /**
      * Reports the step of the current preparation, and why it is waiting for the image's source; an empty reason
      * reports that it is progressing. Does not block.
      */
-    void onPrepareProgress(String step, String reason) {
-        lock.lock();
-        try {
-            boolean changed = !registryError.equals(reason) || !prepareStep.equals(step);
-            prepareStep = step;
-            registryError = reason;
-            if (changed && observed == TaskState.TASK_STATE_PREPARING) {
-                reporter.report(
-                        new TaskAction.Report(observed, step, reason, FailureKind.FAILURE_KIND_NONE, !reason.isEmpty()),
-                        container, existing, ports, hasVolume());
-            }
-        } finally {
-            lock.unlock();
+    synchronized void onPrepareProgress(String step, String reason) {
+        boolean changed = !registryError.equals(reason) || !prepareStep.equals(step);
+        prepareStep = step;
+        registryError = reason;
+        if (changed && observed == TaskState.TASK_STATE_PREPARING) {
+            reporter.report(
+                    new TaskAction.Report(observed, step, reason, FailureKind.FAILURE_KIND_NONE, !reason.isEmpty()),
+                    container, existing, ports, hasVolume());
         }
     }
 
     /** Marks the current action as finished, so that assignments no longer interrupt the thread. */
-    void endAction() {
-        lock.lock();
-        try {
-            currentAction = Action.WAIT;
-            Thread.interrupted(); // Clear an interrupt aimed at the finished action.
-        } finally {
-            lock.unlock();
-        }
+    synchronized void endAction() {
+        currentAction = Action.WAIT;
+        Thread.interrupted(); // Clear an interrupt aimed at the finished action.
     }
 
     /** Records the container that the runtime returned for the task. */
-    void updateContainer(Optional<ExistingContainer> latest) {
-        lock.lock();
-        try {
-            container = latest.map(ExistingContainer::state).orElseGet(ContainerState.Absent::new);
-            existing = latest;
-            if (latest.isEmpty()) {
-                watcher.ifPresent(ContainerWatcher::close);
-                watcher = Optional.empty();
-            }
-        } finally {
-            lock.unlock();
+    synchronized void updateContainer(Optional<ExistingContainer> latest) {
+        container = latest.map(ExistingContainer::state).orElseGet(ContainerState.Absent::new);
+        existing = latest;
+        if (latest.isEmpty()) {
+            watcher.ifPresent(ContainerWatcher::close);
+            watcher = Optional.empty();
         }
     }
 
     /** Marks the container's state as unknown after a lost event, so that the runtime is queried again. */
-    void invalidateContainerState() {
-        lock.lock();
-        try {
-            container = new ContainerState.Unknown();
-        } finally {
-            lock.unlock();
-        }
+    synchronized void invalidateContainerState() {
+        container = new ContainerState.Unknown();
     }
 
     /**
@@ -415,42 +363,37 @@ final class TaskController {
      *
      * @param retriesExhausted true if the engine has not recovered in time
      */
-    void onFailure(Action action, ContainerRuntimeException failure, boolean retriesExhausted) {
-        lock.lock();
-        try {
-            if (failure.kind() == ContainerRuntimeException.Kind.NO_SUCH_CONTAINER) {
-                container = new ContainerState.Absent();
-                existing = Optional.empty();
-                neverRan |= action == Action.START;
-                return;
-            }
-            boolean retryable = failure.kind() == ContainerRuntimeException.Kind.UNREACHABLE
-                    || failure.kind() == ContainerRuntimeException.Kind.NO_SUCH_NETWORK;
-            switch (action) {
-                case PREPARE, START -> {
-                    if (!retryable) {
-                        container =
-                                action == Action.PREPARE ? new ContainerState.Absent() : new ContainerState.Created();
-                    }
-                    if (!retryable || retriesExhausted) {
-                        permanentFailure = Optional.of(TaskFailure.of(failure));
-                    }
+    synchronized void onFailure(Action action, ContainerRuntimeException failure, boolean retriesExhausted) {
+        if (failure.kind() == ContainerRuntimeException.Kind.NO_SUCH_CONTAINER) {
+            container = new ContainerState.Absent();
+            existing = Optional.empty();
+            neverRan |= action == Action.START;
+            return;
+        }
+        boolean retryable = failure.kind() == ContainerRuntimeException.Kind.UNREACHABLE
+                || failure.kind() == ContainerRuntimeException.Kind.NO_SUCH_NETWORK;
+        switch (action) {
+            case PREPARE, START -> {
+                if (!retryable) {
+                    container =
+                            action == Action.PREPARE ? new ContainerState.Absent() : new ContainerState.Created();
                 }
-                case LOOK -> {
-                    Optional<ExistingContainer> alive = retryable ? reportedContainer() : Optional.empty();
-                    if (alive.isPresent()) {
-                        container = alive.get().state();
-                        existing = alive;
-                    } else if (retriesExhausted) {
-                        permanentFailure = Optional.of(TaskFailure.of(failure));
-                    }
-                }
-                case STOP, REMOVE, WAIT -> {
-                    // Stopping and removing are retried indefinitely.
+                if (!retryable || retriesExhausted) {
+                    permanentFailure = Optional.of(TaskFailure.of(failure));
                 }
             }
-        } finally {
-            lock.unlock();
+            case LOOK -> {
+                Optional<ExistingContainer> alive = retryable ? reportedContainer() : Optional.empty();
+                if (alive.isPresent()) {
+                    container = alive.get().state();
+                    existing = alive;
+                } else if (retriesExhausted) {
+                    permanentFailure = Optional.of(TaskFailure.of(failure));
+                }
+            }
+            case STOP, REMOVE, WAIT -> {
+                // Stopping and removing are retried indefinitely.
+            }
         }
     }
 
@@ -471,58 +414,33 @@ final class TaskController {
     }
 
     /** Returns the latest assignment; the default instance before the first one. */
-    Assignment assignment() {
-        lock.lock();
-        try {
-            return assignment;
-        } finally {
-            lock.unlock();
-        }
+    synchronized Assignment assignment() {
+        return assignment;
     }
 
     /** Returns true if the container was last known to be running. */
-    boolean isRunning() {
-        lock.lock();
-        try {
-            return container instanceof ContainerState.Running;
-        } finally {
-            lock.unlock();
-        }
+    synchronized boolean isRunning() {
+        return container instanceof ContainerState.Running;
     }
 
     /** Returns the task's container, which must exist. */
-    ContainerRef container() {
-        lock.lock();
-        try {
-            return existing.map(ExistingContainer::container)
-                    .orElseThrow(() -> new IllegalStateException("task " + taskId + " has no container"));
-        } finally {
-            lock.unlock();
-        }
+    synchronized ContainerRef container() {
+        return existing.map(ExistingContainer::container)
+                .orElseThrow(() -> new IllegalStateException("task " + taskId + " has no container"));
     }
 
     /** Returns the task's container if it is running and its service publishes the target port for the protocol. */
-    Optional<ContainerRef> servingContainer(PortConfig.Protocol protocol, int port) {
-        lock.lock();
-        try {
-            return existing.filter(_ -> container instanceof ContainerState.Running
-                    && assignment.getEndpointPortsList().stream()
-                            .anyMatch(known -> known.getTargetPort() == port
-                                    && isUdp(known.getProtocol()) == isUdp(protocol)))
-                    .map(ExistingContainer::container);
-        } finally {
-            lock.unlock();
-        }
+    synchronized Optional<ContainerRef> servingContainer(PortConfig.Protocol protocol, int port) {
+        return existing.filter(_ -> container instanceof ContainerState.Running
+                && assignment.getEndpointPortsList().stream()
+                        .anyMatch(known -> known.getTargetPort() == port
+                                && isUdp(known.getProtocol()) == isUdp(protocol)))
+                .map(ExistingContainer::container);
     }
 
     /** Returns the task's container if it is running. */
-    Optional<ContainerRef> runningContainer() {
-        lock.lock();
-        try {
-            return existing.filter(_ -> container instanceof ContainerState.Running).map(ExistingContainer::container);
-        } finally {
-            lock.unlock();
-        }
+    synchronized Optional<ContainerRef> runningContainer() {
+        return existing.filter(_ -> container instanceof ContainerState.Running).map(ExistingContainer::container);
     }
 
     static boolean isUdp(PortConfig.Protocol protocol) {
@@ -567,38 +485,29 @@ final class TaskController {
 
         @Override
         public void onExit(ContainerState finalState) {
-            lock.lock();
-            try {
+            synchronized (TaskController.this) {
                 container = finalState;
                 watcher = Optional.empty();
-            } finally {
-                lock.unlock();
             }
             wake();
         }
 
         @Override
         public void onHealthChange(ContainerHealth latest) {
-            lock.lock();
-            try {
+            synchronized (TaskController.this) {
                 if (container instanceof ContainerState.Running) {
                     existing = existing.map(present -> present.withHealth(latest));
                 }
-            } finally {
-                lock.unlock();
             }
             wake();
         }
 
         @Override
         public void onRestart() {
-            lock.lock();
-            try {
+            synchronized (TaskController.this) {
                 log.warn("Task {} has terminated, but its container was restarted externally; stopping it", taskId);
                 container = new ContainerState.Unknown();
                 watcher = Optional.empty();
-            } finally {
-                lock.unlock();
             }
             wake();
         }

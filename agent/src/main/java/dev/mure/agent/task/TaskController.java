@@ -75,7 +75,6 @@ final class TaskController {
     private volatile boolean terminated;
     private volatile boolean present;
     private volatile boolean done;
-    private volatile boolean desiredStateChanged;
     private volatile String predecessor = "";
 
     /**
@@ -138,7 +137,6 @@ final class TaskController {
         if (done) {
             return false;
         }
-        desiredStateChanged = latest.getDesired().getState() != assignment.getDesired().getState();
         boolean newLogin = latest.hasRegistryLogin()
                 && !latest.getRegistryLogin().equals(assignment.getRegistryLogin());
         shutdownDelay.update(latest.getShutdownDelayed(), System.nanoTime());
@@ -159,12 +157,12 @@ final class TaskController {
     }
 
     /** Stops the task as if its desired state were SHUTDOWN. Does not block. */
-    void shutDown() {
-        Assignment current = assignment();
-        boolean _ = deliver(current.toBuilder()
-                .setDesired(DesiredState.newBuilder().setState(
-                        TaskStateOrder.max(current.getDesired().getState(), TaskState.TASK_STATE_SHUTDOWN)))
-                .build(), false);
+    synchronized void shutDown() {
+        assignment = assignment.toBuilder().setDesired(DesiredState.newBuilder()
+                .setState(TaskStateOrder.max(assignment.getDesired().getState(), TaskState.TASK_STATE_SHUTDOWN)))
+                .build();
+        interruptIfObsolete();
+        wake();
     }
 
     /**
@@ -238,9 +236,9 @@ final class TaskController {
         return events.tryAcquire(timeout.toNanos(), TimeUnit.NANOSECONDS);
     }
 
-    /** Returns true if the desired state has changed since the last {@link #beginAction}. */
-    boolean hasDesiredStateChanged() {
-        return desiredStateChanged;
+    /** Returns the desired state; REMOVE if the task was deleted. */
+    synchronized TaskState desiredState() {
+        return snapshot().desired();
     }
 
     /**
@@ -310,7 +308,6 @@ final class TaskController {
      * assignment that makes it obsolete interrupts the thread.
      */
     synchronized void beginAction(Action action) throws InterruptedException {
-        desiredStateChanged = false;
         if (TaskStateMachine.next(snapshot()).action() != action) {
             throw new InterruptedException("the action is obsolete");
         }

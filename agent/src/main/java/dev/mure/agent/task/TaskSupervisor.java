@@ -53,6 +53,8 @@ final class TaskSupervisor implements Runnable {
     private final SupervisionSettings settings;
     private final Consumer<TaskController> onEnd;
     private Backoff backoff;
+    /** The desired state at the last failure. A different one need not wait for the backoff. */
+    private TaskState desiredAtFailure = TaskState.TASK_STATE_NEW;
     private boolean terminationAnnounced;
 
     /**
@@ -89,6 +91,7 @@ final class TaskSupervisor implements Runnable {
 
     private void reconcile() throws InterruptedException {
         Action action = task.next();
+        TaskState desired = task.desiredState();
         if (task.hasTerminated() && !terminationAnnounced) {
             terminationAnnounced = true;
             onEnd.accept(task);
@@ -99,14 +102,14 @@ final class TaskSupervisor implements Runnable {
         } else if (action == Action.WAIT) {
             backoff = Backoff.none(settings);
             task.awaitEvent();
-        } else if (!backoff.isRetryDue() && !task.hasDesiredStateChanged()) {
+        } else if (!backoff.isRetryDue() && desired == desiredAtFailure) {
             boolean _ = task.awaitEvent(backoff.retryAt().remaining());
         } else {
-            perform(action);
+            perform(action, desired);
         }
     }
 
-    private void perform(Action action) {
+    private void perform(Action action, TaskState desired) {
         try {
             task.beginAction(action);
             switch (action) {
@@ -124,7 +127,7 @@ final class TaskSupervisor implements Runnable {
                 backoff = Backoff.none(settings);
             }
         } catch (ContainerRuntimeException e) {
-            onFailure(action, e);
+            onFailure(action, desired, e);
         } catch (InterruptedException e) {
             // Either an assignment made the action obsolete, or the agent is stopping; the next iteration handles both.
             log.debug("Task {}: {} interrupted", task.taskId(), action);
@@ -133,7 +136,8 @@ final class TaskSupervisor implements Runnable {
         }
     }
 
-    private void onFailure(Action action, ContainerRuntimeException failure) {
+    private void onFailure(Action action, TaskState desired, ContainerRuntimeException failure) {
+        desiredAtFailure = desired;
         if (backoff.hasNoFailures()) {
             log.warn("Task {}: {} failed: {}", task.taskId(), action, TaskStatusReporter.truncate(failure.reason()));
         }

@@ -9,8 +9,11 @@ import dev.mure.agent.runtime.ContainerState;
 import dev.mure.v1.Assignments;
 import dev.mure.v1.FailureKind;
 import dev.mure.v1.TaskState;
+import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests task supervision with an engine that rejects calls or does not respond. */
 class FailingEngineTest extends SupervisionTestBase {
@@ -184,5 +187,44 @@ class FailingEngineTest extends SupervisionTestBase {
         runtime.terminate("a", new ContainerState.Absent());
         awaitState("a", TaskState.TASK_STATE_FAILED);
         assertThat(lastStatus("a").getError()).isEqualTo("task: container was removed");
+    }
+
+    /** The next retry is an hour away. The managers resend assignments, for example in a new session. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aNewDesiredStateSkipsTheBackoff(boolean deleted) throws Exception {
+        Duration hour = Duration.ofHours(1);
+        registry.close();
+        registry = newRegistry(new SupervisionSettings(hour, hour, hour, hour, hour, hour));
+        registry.adopt("cluster");
+        run("a");
+        runtime.block("stop a");
+        runtime.fail("stop a", new ContainerRuntimeException(ContainerRuntimeException.Kind.UNREACHABLE, "no answer"));
+        assign("a", TaskState.TASK_STATE_SHUTDOWN);
+        await().atMost(TIMEOUT).until(() -> runtime.calls().contains("stop a"));
+
+        if (deleted) {
+            registry.apply(Assignments.newBuilder().addDeletedTaskIds("a").build());
+        } else {
+            assign("a", TaskState.TASK_STATE_REMOVE);
+            assign("a", TaskState.TASK_STATE_REMOVE);
+        }
+        runtime.unblock("stop a");
+
+        await().atMost(TIMEOUT).untilAsserted(
+                () -> assertThat(runtime.calls()).containsExactly("prepare a", "start a", "stop a", "stop a"));
+    }
+
+    @Test
+    void aShutdownOfTheNodeDoesNotUndoADeletion() throws Exception {
+        registry.adopt("cluster");
+        run("a");
+        runtime.block("stop a");
+        registry.apply(Assignments.newBuilder().addDeletedTaskIds("a").build());
+
+        registry.shutDown();
+        runtime.unblock("stop a");
+
+        await().atMost(TIMEOUT).until(() -> runtime.calls().contains("remove a"));
     }
 }

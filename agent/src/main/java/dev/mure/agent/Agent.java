@@ -33,6 +33,7 @@ import dev.mure.node.HostName;
 import dev.mure.node.ManagerUnit;
 import dev.mure.node.Platform;
 import dev.mure.node.RandomId;
+import dev.mure.node.RestartingLoop;
 import dev.mure.node.SystemdNotify;
 import dev.mure.node.template.GoDuration;
 import dev.mure.trust.NodeTls;
@@ -193,7 +194,8 @@ final class Agent {
                     desired -> onDesiredState(desired, renewal, leaver), engine::problem, networks::containers);
             Thread renewalThread = renewal.start();
             Optional<Thread> starterThread =
-                    managerStarter.map(starter -> Thread.ofVirtual().name("manager-starter").start(starter::run));
+                    managerStarter.map(starter -> Thread.ofVirtual().name("manager-starter")
+                            .start(new RestartingLoop(starter::run, log::error)));
             ingressToDrain = Optional.of(ingress);
             try (streams; AgentAdminServer adminServer = new AgentAdminServer(enrolment.directory(), leaver)) {
                 adminServer.start();

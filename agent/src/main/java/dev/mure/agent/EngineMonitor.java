@@ -3,6 +3,7 @@ package dev.mure.agent;
 import dev.mure.agent.runtime.ContainerRuntime;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.RuntimeDescription;
+import dev.mure.node.RestartingLoop;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
@@ -23,7 +24,8 @@ final class EngineMonitor implements AutoCloseable {
 
     private final ContainerRuntime runtime;
     private final Duration pollInterval;
-    private final Thread thread = Thread.ofVirtual().name("engine-watch").unstarted(this::run);
+    private final Thread thread =
+            Thread.ofVirtual().name("engine-watch").unstarted(new RestartingLoop(this::run, log::error));
     private final CountDownLatch firstPoll = new CountDownLatch(1);
     private volatile String problem = "the container engine has not answered yet";
     private volatile Optional<RuntimeDescription> description = Optional.empty();

@@ -3,6 +3,7 @@ package dev.mure.agent;
 import dev.mure.agent.AgentAdminServer.LeaveHandler;
 import dev.mure.agent.task.TaskRegistry;
 import dev.mure.node.Deadline;
+import dev.mure.node.RestartingLoop;
 import dev.mure.v1.LeaveClusterResponse;
 import java.io.IOException;
 import java.time.Duration;
@@ -79,7 +80,7 @@ final class SwarmLeaver implements LeaveHandler {
     void startLeaving() {
         if (started.compareAndSet(false, true)) {
             log.info("Leaving the swarm; stopping this node's tasks");
-            Thread.ofVirtual().name("departure").start(this::drain);
+            Thread.ofVirtual().name("departure").start(new RestartingLoop(this::drain, log::error));
         }
     }
 

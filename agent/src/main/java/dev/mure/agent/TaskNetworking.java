@@ -18,6 +18,7 @@ import dev.mure.agent.runtime.docker.AttachedContainerWatcher;
 import dev.mure.agent.runtime.docker.DockerNetworks;
 import dev.mure.agent.task.TaskRegistry;
 import dev.mure.agent.traffic.IngressProxy;
+import dev.mure.node.RestartingLoop;
 import dev.mure.v1.Assignment;
 import dev.mure.v1.AttachedContainers;
 import dev.mure.v1.NetworkAddress;
@@ -60,7 +61,8 @@ final class TaskNetworking implements NetworkAccess, RouteListener, AutoCloseabl
             NetworkMembership.newBuilder().setTrouble("the agent has not checked yet").build();
     private final CountDownLatch firstPoll = new CountDownLatch(1);
     private final Thread membershipPoller =
-            Thread.ofVirtual().name("network-membership").unstarted(this::pollMembership);
+            Thread.ofVirtual().name("network-membership")
+                    .unstarted(new RestartingLoop(this::pollMembership, log::error));
 
     /** Creates the components without changing anything on the host. */
     TaskNetworking(Optional<DockerNetworks> engine, String nodeId, Path meshKeyFile) {

@@ -1,6 +1,7 @@
 package dev.mure.agent.dns;
 
 import dev.mure.node.AddressRange;
+import dev.mure.node.RestartingLoop;
 import dev.mure.v1.Mesh;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.bootstrap.ServerBootstrap;
@@ -53,7 +54,8 @@ public final class DnsServer implements AutoCloseable {
     private final Set<Listener> desired = ConcurrentHashMap.newKeySet();
     private final AtomicBoolean started = new AtomicBoolean();
     private final Semaphore wakeups = new Semaphore(0);
-    private final Thread thread = Thread.ofVirtual().name("name-server").unstarted(this::run);
+    private final Thread thread =
+            Thread.ofVirtual().name("name-server").unstarted(new RestartingLoop(this::run, log::error));
     // Confined to the server's thread.
     private final Set<Listener> listening = new HashSet<>();
     private final Set<Listener> failing = new HashSet<>();

@@ -2,6 +2,7 @@ package dev.mure.agent.images;
 
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.ImageStore;
+import dev.mure.node.RestartingLoop;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -37,7 +38,8 @@ public final class ImageCleanup implements AutoCloseable {
     private final Disk disk;
     private final AtomicReference<List<String>> candidates = new AtomicReference<>(List.of());
     private final SynchronousQueue<List<String>> responses = new SynchronousQueue<>();
-    private final Thread thread = Thread.ofVirtual().name("image-cleanup").unstarted(this::run);
+    private final Thread thread =
+            Thread.ofVirtual().name("image-cleanup").unstarted(new RestartingLoop(this::run, log::error));
 
     /**
      * Creates the cleanup without starting it.

@@ -1,6 +1,7 @@
 package dev.mure.agent.storage;
 
 import dev.mure.node.DurableFiles;
+import dev.mure.node.RestartingLoop;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -36,7 +37,7 @@ public final class ClusterFile implements AutoCloseable {
         this.file = file;
         this.record = new AtomicReference<>(record);
         this.written = record;
-        Thread.ofVirtual().name("cluster-file").start(this::writeChanges);
+        Thread.ofVirtual().name("cluster-file").start(new RestartingLoop(this::writeChanges, log::error));
     }
 
     /** Creates the directory if necessary, and reads the file if it exists. */

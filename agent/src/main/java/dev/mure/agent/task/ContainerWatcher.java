@@ -5,6 +5,7 @@ import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerRuntime;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.ContainerState;
+import dev.mure.node.RestartingLoop;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Supplier;
@@ -51,11 +52,13 @@ final class ContainerWatcher implements AutoCloseable {
         this.settings = settings;
         this.listener = listener;
         this.process = process;
-        this.exit = Thread.ofVirtual().name("task-" + container.taskId() + "-end").unstarted(this::awaitExit);
+        this.exit = Thread.ofVirtual().name("task-" + container.taskId() + "-end")
+                .unstarted(new RestartingLoop(this::awaitExit, log::error));
         this.health =
                 Thread.ofVirtual().name("task-" + container.taskId() + "-health")
-                        .unstarted(() -> awaitHealth(knownHealth));
-        this.restart = Thread.ofVirtual().name("task-" + container.taskId() + "-restart").unstarted(this::awaitRestart);
+                        .unstarted(new RestartingLoop(() -> awaitHealth(knownHealth), log::error));
+        this.restart = Thread.ofVirtual().name("task-" + container.taskId() + "-restart")
+                .unstarted(new RestartingLoop(this::awaitRestart, log::error));
     }
 
     /**

@@ -4,6 +4,7 @@ import dev.mure.agent.runtime.ContainerRuntime;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.NeighbourContainer;
 import dev.mure.agent.runtime.NodeScope;
+import dev.mure.node.RestartingLoop;
 import dev.mure.v1.Neighbour;
 import dev.mure.v1.NeighbourVolume;
 import java.util.Collection;
@@ -31,7 +32,8 @@ public final class PredecessorContainers implements AutoCloseable {
     private volatile boolean scanned;
     private volatile List<NeighbourContainer> containers = List.of();
     private volatile List<String> volumes = List.of();
-    private final Thread cleanupThread = Thread.ofVirtual().name("former-nodes").unstarted(this::remove);
+    private final Thread cleanupThread =
+            Thread.ofVirtual().name("former-nodes").unstarted(new RestartingLoop(this::remove, log::error));
     private volatile List<NeighbourContainer> toRemove = List.of();
 
     /**

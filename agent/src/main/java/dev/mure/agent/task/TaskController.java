@@ -13,6 +13,7 @@ import dev.mure.agent.runtime.images.PushedImageProvider;
 import dev.mure.agent.task.TaskAction.Action;
 import dev.mure.agent.task.probe.PortProber;
 import dev.mure.agent.task.probe.TaskProber;
+import dev.mure.node.RestartingLoop;
 import dev.mure.v1.Assignment;
 import dev.mure.v1.ContainerStatus;
 import dev.mure.v1.DesiredState;
@@ -104,8 +105,8 @@ final class TaskController {
         existing = found;
         present = !(container instanceof ContainerState.Absent);
         supervisor = Thread.ofVirtual().name("task-" + taskId)
-                .unstarted(new TaskSupervisor(this, scope, runtime, files, networks, pushedImages, reporter, settings,
-                        onEnd));
+                .unstarted(new RestartingLoop(new TaskSupervisor(this, scope, runtime, files, networks, pushedImages,
+                        reporter, settings, onEnd), log::error));
     }
 
     String taskId() {
@@ -263,8 +264,8 @@ final class TaskController {
             report = TaskStateMachine.portsChanged(snapshot(), ports.closed());
         }
         if (report.isPresent()) {
-            observed = report.get().state();
             reporter.report(report.get(), container, existing, ports, hasVolume());
+            observed = report.get().state();
         }
         terminated = TaskStateOrder.isTerminal(observed) && !mayBeRunning(container);
         present = !(container instanceof ContainerState.Absent);

@@ -110,7 +110,7 @@ final class TaskStatusReporter {
         try {
             return OutputSanitizer.lastLines(TimedCall.run("output of " + taskId, outputTimeout,
                     () -> runtime.logs(exited, OutputSanitizer.MAX_LINES)));
-        } catch (ContainerRuntimeException e) {
+        } catch (ContainerRuntimeException | RuntimeException e) {
             log.debug("Task {}: reported without its last lines", taskId, e);
             return List.of();
         }
@@ -161,7 +161,7 @@ final class TaskStatusReporter {
             Optional<ImageDetails> image;
             try {
                 image = runtime.describeImageOf(container, TIMEOUT);
-            } catch (ContainerRuntimeException e) {
+            } catch (ContainerRuntimeException | RuntimeException e) {
                 image = Optional.empty();
             }
             String nodePlatform = Platform.os() + '/' + Architecture.normalize(Platform.architecture());

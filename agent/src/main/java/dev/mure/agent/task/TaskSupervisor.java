@@ -83,9 +83,6 @@ final class TaskSupervisor implements Runnable {
             }
         } catch (InterruptedException e) {
             log.debug("Task {}: supervision closed", task.taskId());
-        } catch (RuntimeException | Error e) {
-            log.error("Task {}: supervision failed with an internal error", task.taskId(), e);
-            throw e;
         }
     }
 
@@ -128,6 +125,11 @@ final class TaskSupervisor implements Runnable {
             }
         } catch (ContainerRuntimeException e) {
             onFailure(action, desired, e);
+        } catch (RuntimeException e) {
+            log.error("Task {}: {} failed with an internal error", task.taskId(), action, e);
+            // The outcome is unknown, as with an unreachable engine. The exception's message may contain a secret.
+            onFailure(action, desired, new ContainerRuntimeException(ContainerRuntimeException.Kind.UNREACHABLE,
+                    "internal error in the agent: see its log", e));
         } catch (InterruptedException e) {
             // Either an assignment made the action obsolete, or the agent is stopping; the next iteration handles both.
             log.debug("Task {}: {} interrupted", task.taskId(), action);

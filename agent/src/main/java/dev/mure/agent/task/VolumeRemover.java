@@ -65,6 +65,9 @@ final class VolumeRemover implements AutoCloseable {
         } catch (ContainerRuntimeException e) {
             log.debug("Volume {}: not deleted yet", name, e);
             return TaskStatusReporter.truncate(e.reason());
+        } catch (RuntimeException e) {
+            log.error("Volume {}: internal error in its deletion", name, e);
+            return "internal error in the agent: see its log";
         }
     }
 

@@ -27,6 +27,7 @@ public final class FakeRuntime implements ContainerRuntime {
     private final List<String> calls = new ArrayList<>();
     private final Map<String, CompletableFuture<Void>> gates = new HashMap<>();
     private final Map<String, ContainerRuntimeException> failures = new HashMap<>();
+    private final Map<String, Integer> bugs = new HashMap<>();
 
     private final Map<String, List<String>> outputs = new HashMap<>();
     private final Map<String, ContainerHealth> healthByTask = new HashMap<>();
@@ -72,6 +73,11 @@ public final class FakeRuntime implements ContainerRuntime {
     /** Fails matching calls until {@link #clearFailure}. */
     public synchronized void fail(String call, ContainerRuntimeException failure) {
         failures.put(call, failure);
+    }
+
+    /** Makes the next matching calls throw an unchecked exception. */
+    public synchronized void throwBug(String call, int times) {
+        bugs.put(call, times);
     }
 
     public synchronized void clearFailure(String call) {
@@ -368,6 +374,10 @@ public final class FakeRuntime implements ContainerRuntime {
     }
 
     private void throwIfConfigured(String call) throws ContainerRuntimeException {
+        if (bugs.getOrDefault(call, 0) > 0) {
+            bugs.merge(call, -1, Integer::sum);
+            throw new IllegalStateException("bug in " + call);
+        }
         ContainerRuntimeException failure = failures.get(call);
         if (failure != null) {
             throw failure;

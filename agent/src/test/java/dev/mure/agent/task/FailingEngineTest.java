@@ -227,4 +227,58 @@ class FailingEngineTest extends SupervisionTestBase {
 
         await().atMost(TIMEOUT).until(() -> runtime.calls().contains("remove a"));
     }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"prepare a", "start a", "await a", "logs a", "remove a"})
+    void anInternalErrorDoesNotEndTheSupervision(String call) throws Exception {
+        registry.adopt("cluster");
+        runtime.throwBug(call, call.startsWith("logs") ? Integer.MAX_VALUE : 1);
+
+        run("a");
+        runtime.terminate("a", new ContainerState.Exited(3, ""));
+        awaitState("a", TaskState.TASK_STATE_FAILED);
+        assign("a", TaskState.TASK_STATE_REMOVE);
+
+        await().atMost(TIMEOUT).until(() -> runtime.state("a") instanceof ContainerState.Absent);
+        assertThat(lastStatus("a").getError()).isEqualTo("task: non-zero exit (3)");
+    }
+
+    @Test
+    void anInternalErrorOutsideTheRuntimeDoesNotEndTheSupervision() throws Exception {
+        registry.adopt("cluster");
+        onMissingNetwork = () -> {
+            runtime.clearFailure("start a");
+            throw new IllegalStateException("bug");
+        };
+        runtime.fail("start a", new ContainerRuntimeException(ContainerRuntimeException.Kind.NO_SUCH_NETWORK, "gone"));
+
+        run("a");
+
+        assertThat(runtime.calls()).containsExactly("prepare a", "start a", "start a");
+    }
+
+    @Test
+    void aLastingInternalErrorRejectsTheTask() throws Exception {
+        registry.close();
+        registry = newRegistry(SHORT_TIMEOUT_SETTINGS);
+        registry.adopt("cluster");
+        runtime.throwBug("prepare a", Integer.MAX_VALUE);
+
+        assign("a", TaskState.TASK_STATE_RUNNING);
+
+        awaitState("a", TaskState.TASK_STATE_REJECTED);
+        assertThat(lastStatus("a").getError()).isEqualTo("internal error in the agent: see its log");
+        assertThat(lastStatus("a").getFailure()).isEqualTo(FailureKind.FAILURE_KIND_INFRASTRUCTURE);
+    }
+
+    @Test
+    void aVolumeDeletionIsRetriedAfterAnInternalError() throws Exception {
+        registry.adopt("cluster");
+        runtime.throwBug("delete volume data", 1);
+
+        registry.apply(Assignments.newBuilder().addVolumesToDelete("data").build());
+
+        await().atMost(TIMEOUT).untilAsserted(() -> assertThat(volumeReports)
+                .containsExactly("data: internal error in the agent: see its log", "data: "));
+    }
 }

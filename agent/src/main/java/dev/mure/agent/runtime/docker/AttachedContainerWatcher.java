@@ -10,6 +10,7 @@ import com.google.common.base.Strings;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
 import dev.mure.agent.runtime.docker.engine.EngineConnection.EngineApiException;
+import dev.mure.node.RestartingLoop;
 import dev.mure.v1.AttachedContainer;
 import dev.mure.v1.AttachedContainers;
 import dev.mure.v1.ContainerEndpoint;
@@ -82,7 +83,8 @@ public final class AttachedContainerWatcher implements AutoCloseable {
     private final Semaphore events = new Semaphore(0);
     private final AtomicBoolean started = new AtomicBoolean();
     private final Thread reader = Thread.ofVirtual().name("attached-container-events").unstarted(this::readEvents);
-    private final Thread lister = Thread.ofVirtual().name("attached-containers").unstarted(this::listOnEvents);
+    private final Thread lister = Thread.ofVirtual().name("attached-containers")
+            .unstarted(new RestartingLoop(this::listOnEvents, log::error));
     private volatile Optional<AttachedContainers> current = Optional.empty();
     /** Cached because details change only with the endpoint. Confined to the lister thread. */
     private final Map<String, Details> detailsByEndpoint = new HashMap<>();

@@ -1,5 +1,6 @@
 package dev.mure.agent.runtime.process;
 
+import dev.mure.node.RestartingLoop;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.DirectoryIteratorException;
@@ -23,7 +24,8 @@ final class TaskOutputs implements AutoCloseable {
     private final ConcurrentHashMap<Path, TaskLog> logs = new ConcurrentHashMap<>();
     /** The tasks whose error has been logged already: on a full disk the error recurs every second. */
     private final Set<Path> failing = ConcurrentHashMap.newKeySet();
-    private final Thread poller = Thread.ofVirtual().name("process-logs").unstarted(this::run);
+    private final Thread poller =
+            Thread.ofVirtual().name("process-logs").unstarted(new RestartingLoop(this::run, log::error));
 
     private TaskOutputs(Path tasksDirectory) {
         this.tasksDirectory = tasksDirectory;

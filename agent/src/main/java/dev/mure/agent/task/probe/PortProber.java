@@ -3,6 +3,7 @@ package dev.mure.agent.task.probe;
 import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerRuntime;
 import dev.mure.agent.runtime.ContainerRuntimeException;
+import dev.mure.node.RestartingLoop;
 import dev.mure.v1.ContainerStatus;
 import dev.mure.v1.PortConfig;
 import java.io.IOException;
@@ -74,7 +75,7 @@ public final class PortProber {
         for (int port : ports) {
             if (!open.contains(port)) {
                 threads.add(Thread.ofVirtual().name("task-" + container.taskId() + "-port-" + port)
-                        .start(() -> run(container, port)));
+                        .start(new RestartingLoop(() -> run(container, port), log::error)));
             }
         }
     }

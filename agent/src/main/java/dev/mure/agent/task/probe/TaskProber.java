@@ -8,6 +8,7 @@ import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.ContainerState;
 import dev.mure.agent.runtime.NodeScope;
 import dev.mure.agent.runtime.health.HealthCheckResult;
+import dev.mure.node.RestartingLoop;
 import dev.mure.v1.HealthConfig;
 import dev.mure.v1.HealthProbe;
 import dev.mure.v1.PortConfig;
@@ -70,7 +71,7 @@ public final class TaskProber {
                     wasHealthy ? ProbeSchedule.ofRunningTask(timings) : ProbeSchedule.ofStartingTask(timings);
             health = schedule.state().health();
             thread = Thread.ofVirtual().name("task-" + container.taskId() + "-probe")
-                    .start(() -> run(container, config.getProbe(), schedule));
+                    .start(new RestartingLoop(() -> run(container, config.getProbe(), schedule), log::error));
         }
     }
 

@@ -1,6 +1,7 @@
 package dev.mure.agent.traffic.ports;
 
 import dev.mure.agent.traffic.ports.BindAddresses.Binding;
+import dev.mure.node.RestartingLoop;
 import dev.mure.v1.ClosedPort;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
@@ -40,7 +41,8 @@ public final class PortListeners implements AutoCloseable {
     private final Function<Binding, ChannelFuture> listen;
     private final Semaphore changes = new Semaphore(0);
     private final BlockingQueue<CountDownLatch> waiters = new LinkedBlockingQueue<>();
-    private final Thread thread = Thread.ofVirtual().name("published-ports").unstarted(this::run);
+    private final Thread thread =
+            Thread.ofVirtual().name("published-ports").unstarted(new RestartingLoop(this::run, log::error));
     // Accessed only by the reconcile thread.
     private final Map<Binding, Channel> listeners = new HashMap<>();
     private final Map<Binding, Failure> failures = new HashMap<>();

@@ -4,6 +4,7 @@ import dev.mure.agent.traffic.connections.ProxyChannels;
 import dev.mure.node.Deadline;
 import dev.mure.node.LocalAddress;
 import dev.mure.node.NodeAddress;
+import dev.mure.node.RestartingLoop;
 import io.netty.channel.Channel;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -33,7 +34,8 @@ public final class TunnelListeners implements AutoCloseable {
     private final TunnelServer server;
     private final TunnelOptions options;
     private final Supplier<List<String>> managers;
-    private final Thread thread = Thread.ofVirtual().name("tunnel-listeners").unstarted(this::run);
+    private final Thread thread =
+            Thread.ofVirtual().name("tunnel-listeners").unstarted(new RestartingLoop(this::run, log::error));
     private final CountDownLatch firstAttempt = new CountDownLatch(1);
     // Accessed only by the reconcile thread.
     private Optional<TunnelAddress> currentAddress = Optional.empty();

@@ -148,7 +148,7 @@ public final class CredentialRenewal {
             log.warn("Cannot renew the certificate (valid from {}): {}", tls.credentials().formatValidity(),
                     e.getMessage());
             boolean _ = keyRejected.complete(e.getMessage());
-        } catch (IOException e) {
+        } catch (IOException | RuntimeException e) {
             failures++;
             boolean urgent = !matchesDesired() || !isValidAt(now);
             retryAt = now.plus(urgent ? URGENT_RETRY_DELAY : RenewalTime.retryDelay(failures));

@@ -10,6 +10,7 @@ import dev.mure.manager.api.common.KnownLeader;
 import dev.mure.manager.planning.IdSource;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.StateDelta;
+import dev.mure.node.RestartingLoop;
 import dev.mure.v1.AgentQuery;
 import dev.mure.v1.AgentResponse;
 import io.grpc.Status;
@@ -71,14 +72,14 @@ public final class Dispatcher implements AgentQueries, AutoCloseable {
     /** Starts the threads that follow the state and the clock. */
     public void start() {
         startWithoutClock();
-        Thread.ofVirtual().name("dispatcher-clock").start(this::runClock);
+        Thread.ofVirtual().name("dispatcher-clock").start(new RestartingLoop(this::runClock, log::error));
     }
 
     /** For tests, which call {@link #tick} themselves. */
     void startWithoutClock() {
         Thread.ofVirtual().name("dispatcher-reports").start(reports::run);
-        Thread.ofVirtual().name("dispatcher-state").start(this::followState);
-        Thread.ofVirtual().name("dispatcher-routes").start(this::followRoutes);
+        Thread.ofVirtual().name("dispatcher-state").start(new RestartingLoop(this::followState, log::error));
+        Thread.ofVirtual().name("dispatcher-routes").start(new RestartingLoop(this::followRoutes, log::error));
     }
 
     /** Returns the service to register with the gRPC server. */
@@ -204,9 +205,6 @@ public final class Dispatcher implements AgentQueries, AutoCloseable {
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-        } catch (RuntimeException e) {
-            log.error("Dispatcher timer stopped; dead agent sessions will no longer be detected", e);
-            throw e;
         }
     }
 

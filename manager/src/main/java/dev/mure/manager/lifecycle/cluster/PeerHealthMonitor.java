@@ -5,6 +5,7 @@ import dev.mure.manager.replication.raft.TermProbe;
 import dev.mure.manager.replication.raft.feed.StateFeed;
 import dev.mure.manager.replication.raft.voters.Voter;
 import dev.mure.node.Deadline;
+import dev.mure.node.RestartingLoop;
 import dev.mure.v1.Node;
 import java.io.IOException;
 import java.time.Duration;
@@ -20,6 +21,8 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Determines which managers are unreachable and since when, so that a manager without a leader can report that
@@ -30,6 +33,8 @@ import org.jspecify.annotations.Nullable;
  * schedules the probes; each runs on its own virtual thread. A manager is unreachable from its first overdue response.
  */
 public final class PeerHealthMonitor implements Quorum, AutoCloseable {
+
+    private static final Logger log = LoggerFactory.getLogger(PeerHealthMonitor.class);
 
     /** A heartbeat is overdue after this much silence. */
     public static final Duration MAX_SILENCE = Duration.ofSeconds(1);
@@ -63,7 +68,8 @@ public final class PeerHealthMonitor implements Quorum, AutoCloseable {
     private final Map<String, PeerStatus> statuses = new ConcurrentHashMap<>();
     private final Set<String> probesInFlight = ConcurrentHashMap.newKeySet();
     private final Semaphore wakeUps = new Semaphore(0);
-    private final Thread thread = Thread.ofVirtual().name("peer-health").unstarted(this::run);
+    private final Thread thread =
+            Thread.ofVirtual().name("peer-health").unstarted(new RestartingLoop(this::run, log::error));
     private final Consumer<Boolean> onLeaderKnown;
     private volatile @Nullable Instant leaderLostAt;
 

@@ -6,6 +6,7 @@ import dev.mure.manager.api.enrolment.EnrolmentService;
 import dev.mure.manager.api.forwarding.ManagerChannels;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.DataDirectory;
+import dev.mure.node.RestartingLoop;
 import dev.mure.trust.NodeRole;
 import dev.mure.trust.NodeTls;
 import dev.mure.trust.enrolment.CertificateEnroller;
@@ -26,12 +27,16 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Keeps a running manager's certificate valid and as the cluster wants it. The leader signs its own certificate; a
  * follower calls the leader. The desired credentials come from this manager's own state, the only source it can rely on.
  */
 public final class ManagerRenewal implements AutoCloseable {
+
+    private static final Logger log = LoggerFactory.getLogger(ManagerRenewal.class);
 
     /** Rate-limits the checks, because a node may change often while its desired credentials rarely do. */
     private static final Duration MIN_CHECK_INTERVAL = Duration.ofMillis(100);
@@ -103,6 +108,11 @@ public final class ManagerRenewal implements AutoCloseable {
 
     private void run() {
         Thread renewalThread = renewal.start();
+        new RestartingLoop(this::followDesiredCredentials, log::error).run();
+        renewalThread.interrupt();
+    }
+
+    private void followDesiredCredentials() {
         try (AppliedState.ChangeSubscription changes = state.subscribe("own membership",
                 delta -> delta.cluster() || delta.nodes().contains(nodeId) || delta.restored())) {
             publish(state.current());
@@ -111,7 +121,7 @@ public final class ManagerRenewal implements AutoCloseable {
                 Thread.sleep(MIN_CHECK_INTERVAL);
             }
         } catch (InterruptedException e) {
-            renewalThread.interrupt();
+            Thread.currentThread().interrupt();
         }
     }
 

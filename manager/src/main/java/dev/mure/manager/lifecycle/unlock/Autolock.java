@@ -5,6 +5,7 @@ import dev.mure.manager.replication.encryption.DataKeys;
 import dev.mure.manager.replication.encryption.KeyLock;
 import dev.mure.manager.replication.raft.feed.StateFeed;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.node.RestartingLoop;
 import java.io.IOException;
 import java.time.Duration;
 import org.slf4j.Logger;
@@ -21,7 +22,8 @@ public final class Autolock implements AutoCloseable {
 
     private final StateFeed feed;
     private final DataKeys keys;
-    private final Thread thread = Thread.ofVirtual().name("autolock").unstarted(this::run);
+    private final Thread thread =
+            Thread.ofVirtual().name("autolock").unstarted(new RestartingLoop(this::run, log::error));
 
     public Autolock(StateFeed feed, DataKeys keys) {
         this.feed = feed;

@@ -3,6 +3,7 @@ package dev.mure.manager.replication.raft;
 import dev.mure.manager.replication.raft.disk.AppliedIndexFile;
 import dev.mure.manager.replication.raft.feed.StateFeed;
 
+import dev.mure.node.RestartingLoop;
 import java.io.IOException;
 import java.time.Duration;
 import org.apache.ratis.util.LifeCycle;
@@ -41,7 +42,8 @@ final class RaftSupervisor implements AutoCloseable {
         this.appliedIndex = appliedIndex;
         this.fatalSignal = fatalSignal;
         this.leaderlessTimeout = leaderlessTimeout;
-        thread = Thread.ofPlatform().name("raft-supervisor").daemon().unstarted(this::watch);
+        thread = Thread.ofPlatform().name("raft-supervisor").daemon()
+                .unstarted(new RestartingLoop(this::watch, log::error));
     }
 
     void start() {

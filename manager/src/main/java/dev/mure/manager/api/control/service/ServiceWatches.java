@@ -11,6 +11,7 @@ import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.limits.Limits;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.StateDelta;
+import dev.mure.node.RestartingLoop;
 import dev.mure.v1.ServiceProgress;
 import dev.mure.v1.WatchServiceRequest;
 import io.grpc.Status;
@@ -22,12 +23,16 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Manages the watches of services. One thread follows the applied state and wakes the watches whose service has
  * changed; each watch has its own virtual thread. Nothing is queued: a watch that wakes late sends the latest state.
  */
 public final class ServiceWatches implements AutoCloseable {
+
+    private static final Logger log = LoggerFactory.getLogger(ServiceWatches.class);
 
     private final AppliedState state;
     private final ClusterReads reads;
@@ -49,7 +54,7 @@ public final class ServiceWatches implements AutoCloseable {
         this.maxWatches = maxWatches;
         changes =
                 state.subscribe("service watches", delta -> watches.stream().anyMatch(watch -> affects(delta, watch)));
-        Thread.ofVirtual().name("service-watches").start(this::dispatchChanges);
+        Thread.ofVirtual().name("service-watches").start(new RestartingLoop(this::dispatchChanges, log::error));
     }
 
     /** Starts a watch on a new thread, and returns immediately. */

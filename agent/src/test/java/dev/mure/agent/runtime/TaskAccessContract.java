@@ -294,6 +294,17 @@ public abstract class TaskAccessContract extends RuntimeTestBase {
 
     private record Result(String output, String errors, int exitCode) {}
 
+    /** Runs a shell script with additional variables in a task, and returns its output. */
+    public static String outputOf(ContainerRuntime runtime, ContainerRef container, String script, String... env)
+            throws Exception {
+        try (RunningCommand command =
+                runtime.access().exec(container, command(false, script).toBuilder().addAllEnv(List.of(env)).build())) {
+            Result result = collect(command);
+            assertThat(result.exitCode).as(result.errors).isZero();
+            return result.output;
+        }
+    }
+
     private static Result collect(RunningCommand command) throws Exception {
         StringBuilder output = new StringBuilder();
         StringBuilder errors = new StringBuilder();

@@ -1,6 +1,7 @@
 package dev.mure.agent.runtime.docker;
 
 import com.github.dockerjava.api.command.ExecCreateCmd;
+import com.github.dockerjava.api.model.ContainerConfig;
 import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.RunningCommand;
@@ -28,7 +29,10 @@ record DockerTaskAccess(EngineConnection engine, String address) implements Task
     public RunningCommand exec(ContainerRef container, TaskCommand command)
             throws ContainerRuntimeException, InterruptedException {
         try {
-            List<String> commandLine = InitialTerminalSize.commandLine(engine, container.id(), command);
+            ContainerConfig config = engine.call("inspect " + container.id(), REQUEST_TIMEOUT,
+                    docker -> docker.inspectContainerCmd(container.id()).exec().getConfig());
+            List<String> commandLine =
+                    InitialTerminalSize.commandLine(engine, container.id(), SecretEnvLauncher.wrap(command, config));
             String execId = engine.call("exec " + container.id(), REQUEST_TIMEOUT, docker -> {
                 ExecCreateCmd create = docker.execCreateCmd(container.id())
                         .withCmd(commandLine.toArray(new String[0]))

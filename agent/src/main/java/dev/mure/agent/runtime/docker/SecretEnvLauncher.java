@@ -9,6 +9,7 @@ import dev.mure.agent.files.SelinuxLabel;
 import dev.mure.agent.runtime.BundledExecutable;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.v1.ContainerSpec;
+import dev.mure.v1.TaskCommand;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
@@ -83,13 +84,34 @@ record SecretEnvLauncher(BundledExecutable executable) {
     static CreateContainerCmd wrap(CreateContainerCmd create, Path hostPath, List<String> command,
             List<String> variables) {
         List<String> entrypoint = new ArrayList<>(List.of(LAUNCHER_PATH));
-        variables.forEach(name -> entrypoint.add(name + "=" + VARIABLES_DIRECTORY + '/' + name));
+        variables.forEach(name -> entrypoint.add(variableArgument(name)));
         entrypoint.add("--");
         HostConfig hostConfig = Objects.requireNonNull(create.getHostConfig());
         List<Mount> mounts = new ArrayList<>(Objects.requireNonNullElse(hostConfig.getMounts(), List.of()));
         mounts.add(new Mount().withType(MountType.BIND).withSource(hostPath.toString()).withTarget(LAUNCHER_PATH)
                 .withReadOnly(true));
         return create.withEntrypoint(entrypoint).withCmd(command).withHostConfig(hostConfig.withMounts(mounts));
+    }
+
+    /**
+     * Runs an exec command through the container's launcher, if it has one, so that the command gets the same secrets
+     * and the engine again sees only their names. The command's own variables take precedence.
+     */
+    static TaskCommand wrap(TaskCommand command, ContainerConfig container) {
+        List<String> entrypoint = listOrEmpty(container.getEntrypoint());
+        if (entrypoint.indexOf(LAUNCHER_PATH) != 0) {
+            return command;
+        }
+        List<String> launcher = new ArrayList<>(entrypoint);
+        for (String assignment : command.getEnvList()) {
+            launcher.remove(variableArgument(assignment.split("=", 2)[0]));
+        }
+        return command.toBuilder().clearCommand().addAllCommand(launcher).addAllCommand(command.getCommandList())
+                .build();
+    }
+
+    private static String variableArgument(String name) {
+        return name + '=' + VARIABLES_DIRECTORY + '/' + name;
     }
 
     private static List<String> listOrEmpty(String @Nullable [] array) {

@@ -66,9 +66,12 @@ final class ProcessExec implements RunningCommand {
             throws ContainerRuntimeException {
         try {
             ProcessPlan plan = directory.plan().orElseThrow(() -> notRunning(directory));
-            long pid =
-                    directory.command().filter(ProcessIdentity::isAlive).orElseThrow(() -> notRunning(directory)).pid();
-            return start(plan, environment(pid, command), detachPrefix, command, taskExit);
+            if (directory.command().filter(ProcessIdentity::isAlive).isEmpty()) {
+                throw notRunning(directory);
+            }
+            long shim =
+                    directory.shim().filter(ProcessIdentity::isAlive).orElseThrow(() -> notRunning(directory)).pid();
+            return start(plan, environment(shim, command), detachPrefix, command, taskExit);
         } catch (IOException e) {
             throw new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE,
                     "exec failed: " + e.getMessage(), e);
@@ -109,13 +112,12 @@ final class ProcessExec implements RunningCommand {
 
     /**
      * Returns the task's environment plus the command's own variables. Reads it from /proc, because variables that hold
-     * secrets are never written to disk.
+     * secrets are never written to disk, and from the shim, because programs such as nginx overwrite their own.
      */
-    private static Map<String, String> environment(long pid, TaskCommand command) throws IOException {
+    private static Map<String, String> environment(long shimPid, TaskCommand command) throws IOException {
+        String packed = Files.readString(Path.of("/proc", Long.toString(shimPid), "environ"), StandardCharsets.UTF_8);
         Map<String, String> environment = new HashMap<>();
-        addAll(environment, List.of(Files
-                .readString(Path.of("/proc", Long.toString(pid), "environ"), StandardCharsets.UTF_8)
-                .split("\0", -1)));
+        addAll(environment, Stream.of(packed.split("\0", -1)).map(PackedEnvironment::unpacked).toList());
         if (command.hasTerminal()) {
             environment.put("TERM", "xterm");
         }

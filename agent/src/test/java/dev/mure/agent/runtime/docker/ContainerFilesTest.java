@@ -12,8 +12,12 @@ import dev.mure.agent.runtime.ContainerRequest;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.NetworkAttachments;
 import dev.mure.agent.runtime.NodeScope;
+import dev.mure.agent.runtime.RunningCommand;
+import dev.mure.agent.runtime.TaskAccessContract;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
 import dev.mure.v1.ContainerSpec;
+import dev.mure.v1.TaskCommand;
+import dev.mure.v1.TaskOutput;
 import dev.mure.v1.TaskSpec;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -130,6 +134,37 @@ class ContainerFilesTest {
         assertThat(inspect(container)).doesNotContain("planted");
         runtime.remove(container);
         assertThat(findFilesContaining(engineDirectory(), "planted-token")).isEmpty();
+    }
+
+    @Test
+    void execGetsTheSecretVariablesFromARestartedAgentButNotThroughTheEngine() throws Exception {
+        List<TaskFile> files = List.of(SampleFiles.envSecret("token", "TOKEN", "planted-exec\n"),
+                SampleFiles.envSecret("other", "OTHER", "planted other"));
+        ContainerRef container = runtime.prepare(SCOPE, request("t1", "sleep 1000", files)).container();
+        runtime.start(container, files, NetworkAttachments.NONE);
+        runtime.close();
+        open();
+        runtime.listContainers(SCOPE);
+
+        assertThat(TaskAccessContract.outputOf(runtime, container, "echo $TOKEN+$OTHER+$OWN", "OTHER=mine", "OWN=1"))
+                .isEqualTo("planted-exec+mine+1\n");
+
+        TaskCommand waiting =
+                TaskCommand.newBuilder().addAllCommand(List.of("sh", "-c", "echo started; sleep 1000")).build();
+        try (RunningCommand command = runtime.access().exec(container, waiting)) {
+            assertThat(command.read().getData().toStringUtf8()).isEqualTo("started\n");
+            assertThat(ProcessHandle.allProcesses().flatMap(process -> process.info().commandLine().stream()))
+                    .anyMatch(line -> line.contains("sleep 1000")).noneMatch(line -> line.contains("planted-exec"));
+            assertThat(findFilesContaining(engineDirectory(), "planted-exec")).isEmpty();
+        }
+        try (RunningCommand command =
+                runtime.access().exec(container, TaskCommand.newBuilder().addCommand("no-such-program").build())) {
+            TaskOutput output = command.read();
+            while (!output.hasExitCode()) {
+                output = command.read();
+            }
+            assertThat(output.getExitCode()).isEqualTo(127);
+        }
     }
 
     @Test

@@ -2,6 +2,7 @@ package dev.mure.agent.runtime.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.awaitility.Awaitility.await;
 
 import dev.mure.agent.files.SampleFiles;
 import dev.mure.agent.files.TaskFile;
@@ -11,12 +12,14 @@ import dev.mure.agent.runtime.ContainerRequest;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.NetworkAttachments;
 import dev.mure.agent.runtime.NodeScope;
+import dev.mure.agent.runtime.TaskAccessContract;
 import dev.mure.node.SharedMemoryDirectory;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.TaskSpec;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -66,6 +69,39 @@ class ProcessSecretsTest {
             assertThat(mounts.directoryOf("t1")).doesNotExist();
         }
         assertThat(mounts.root()).doesNotExist();
+    }
+
+    /** The task discards its environment, as servers do that set their process title. */
+    @Test
+    void execGetsTheSecretVariablesFromARestartedAgent() throws Exception {
+        List<TaskFile> files = List.of(SampleFiles.envSecret("token", "TOKEN", "planted-token\n"),
+                SampleFiles.envSecret("other", "OTHER", "planted other"));
+        Files.createDirectories(directory.resolve("images/box/1"));
+        Files.writeString(directory.resolve("images/box/1/image.json"), "{}");
+        ContainerSpec.Builder spec = ContainerSpec.newBuilder().setImage("box:1")
+                .addAllCommand(List.of("/usr/bin/env", "-i", "/bin/sh", "-c", "echo ready; exec sleep 1000"));
+        ContainerRequest request =
+                new ContainerRequest("t1", "s", "web", 1, 1, TaskSpec.newBuilder().setContainer(spec).build(),
+                        Optional.empty(), files, Optional.empty(), List.of(), NetworkAttachments.NONE);
+        ContainerRef container;
+        try (ProcessRuntime runtime = newRuntimeWithoutFiles()) {
+            container = runtime.prepare(SCOPE, request).container();
+            runtime.start(container, files, NetworkAttachments.NONE);
+        }
+        try (ProcessRuntime restarted = newRuntimeWithoutFiles()) {
+            try {
+                await().atMost(Duration.ofSeconds(20)).until(() -> restarted.logs(container, 1).contains("ready"));
+
+                assertThat(TaskAccessContract.outputOf(restarted, container, "echo $TOKEN+$OTHER", "OTHER=mine"))
+                        .isEqualTo("planted-token+mine\n");
+            } finally {
+                restarted.remove(container);
+            }
+        }
+    }
+
+    private ProcessRuntime newRuntimeWithoutFiles() throws Exception {
+        return new ProcessRuntime(directory.resolve("images"), directory.resolve("tasks"), "1", Optional.empty());
     }
 
     private static boolean contains(Path file, String text) {

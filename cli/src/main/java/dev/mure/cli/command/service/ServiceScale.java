@@ -58,8 +58,11 @@ final class ServiceScale implements Command {
         List<ScaledService> scaled = new ArrayList<>();
         for (ScaleTarget target : targets) {
             try {
-                scaled.add(new ScaledService(target.service(),
-                        ServiceUpdater.scale(invocation, target.service(), target::apply).response()));
+                UpdateServiceResponse response =
+                        ServiceUpdater.scale(invocation, target.service(), target::apply).response();
+                scaled.add(new ScaledService(target.service(), response));
+                invocation.warn(response.getWarningsList().stream()
+                        .map(line -> "service " + target.service() + ": " + line).toList());
                 invocation.out().append(target.service() + " scaled to " + target.replicas() + "\n");
             } catch (CommandException e) {
                 if (e.exitCode() != ExitCode.FAILURE) {

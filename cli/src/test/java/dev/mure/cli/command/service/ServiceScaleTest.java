@@ -35,6 +35,16 @@ class ServiceScaleTest extends TestWithManager {
     }
 
     @Test
+    void printsTheManagersWarnings() {
+        manager.respond("GetService", GetServiceResponse.newBuilder().setService(SampleViews.redis()).build())
+                .respond("UpdateService", UpdateServiceResponse.newBuilder().setId(SampleViews.REDIS_ID)
+                        .addWarnings("the 5 replicas do not share volume data").build());
+
+        assertThat(mure("service", "scale", "-d", "redis=5")).isEqualTo(new CliRun(ExitCode.OK, "redis scaled to 5\n",
+                "mure: service redis: the 5 replicas do not share volume data\n"));
+    }
+
+    @Test
     void sendsNothingIfTheReplicaCountIsUnchanged() {
         manager.respond("GetService", GetServiceResponse.newBuilder().setService(SampleViews.redis()).build());
 

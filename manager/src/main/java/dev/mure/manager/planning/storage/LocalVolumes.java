@@ -31,6 +31,8 @@ public final class LocalVolumes {
 
     private static final Pattern PER_NODE_OR_TASK_TEMPLATE = Pattern.compile("\\.Node\\b|\\.Task\\.(?:ID|Name)\\b");
 
+    private static final Pattern PER_SLOT_TEMPLATE = Pattern.compile("\\{\\{.*\\.Task\\.Slot\\b");
+
     private LocalVolumes() {}
 
     /**
@@ -58,6 +60,19 @@ public final class LocalVolumes {
         }
         return names.stream().map(name -> ExpandedSpec.expand(state, task, name))
                 .filter(name -> !VolumeNames.requiresPlugin(name)).distinct().sorted().toList();
+    }
+
+    /**
+     * Returns the local volumes that all slots write to under one name, so that each node has its own copy. A volume
+     * that is an alias of a device or directory is left out, because the nodes may share that.
+     */
+    public static List<String> writtenByAllSlots(TaskSpec spec) {
+        List<String> local = in(spec);
+        return namedMounts(spec)
+                .filter(mount -> !mount.getReadOnly() && mount.getVolumeOptions().getDriverConfig().getOptionsList()
+                        .stream().noneMatch(option -> option.getKey().equals("device")))
+                .map(Mount::getSource).filter(name -> local.contains(name) && !PER_SLOT_TEMPLATE.matcher(name).find())
+                .distinct().toList();
     }
 
     /** True if the spec mounts a named volume, which outlives the task. */

@@ -17,6 +17,7 @@ import dev.mure.manager.replication.leader.DomainMonitor;
 import dev.mure.manager.replication.leader.LeaderLoop;
 import dev.mure.manager.replication.leader.LeaderTask;
 import dev.mure.manager.replication.leader.LostManagerDetector;
+import dev.mure.manager.replication.leader.ManagerLevel;
 import dev.mure.manager.replication.leader.NotLeadingException;
 import dev.mure.manager.replication.leader.OutcomeUnknownException;
 import dev.mure.manager.replication.leader.RejectedException;
@@ -62,6 +63,7 @@ final class LeaderTasks implements LeadershipListener {
     private final RaftMember member;
     private final TermDecisions leadership;
     private final Decisions decisions;
+    private final ManagerLevel.Query managerLevels;
     private final PlanningRound planning;
     private final NewCluster newCluster;
     private final IdSource ids;
@@ -80,12 +82,14 @@ final class LeaderTasks implements LeadershipListener {
      * @param logDecorator wraps each term's log to observe its proposals
      * @param routeAcks the routes that nodes have acknowledged
      */
-    LeaderTasks(RaftMember member, TermDecisions leadership, IdSource ids, NewCluster newCluster,
+    LeaderTasks(RaftMember member, TermDecisions leadership, ManagerLevel.Query managerLevels, IdSource ids,
+            NewCluster newCluster,
             UnaryOperator<BatchLog> logDecorator, DataKeys keys, LeaderChangeSignal leaderChanges,
             RouteAcks routeAcks, VerdictRecorder.RequestSource requests, RandomGenerator random) {
         this.member = member;
         this.leadership = leadership;
         this.decisions = leadership.withoutConfirmation();
+        this.managerLevels = managerLevels;
         this.newCluster = newCluster;
         this.ids = ids;
         this.logDecorator = logDecorator;
@@ -122,7 +126,8 @@ final class LeaderTasks implements LeadershipListener {
                         JUDGING_INTERVAL, member.feed()::awaitNewerThan),
                 new DomainMonitor(term.number(), decisions, member.feed()::current, requests, DOMAIN_MONITOR_INTERVAL,
                         member.feed()::awaitNewerThan),
-                new StackController(term.number(), decisions, member.feed()::current, member.feed()::now, ids,
+                new StackController(term.number(), decisions, managerLevels, member.feed()::current, member.feed()::now,
+                        ids,
                         STACK_RECONCILE_INTERVAL, member.feed()::awaitNewerThan));
         tasks.forEach(LeaderTask::start);
     }

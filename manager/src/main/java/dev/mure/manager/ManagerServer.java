@@ -154,7 +154,7 @@ final class ManagerServer {
         agents = new AgentAccess();
 
         // Background work.
-        leaderTasks = new LeaderTasks(member, cluster.leadership, ids,
+        leaderTasks = new LeaderTasks(member, cluster.leadership, cluster.managerLevels, ids,
                 new NewCluster(directory, options.name(), options.autolock(), random),
                 new ProposalMetrics(metrics, cluster.leadership, System::nanoTime)::instrument, keys,
                 cluster.leaderChanges, agents.routeAcks, agents.traffic::count, random);
@@ -183,11 +183,12 @@ final class ManagerServer {
         final PeerHealthMonitor peerHealth = new PeerHealthMonitor(member.peerId(), member::voters,
                 member::leaderPeerId, () -> member.timeUntilSilentFor(PeerHealthMonitor.MAX_SILENCE), member.feed(),
                 termProbe, ManagerServer.this::onLeaderKnownChanged);
+        final FeatureLevelQuery managerLevels =
+                new FeatureLevelQuery(member.peerId(), member::voters, member.feed(), termProbe);
         /** Commits decisions while this manager is the leader. */
         final TermDecisions leadership = new TermDecisions();
         /** The same, but only with features that all managers support. */
-        final Decisions decisions = new FeatureLevelGate(leadership,
-                new FeatureLevelQuery(member.peerId(), member::voters, member.feed(), termProbe));
+        final Decisions decisions = new FeatureLevelGate(leadership, managerLevels);
         final RaftMembership membership = new RaftMembership(member, decisions);
         /** Calls the leader while this manager is a follower. */
         final LeaderClient leader = new LeaderClient(nodeId, raft, state, channels);

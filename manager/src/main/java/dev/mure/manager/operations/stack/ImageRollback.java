@@ -65,7 +65,7 @@ record ImageRollback(TransactionBuilder transaction) {
                 || hasImage(state.currentRevision(job.get()).orElseThrow(), before)) {
             return;
         }
-        // A stack's controller cannot raise the feature level.
+        // A rollback does not raise the feature level for this, which would prevent a downgrade.
         if (state.featureLevel() >= FileConsumers.CONTINUED_RUNS_LEVEL) {
             continueRunWith(job.get(), before);
         } else {

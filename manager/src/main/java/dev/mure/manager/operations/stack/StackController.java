@@ -3,7 +3,9 @@ package dev.mure.manager.operations.stack;
 import dev.mure.manager.planning.IdSource;
 import dev.mure.manager.planning.StackStates;
 import dev.mure.manager.replication.leader.Decisions;
+import dev.mure.manager.replication.leader.FeatureLevelGate;
 import dev.mure.manager.replication.leader.LeaderTask;
+import dev.mure.manager.replication.leader.ManagerLevel;
 import dev.mure.manager.replication.leader.NotLeadingException;
 import dev.mure.manager.replication.leader.OutcomeUnknownException;
 import dev.mure.manager.replication.leader.RejectedException;
@@ -24,7 +26,8 @@ public final class StackController extends LeaderTask {
 
     private static final Logger log = LoggerFactory.getLogger(StackController.class);
 
-    private static final Duration COMMIT_TIMEOUT = Duration.ofSeconds(5);
+    /** Includes the time to find out that a manager does not answer the query for its feature level. */
+    private static final Duration COMMIT_TIMEOUT = Duration.ofSeconds(15);
 
     private final Decisions decisions;
     private final Supplier<ClusterState> state;
@@ -35,15 +38,17 @@ public final class StackController extends LeaderTask {
     /**
      * Creates the controller; {@link #start} starts it.
      *
+     * @param managerLevels queried when a step is the first to use a feature, for example a domain given as a label
      * @param state supplies the locally applied state
      * @param stateClock supplies the state clock in milliseconds
      * @param ids generates the ids of new services
      * @param period the poll interval
      */
-    public StackController(long term, Decisions decisions, Supplier<ClusterState> state, LongSupplier stateClock,
+    public StackController(long term, Decisions decisions, ManagerLevel.Query managerLevels,
+            Supplier<ClusterState> state, LongSupplier stateClock,
             IdSource ids, Duration period, IdleWait idleWait) {
         super("stacks-" + term, period);
-        this.decisions = decisions;
+        this.decisions = new FeatureLevelGate(decisions, managerLevels);
         this.state = state;
         this.stateClock = stateClock;
         this.ids = ids;

@@ -1,5 +1,6 @@
 package dev.mure.manager.operations.stack;
 
+import dev.mure.features.NewFields;
 import dev.mure.manager.operations.NextState;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
@@ -7,6 +8,7 @@ import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.NamedObject;
+import dev.mure.v1.Transaction;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -28,9 +30,17 @@ final class TransactionBuilder {
         return new TransactionBuilder(state, nowMillis);
     }
 
-    /** Adds a decision; adds nothing if it is rejected. */
+    /**
+     * Adds a decision; adds nothing if it is rejected. That includes one that is too new for some manager, so that its
+     * step fails instead of blocking the whole transaction.
+     */
     <R> DecisionResult<R> add(Decision<R> decision) throws RejectedException {
         DecisionResult<R> result = decision.decide(state, nowMillis);
+        NewFields fields = NewFields.of(Transaction.newBuilder().addAllMutations(result.mutations()).build());
+        if (!state.canUseLevel(fields.level())) {
+            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, fields.summary()
+                    + ": the first use of a feature needs every manager: upgrade or start the others");
+        }
         add(result.mutations());
         return result;
     }

@@ -47,8 +47,13 @@ public final class FeatureLevelGate implements Decisions {
         int ceiling = FeatureLevel.CURRENT;
         Optional<RejectedException> rejection = Optional.empty();
         while (true) {
-            Duration remaining = deadline.remaining();
-            switch (decisions.commit(gated(supportedLevel, ceiling, decision), remaining)) {
+            Attempt<R> attempt;
+            try {
+                attempt = decisions.commit(gated(supportedLevel, ceiling, decision), deadline.remaining());
+            } catch (RejectedException e) {
+                throw rejection.orElse(e); // Below the ceiling, only the gate's rejection names the managers.
+            }
+            switch (attempt) {
                 case Attempt.Committed<R>(R response) -> {
                     return response;
                 }

@@ -1,10 +1,20 @@
 package dev.mure.manager.certificates.acme;
 
+import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.mure.v1.AcmeAccount;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
 import java.net.URI;
+import java.util.List;
 import java.util.Map;
+import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -41,6 +51,35 @@ class HttpsProxyTest {
         assertThat(HttpsProxy.select(Map.of("HTTPS_PROXY", proxy, "NO_PROXY", exceptions), url))
                 .isEqualTo(HttpsProxy.select(Map.of("https_proxy", proxy, "no_proxy", exceptions), url))
                 .satisfies(selected -> assertThat(selected.map(HttpsProxy::toString).orElse("")).isEqualTo(expected));
+    }
+
+    @Test
+    void connectsThroughTheProxyAndReportsItsRefusal() throws Exception {
+        try (ServerSocket proxy = new ServerSocket(0, 0, InetAddress.ofLiteral("127.0.0.1"))) {
+            FutureTask<String> requestLine = new FutureTask<>(() -> refuse(proxy));
+            Thread.ofVirtual().start(requestLine);
+            String address = "127.0.0.1:" + proxy.getLocalPort();
+            AcmeEndpoint endpoint =
+                    new AcmeEndpoint(DIRECTORY.toString(), "", Map.of("HTTPS_PROXY", "http://ann:hunter2@" + address));
+
+            assertThatThrownBy(() -> AcmeClient.logIn(endpoint, AcmeAccount.getDefaultInstance()).close())
+                    .hasMessage("the request to " + DIRECTORY + " through the proxy " + address + " failed: HTTP 407");
+            assertThat(requestLine.get()).isEqualTo("CONNECT ca.test:443 HTTP/1.1");
+        }
+    }
+
+    private static String refuse(ServerSocket proxy) throws IOException {
+        try (Socket client = proxy.accept()) {
+            List<String> head = new BufferedReader(new InputStreamReader(client.getInputStream(), US_ASCII)).lines()
+                    .takeWhile(line -> !line.isEmpty()).toList();
+            client.getOutputStream().write("""
+                    HTTP/1.1 407 Proxy Authentication Required\r
+                    Proxy-Authenticate: Basic realm="proxy"\r
+                    Content-Length: 0\r
+                    \r
+                    """.getBytes(US_ASCII));
+            return head.getFirst();
+        }
     }
 
     @Test

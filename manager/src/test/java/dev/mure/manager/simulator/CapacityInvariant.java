@@ -77,7 +77,7 @@ final class CapacityInvariant {
                 && node.getAvailability() == Node.Availability.ACTIVE
                 && (task.getOnlyNodeId().isEmpty() || task.getOnlyNodeId().equals(node.getId()))
                 && meetsConstraints(spec, node)
-                && new DataLocator(state).of(task).allows(node.getId())
+                && new DataLocator(state).allowedNodes(task).allows(node.getId())
                 && SimulatedNetworks.hasFreeAddresses(state, node, spec)
                 && ports(spec).noneMatch(usedPorts::contains)
                 && specs.stream().mapToLong(CapacityInvariant::cpus).sum() <= node.getDescription().getNanoCpus()

@@ -112,7 +112,7 @@ final class SimulatedVolumes {
 
     /** True if the task can be prepared only on the node with the old task's data, and that node is drained. */
     static boolean isWaitingForDataNode(ClusterState state, Task task, Task old) {
-        return task.getNodeId().isEmpty() && new DataLocator(state).of(task).isOnly(old.getNodeId())
+        return task.getNodeId().isEmpty() && new DataLocator(state).allowedNodes(task).isOnly(old.getNodeId())
                 && state.node(old.getNodeId())
                         .filter(node -> node.getAvailability() == Node.Availability.DRAIN)
                         .isPresent();

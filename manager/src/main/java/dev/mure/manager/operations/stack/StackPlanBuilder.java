@@ -201,7 +201,8 @@ final class StackPlanBuilder {
         if (consumer.isEmpty()) {
             return draft;
         }
-        new StepApplier(dryRun, ids, StackRollout.getDefaultInstance()).updateFiles(draft.toBuilder(), consumers);
+        new StepApplier(dryRun, ids, StackRollout.getDefaultInstance()).updateSecretsAndConfigs(draft.toBuilder(),
+                consumers);
         response.addChangesBuilder().setKind("service").setName(draft.getServiceName()).setEffect(Effect.CHANGED)
                 .setReason(usageReason(consumer.get()))
                 .addAllDifferences(UpdateDifferences.asLines(before, consumer.get(),

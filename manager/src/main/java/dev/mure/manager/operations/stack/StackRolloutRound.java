@@ -158,7 +158,7 @@ record StackRolloutRound(TransactionBuilder transaction, IdSource ids, StackRoll
             for (StackStep.Builder next : starting) {
                 try {
                     if (next.getFilesOnly()) {
-                        new StepApplier(transaction, ids, rollout).updateFiles(next, consumers);
+                        new StepApplier(transaction, ids, rollout).updateSecretsAndConfigs(next, consumers);
                     } else {
                         apply(next);
                     }

@@ -18,25 +18,33 @@ import java.util.Optional;
 
 /**
  * Starts the steps of a stack's rollout. A step changes one service: a deployment to the step's {@code next} version, a
- * rollback to its {@code before} version. The first change records {@code before} and marks the step as {@code touched}.
+ * rollback to its {@code before} version. The step also records:
+ *
+ * <ul>
+ * <li>{@code touched} and {@code before}, at its first change: there is something to roll back, and to what;
+ * <li>{@code deployed}: the settings that it applied, by which the next deployment detects changes made by hand.
+ * </ul>
  */
 record StepApplier(TransactionBuilder transaction, IdSource ids, StackRolloutOrBuilder rollout) {
 
     /** Removes, creates, restores or updates the step's service. */
     void apply(StackStep.Builder step) throws RejectedException {
         boolean rollingBack = StackStates.isRollback(rollout);
+        boolean removesService = step.getGoes();
         Optional<Service> service = serviceOf(step);
-        if (rollingBack && step.getGoes() && service.filter(Service::hasJob).isPresent()) {
+        if (rollingBack && removesService && service.filter(Service::hasJob).isPresent()) {
+            // A job's work cannot be undone, so one that has run may stay, with its logs.
             boolean kept = new JobRollback(transaction, service.get()).tryKeep(step);
             if (kept) {
                 markDone(step.clearGoes());
                 return;
             }
         }
+
         Optional<ServiceVersion> current = service.map(found -> currentVersion(found, step));
         ServiceVersion target = rollingBack ? step.getBefore() : step.getNext();
         ServiceChanges changes = new ServiceChanges(transaction);
-        if (step.getGoes()) {
+        if (removesService) {
             if (service.isPresent()) {
                 transaction.add(new RemoveService(service.get().getId()));
             }
@@ -51,24 +59,32 @@ record StepApplier(TransactionBuilder transaction, IdSource ids, StackRolloutOrB
             changes.update(service.get(), withCurrentReplicas(target, service.get()), needsRerun(service.get(), step));
         }
 
-        if (!step.getTouched()) {
-            current.ifPresent(step::setBefore);
-        } else if (step.hasBefore() && !target.getKeepsReplicas()) {
-            // A superseded deployment recorded `before`. This one sets the replicas, so its rollback must reset them.
-            step.getBeforeBuilder().clearKeepsReplicas();
-        }
+        recordRollbackTarget(step, current, target);
         step.clearDeployed();
-        if (!step.getGoes() && target.hasDeployed()) {
+        if (!removesService && target.hasDeployed()) {
             step.setDeployed(target.getDeployed());
         }
         markStarted(step);
     }
 
     /**
-     * Gives a service that is not in the stack's files the current versions of the replaced secrets and configs. Its
-     * other settings belong to its owner, so a rollback also changes only those versions.
+     * A deployment that supersedes an unfinished one inherits its touched steps, so that a rollback undoes both. Such a
+     * step keeps its {@code before}.
      */
-    void updateFiles(StackStep.Builder step, FileConsumers consumers) throws RejectedException {
+    private static void recordRollbackTarget(StackStep.Builder step, Optional<ServiceVersion> current,
+            ServiceVersion target) {
+        if (!step.getTouched()) {
+            current.ifPresent(step::setBefore);
+        } else if (step.hasBefore() && !target.getKeepsReplicas()) {
+            step.getBeforeBuilder().clearKeepsReplicas(); // This change sets the replicas, so its rollback must too.
+        }
+    }
+
+    /**
+     * Gives a service outside the stack the current versions of the replaced secrets and configs. Its other settings
+     * belong to its owner, so a rollback also changes only those versions.
+     */
+    void updateSecretsAndConfigs(StackStep.Builder step, FileConsumers consumers) throws RejectedException {
         Optional<Service> outdated =
                 serviceOf(step).filter(service -> !service.hasJob() && !consumers.outdatedFiles(service).isEmpty());
         if (outdated.isEmpty()) {
@@ -79,14 +95,16 @@ record StepApplier(TransactionBuilder transaction, IdSource ids, StackRolloutOrB
         if (!step.getTouched()) {
             step.setBefore(ServiceVersion.newBuilder().setRevision(service.getRevision()));
         }
+
         ServiceVersion current = currentVersion(service, step);
-        ServiceVersion target = current.toBuilder().setSpec(consumers.withCurrentVersions(current.getSpec()))
-                .setRevision(step.getBefore().getRevision()).clearMessage().build();
-        boolean changedByOwner = service.getRevision() != step.getRevision();
-        if (StackStates.isRollback(rollout) && !changedByOwner) {
-            new ServiceChanges(transaction).restore(service, target, rollbackReason());
+        ServiceVersion.Builder target =
+                current.toBuilder().setSpec(consumers.withCurrentVersions(current.getSpec())).clearMessage()
+                        .setRevision(step.getBefore().getRevision()); // The revision that `restore` returns to.
+        // If the owner has updated the service since this step, returning to that revision would undo the update.
+        if (StackStates.isRollback(rollout) && service.getRevision() == step.getRevision()) {
+            new ServiceChanges(transaction).restore(service, target.build(), rollbackReason());
         } else {
-            new ServiceChanges(transaction).update(service, target, false);
+            new ServiceChanges(transaction).update(service, target.build(), false);
         }
         markStarted(step);
     }
@@ -104,14 +122,16 @@ record StepApplier(TransactionBuilder transaction, IdSource ids, StackRolloutOrB
         Revision revision = state.currentRevision(service).orElse(Revision.getDefaultInstance());
         ServiceVersion.Builder version = ServiceVersion.newBuilder().setSpec(new ServiceViews(state).spec(service))
                 .setRevision(service.getRevision()).setImageDigest(revision.getImageDigest())
-                .setMessage(revision.getMessage()).setKeepsReplicas(step.getNext().getKeepsReplicas());
+                .setMessage(revision.getMessage());
+        // A rollback resets the replicas only if the deployment sets them.
+        version.setKeepsReplicas(step.getNext().getKeepsReplicas());
         if (revision.hasImageDetails()) {
             version.setImageDetails(revision.getImageDetails());
         }
         if (step.hasDeployed()) {
             version.setDeployed(step.getDeployed());
         }
-        if (step.getGoes()) { // The registry credentials are deleted with the service.
+        if (step.getGoes()) { // The step removes the service, and with it the registry credentials.
             ServiceLogins.find(state, service.getId(), revision.getTask().getContainer().getImage())
                     .ifPresent(version::setRegistryLogin);
         }

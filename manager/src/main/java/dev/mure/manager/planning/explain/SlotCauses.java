@@ -155,7 +155,7 @@ final class SlotCauses {
     }
 
     private Cause unschedulable(Task task) {
-        Optional<SortedSet<String>> holders = dataLocator.of(task).required();
+        Optional<SortedSet<String>> holders = dataLocator.allowedNodes(task).required();
         if (holders.isPresent()) {
             List<Node> holderNodes = holders.get().stream().flatMap(id -> state.node(id).stream()).toList();
             if (holderNodes.stream()

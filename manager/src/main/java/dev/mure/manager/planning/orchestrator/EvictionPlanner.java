@@ -215,7 +215,8 @@ final class EvictionPlanner implements Planner {
          * is reactivated.
          */
         private boolean waitsForNode(Task successor, Task old) {
-            return EffectiveTaskState.isUnassigned(successor) && dataLocator.of(successor).isOnly(old.getNodeId())
+            return EffectiveTaskState.isUnassigned(successor)
+                    && dataLocator.allowedNodes(successor).isOnly(old.getNodeId())
                     && state
                             .node(old.getNodeId())
                             .filter(node -> node.getAvailability() == Node.Availability.DRAIN)

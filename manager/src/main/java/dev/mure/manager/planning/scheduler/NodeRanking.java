@@ -128,7 +128,7 @@ final class NodeRanking {
     }
 
     private TaskClass classify(Task task) {
-        DataNodes nodes = data.of(task, node -> Optional.ofNullable(byNode.get(node))
+        DataNodes nodes = data.allowedNodes(task, node -> Optional.ofNullable(byNode.get(node))
                 .map(match -> serviceTaskCounts.computeIfAbsent(task.getServiceId(), this::countByNode)[match.position])
                 .orElse(0));
         TaskClass taskClass =

@@ -28,11 +28,12 @@ import java.util.stream.Stream;
  * <ol>
  * <li><b>Own data.</b> The task's slot has used the volume on a node, and must return there.
  * <li><b>Inherited data.</b> Some nodes have data that only other services used, for example a removed one. The task
- * must run on one of them.
+ * must run on one of them, unless other slots of its service have taken them all.
  * <li><b>No data.</b> The task may start anywhere, with an empty volume.
  * </ol>
  *
- * <p>The rules ignore a node from which a user has released the slot. An instance serves one snapshot of the state.
+ * <p>The rules ignore a node from which a user has released the slot. A node that is about to delete a volume is
+ * closed to every task that mounts it. An instance serves one snapshot of the state.
  */
 public final class DataLocator {
 
@@ -44,16 +45,16 @@ public final class DataLocator {
     }
 
     /** Returns the nodes that all of the task's volumes allow. */
-    public DataNodes of(Task task) {
-        return of(task, liveTasksInState(task));
+    public DataNodes allowedNodes(Task task) {
+        return allowedNodes(task, liveTasksInState(task));
     }
 
     /**
-     * Like {@link #of(Task)}, for the scheduler, whose latest placements are not in the state yet.
+     * Like {@link #allowedNodes(Task)}, for the scheduler, whose latest placements are not in the state yet.
      *
      * @param liveTasks returns the number of the service's live tasks on a node
      */
-    public DataNodes of(Task task, ToIntFunction<String> liveTasks) {
+    public DataNodes allowedNodes(Task task, ToIntFunction<String> liveTasks) {
         DataNodes allowed = DataNodes.ANY;
         for (String volume : LocalVolumes.of(state, task)) {
             Optional<SortedSet<String>> required =
@@ -65,7 +66,7 @@ public final class DataLocator {
 
     /** True if the task is on the only node that has its data, so a replacement could not run elsewhere. */
     public boolean isTiedToItsNode(Task task) {
-        return !task.getNodeId().isEmpty() && of(task).isOnly(task.getNodeId());
+        return !task.getNodeId().isEmpty() && allowedNodes(task).isOnly(task.getNodeId());
     }
 
     /** True if the task's slot has data of its own on a node other than the task's, and must return to it. */
@@ -75,7 +76,7 @@ public final class DataLocator {
                 .anyMatch(node -> !node.equals(task.getNodeId()));
     }
 
-    /** Returns the volumes to which rule 1 or 2 applies, each with the nodes that it requires. */
+    /** Returns the volumes to which rule 1 or 2 applies, each with the nodes that it requires. For a task that waits for its data. */
     public SortedMap<String, SortedSet<String>> bindingVolumes(Task task) {
         SortedMap<String, SortedSet<String>> nodesByVolume = new TreeMap<>();
         for (String volume : LocalVolumes.of(state, task)) {
@@ -84,7 +85,7 @@ public final class DataLocator {
         return nodesByVolume;
     }
 
-    /** False for a task that is pinned to a node, or whose service has opted out with {@code --volume-elsewhere}. */
+    /** False if the task is pinned to a node, has opted out with {@code --volume-elsewhere}, or has lost its revision. */
     private boolean followsItsData(Task task) {
         return task.getOnlyNodeId().isEmpty() && state.revision(task.getServiceId(), task.getRevision())
                 .filter(revision -> !revision.getTask().getPlacement().getVolumesElsewhere()).isPresent();
@@ -112,15 +113,16 @@ public final class DataLocator {
         if (recorded != null) {
             return Optional.of(recorded);
         }
-        List<Task> writers = tasksOfSlot(task).filter(other -> mayBeWriting(other, volume)).toList().reversed();
+        List<Task> newestFirst = tasksOfSlot(task).filter(other -> mayBeWriting(other, volume)).toList().reversed();
         // The newest task that was observed starting, or else the newest that was allowed to start.
-        return Stream.concat(writers.stream().filter(DataLocator::wasObservedStarting), writers.stream()).findFirst()
+        return Stream.concat(newestFirst.stream().filter(DataLocator::wasObservedStarting), newestFirst.stream())
+                .findFirst()
                 .map(Task::getNodeId).filter(node -> !index(volume).isReleased(task, node));
     }
 
     private boolean mayBeWriting(Task task, String volume) {
         boolean mayHaveStarted = switch (task.getDesired().getState()) {
-            case TASK_STATE_READY -> false;
+            case TASK_STATE_READY -> false; // Prepared, but not allowed to start yet.
             case TASK_STATE_REMOVE -> wasObservedStarting(task); // Otherwise it was cancelled while only prepared.
             default -> true;
         };

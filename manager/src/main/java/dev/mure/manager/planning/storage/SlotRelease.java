@@ -49,7 +49,7 @@ public final class SlotRelease {
     /** True if the scheduler has tried the task, and no node that has its data accepts it. */
     private static boolean waitsForDataNode(DataLocator dataLocator, Task task) {
         return TaskStates.isDesired(task) && !task.getStatus().getError().isEmpty()
-                && dataLocator.of(task).required().isPresent();
+                && dataLocator.allowedNodes(task).required().isPresent();
     }
 
     private static boolean isRunningOn(ClusterState state, SlotKey slot, VolumeHolder holder) {

@@ -6,10 +6,14 @@ import dev.mure.cli.connect.Endpoints;
 import dev.mure.cli.context.ClientCredentials;
 import dev.mure.cli.context.ContextStore;
 import dev.mure.cli.process.CliEnvironment;
+import dev.mure.cli.process.CommandException;
+import dev.mure.cli.process.ExitCode;
 import dev.mure.v1.RequestId;
 import java.io.InputStream;
 import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Scanner;
 import org.jspecify.annotations.Nullable;
 
 /** One run of a command: its flags, its environment and its client for the managers. */
@@ -55,6 +59,23 @@ public final class Invocation {
     public void warn(List<String> lines) {
         for (String line : lines) {
             err().append("mure: ").append(line).append('\n');
+        }
+    }
+
+    /**
+     * Asks the user whether to continue. Does nothing without a terminal, so that scripts never wait.
+     *
+     * @throws CommandException unless the answer is yes
+     */
+    public void confirm(String question) {
+        if (!environment.screen().isInteractive()) {
+            return;
+        }
+        out().flush();
+        err().append(question).append(" [y/N] ").flush();
+        Scanner input = new Scanner(in(), StandardCharsets.UTF_8);
+        if (!input.hasNextLine() || !input.nextLine().strip().matches("(?i)y|yes")) {
+            throw new CommandException(ExitCode.FAILURE, "not confirmed: nothing was changed");
         }
     }
 

@@ -6,7 +6,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.TimeoutException;
 
-/** Reports whether standard output is a terminal, and its width. */
+/** Describes the terminal behind the standard streams, if there is one. */
 public interface Screen {
 
     /**
@@ -14,6 +14,11 @@ public interface Screen {
      * lines.
      */
     boolean isTerminal();
+
+    /** True if a person can answer a question: standard input and standard error are a terminal. */
+    default boolean isInteractive() {
+        return false;
+    }
 
     /** Returns the terminal width in columns. */
     int columns();
@@ -36,6 +41,11 @@ public interface Screen {
         @Override
         public boolean isTerminal() {
             return "true".equals(System.getProperty("mure.terminal"));
+        }
+
+        @Override
+        public boolean isInteractive() {
+            return "true".equals(System.getProperty("mure.interactive"));
         }
 
         @Override

@@ -39,7 +39,21 @@ public record CliRun(ExitCode exitCode, String out, String err) {
 
     /** Runs a command on a terminal with the given environment variables. */
     public static CliRun onTerminal(Map<String, String> variables, int columns, String... arguments) {
-        return of(variables, new FakeTime(), new Screen() {
+        return of(variables, new FakeTime(), terminal(columns, false), "", arguments);
+    }
+
+    /** Runs a command on a terminal at which the user types this input. */
+    public static CliRun typing(String input, Map<String, String> variables, String... arguments) {
+        return of(variables, new FakeTime(), terminal(Screen.DEFAULT_COLUMNS, true), input, arguments);
+    }
+
+    private static Screen terminal(int columns, boolean interactive) {
+        return new Screen() {
+            @Override
+            public boolean isInteractive() {
+                return interactive;
+            }
+
             @Override
             public boolean isTerminal() {
                 return true;
@@ -49,7 +63,7 @@ public record CliRun(ExitCode exitCode, String out, String err) {
             public int columns() {
                 return columns;
             }
-        }, "", arguments);
+        };
     }
 
     /** Runs a command with the given environment variables. */

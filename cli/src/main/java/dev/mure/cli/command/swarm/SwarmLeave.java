@@ -14,8 +14,11 @@ import dev.mure.cli.process.ExitCode;
 import dev.mure.client.transport.Code;
 import dev.mure.node.DataDirectory;
 import dev.mure.node.Deadline;
+import dev.mure.v1.GetSwarmStatusRequest;
+import dev.mure.v1.GetSwarmStatusResponse;
 import dev.mure.v1.LeaveSwarmRequest;
 import dev.mure.v1.LeaveSwarmResponse;
+import dev.mure.v1.ManagerStatus;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -43,7 +46,9 @@ final class SwarmLeave implements Command {
                         + " if too few others are reachable. An agent has its tasks rescheduled, stops them and"
                         + " exits; the node is listed as down until 'mure node rm'. The data directory no longer"
                         + " belongs to a cluster. The services that 'mure swarm init' or 'join' started are"
-                        + " stopped.")
+                        + " stopped.",
+                "", "With --host, MURE_HOST or a context, the manager at that address leaves, not this host. On a"
+                        + " terminal, you are asked first, even with --force.")
                 .flag("-f", "--force", "Leave even if it would be refused.")
                 .build();
     }
@@ -53,12 +58,36 @@ final class SwarmLeave implements Command {
         Flags flags = invocation.flags();
         flags.requireNoArguments();
         invocation.client().requireSingleManager("swarm leave");
-        leave(invocation, LeaveSwarmRequest.newBuilder().setForce(flags.isSet("--force")).build());
+        Optional<ManagerStatus> manager = identify(invocation);
+        String target = manager.map(status -> "manager " + status.getNodeName()).orElse("the node") + " at "
+                + invocation.client().addresses();
+        invocation.warn(List.of("asking " + target + " to leave the swarm"));
+        if (!invocation.targetsLocalManager()) {
+            invocation.confirm("This acts on that address, not on the host where you type. Continue?");
+        }
+        invocation.err().flush();
+        leave(invocation, LeaveSwarmRequest.newBuilder().setForce(flags.isSet("--force"))
+                .setNodeId(manager.map(ManagerStatus::getNodeId).orElse("")).build());
         if (invocation.targetsLocalManager() && services.areConfigured()) {
             services.stop();
         }
         invocation.out().append("Node left the swarm.\n");
         return ExitCode.OK;
+    }
+
+    /** Returns the manager that the client calls; empty for a worker, whose agent does not describe itself. */
+    private static Optional<ManagerStatus> identify(Invocation invocation) {
+        try {
+            return invocation.client().call(GetSwarmStatusRequest.newBuilder().setOwnView(true).build(),
+                    GetSwarmStatusResponse.getDefaultInstance())
+                    .getManagersList().stream().filter(ManagerStatus::getSelf).findFirst();
+        } catch (CommandException e) {
+            // A local manager may be exiting after its demotion; its agent then takes the request.
+            if (e instanceof ControlApiException || invocation.targetsLocalManager()) {
+                return Optional.empty();
+            }
+            throw e;
+        }
     }
 
     /**

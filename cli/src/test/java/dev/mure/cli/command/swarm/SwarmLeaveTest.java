@@ -8,6 +8,7 @@ import dev.mure.cli.testing.FakeTime;
 import dev.mure.cli.testing.StubHttpManager;
 import dev.mure.cli.testing.TestWithManager;
 import dev.mure.node.DataDirectory;
+import dev.mure.v1.GetSwarmStatusResponse;
 import dev.mure.v1.LeaveSwarmRequest;
 import dev.mure.v1.LeaveSwarmResponse;
 import java.io.IOException;
@@ -17,11 +18,13 @@ import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests a leave on a node whose manager is still running after its demotion. */
+/** Tests which node a leave acts on, also while its manager is still running after its demotion. */
 class SwarmLeaveTest extends TestWithManager {
 
-    private static final CliRun LEFT = new CliRun(ExitCode.OK, "Node left the swarm.\n", "");
+    private static final String LEFT = "Node left the swarm.\n";
 
     private final FakeTime time = new FakeTime();
     private StubHttpManager agent;
@@ -53,17 +56,51 @@ class SwarmLeaveTest extends TestWithManager {
         };
     }
 
+    private void stubManagerM2() {
+        GetSwarmStatusResponse.Builder status = GetSwarmStatusResponse.newBuilder();
+        status.addManagersBuilder().setNodeId("id1").setNodeName("m1").setLeader(true);
+        status.addManagersBuilder().setNodeId("id2").setNodeName("m2").setSelf(true);
+        manager.respond("GetSwarmStatus", status.build()).respond("LeaveSwarm", LeaveSwarmResponse.getDefaultInstance());
+    }
+
+    @Test
+    void namesARemoteManagerButDoesNotAskAScript() throws IOException {
+        stubManagerM2();
+        assertThat(mure("swarm", "leave")).isEqualTo(new CliRun(ExitCode.OK, LEFT,
+                "mure: asking manager m2 at " + manager.address() + " to leave the swarm\n"));
+        assertThat(LeaveSwarmRequest.parseFrom(manager.bodies("LeaveSwarm").getFirst()).getNodeId()).isEqualTo("id2");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"y, 1", "' Yes ', 1", "n, 0", "yesterday, 0", "'', 0"})
+    void asksOnATerminalBeforeItForcesARemoteManager(String answer, int requests) {
+        stubManagerM2();
+        CliRun run = CliRun.typing(answer, Map.of("MURE_HOST", manager.address()), "swarm", "leave", "--force");
+        assertThat(run.err()).containsSubsequence("manager m2", "Continue? [y/N] ");
+        assertThat(run.exitCode()).isEqualTo(requests == 1 ? ExitCode.OK : ExitCode.FAILURE);
+        assertThat(manager.bodies("LeaveSwarm")).hasSize(requests);
+    }
+
+    @Test
+    void doesNotAskAboutThisHost() {
+        stubManagerM2();
+        CliRun run = CliRun.typing("",
+                Map.of("MURE_DATA_DIR", directory.toString(), "MURE_CONFIG", directory.toString()), "swarm", "leave");
+        assertThat(run.out()).isEqualTo(LEFT);
+        assertThat(run.err()).contains("manager m2").hasLineCount(1);
+    }
+
     @Test
     void callsTheAgentIfTheManagerReportsItsDemotion() throws IOException {
         manager.respond("LeaveSwarm", afterArchiving(StubHttpManager.error(409, "aborted", "demoted")));
-        assertThat(runLocally("swarm", "leave", "--force")).isEqualTo(LEFT);
+        assertThat(runLocally("swarm", "leave", "--force").out()).isEqualTo(LEFT);
         assertThat(LeaveSwarmRequest.parseFrom(agent.bodies("LeaveSwarm").getFirst()).getForce()).isTrue();
     }
 
     @Test
     void callsTheAgentIfTheDemotedManagerDisconnects() {
         manager.respond("LeaveSwarm", afterArchiving(StubHttpManager.disconnect()));
-        assertThat(runLocally("swarm", "leave")).isEqualTo(LEFT);
+        assertThat(runLocally("swarm", "leave").out()).isEqualTo(LEFT);
         assertThat(agent.requests()).hasSize(1);
     }
 
@@ -71,7 +108,7 @@ class SwarmLeaveTest extends TestWithManager {
     void callsTheAgentIfTheDemotedManagerNoLongerListens() throws IOException {
         manager.close();
         Files.delete(managerIdentity);
-        assertThat(runLocally("swarm", "leave")).isEqualTo(LEFT);
+        assertThat(runLocally("swarm", "leave").out()).isEqualTo(LEFT);
         assertThat(agent.requests()).hasSize(1);
     }
 

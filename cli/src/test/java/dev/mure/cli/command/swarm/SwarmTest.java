@@ -102,7 +102,7 @@ class SwarmTest extends TestWithManager {
     @Test
     void leavesTheSwarm() throws IOException {
         manager.respond("LeaveSwarm", LeaveSwarmResponse.getDefaultInstance());
-        assertThat(mure("swarm", "leave")).isEqualTo(new CliRun(ExitCode.OK, "Node left the swarm.\n", ""));
+        assertThat(mure("swarm", "leave").out()).isEqualTo("Node left the swarm.\n");
         mure("swarm", "leave", "--force");
         assertThat(LeaveSwarmRequest.parseFrom(manager.bodies("LeaveSwarm").getFirst()).getForce()).isFalse();
         assertThat(LeaveSwarmRequest.parseFrom(manager.bodies("LeaveSwarm").getLast()).getForce()).isTrue();

@@ -152,6 +152,18 @@ class RemoveAndLeaveTest {
     }
 
     @Test
+    void aManagerRejectsALeaveThatIsMeantForAnother() {
+        leader.leaveActions.last = true;
+        LeaveSwarmRequest.Builder request = LeaveSwarmRequest.newBuilder().setForce(true);
+        assertRejected(() -> {
+            var _ = control.leaveSwarm(request.setNodeId("m2").build());
+        }, Status.Code.FAILED_PRECONDITION, "this address leads to more than one manager");
+        assertThat(leader.leaveActions.calls).isEmpty();
+        var _ = control.leaveSwarm(request.setNodeId("m1").build());
+        assertThat(leader.leaveActions.calls).containsExactly("end");
+    }
+
+    @Test
     void leavingFollowerIsReleasedByTheLeaderAndStops() throws IOException {
         try (InMemoryManager follower = startFollower("m2")) {
             leave(stub(follower), false);

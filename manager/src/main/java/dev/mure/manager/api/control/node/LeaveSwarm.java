@@ -62,6 +62,14 @@ public final class LeaveSwarm {
         this.quorum = quorum;
     }
 
+    /** Rejects a request that is meant for another node, as happens behind a load balancer. An empty id means any. */
+    public void requireSelf(String nodeId) throws RejectedException {
+        if (!nodeId.isEmpty() && !nodeId.equals(releaseRequest.getNodeId())) {
+            throw rejection("this address leads to more than one manager, and none has left: run 'mure swarm leave'"
+                    + " on the node itself");
+        }
+    }
+
     /**
      * Leaves the cluster; the process exits soon afterwards.
      *

@@ -45,6 +45,7 @@ public final class SwarmCalls implements ControlMethods.MethodGroup {
                 request -> new SetTaskHistoryLimit(request.getLimit()));
         methods.unary(ControlGrpc.getGetSwarmStatusMethod(), status::describe);
         methods.unary(ControlGrpc.getLeaveSwarmMethod(), request -> {
+            leaveSwarm.requireSelf(request.getNodeId());
             leaveSwarm.leave(request.getForce(), LeaderForwarding.timeLeft());
             return LeaveSwarmResponse.getDefaultInstance();
         });

@@ -20,4 +20,9 @@ public final class StateTime {
     public static Timestamp wallTime(ClusterState state, long clockMillis) {
         return Timestamps.add(state.wallTime(), Durations.fromMillis(clockMillis - state.clockMillis()));
     }
+
+    /** The inverse of {@link #wallTime}, for an event of which only the wall time is recorded. */
+    public static long clockMillis(ClusterState state, Timestamp wallTime) {
+        return state.clockMillis() + Timestamps.toMillis(wallTime) - Timestamps.toMillis(state.wallTime());
+    }
 }

@@ -11,6 +11,9 @@ import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.process.TimeSource;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** {@code mure import}. */
@@ -44,11 +47,22 @@ public final class ImportCommand implements Command {
         Flags flags = invocation.flags();
         TimeSource time = invocation.environment().time();
         StepWaiter waiter = new StepWaiter(timeout(flags), time, invocation.out());
-        SourceSwarm source = new SourceSwarm(engineSocket(flags), time);
+        Endpoint.UnixSocket engine = engineSocket(flags);
+        SourceSwarm source = new SourceSwarm(engine, time);
         SwarmInventory swarm = source.read();
-        ImportRun run =
-                new ImportRun(invocation, new StepExecutor(source, new TargetCluster(invocation), swarm, waiter));
+        TargetCluster target = new TargetCluster(invocation, resumeOptions(flags, engine));
+        ImportRun run = new ImportRun(invocation, new StepExecutor(source, target, swarm, waiter));
         return flags.isSet("--back") ? run.rollBack(flags.arguments()) : run.importServices(flags.arguments());
+    }
+
+    /** Returns the options with which this run can be repeated from any directory. */
+    private static List<String> resumeOptions(Flags flags, Endpoint.UnixSocket engine) {
+        List<String> options = new ArrayList<>(List.of("--from", UNIX_SCHEME + engine.path().toAbsolutePath()));
+        Stream.of("--force", "--with-registry-auth").filter(flags::isSet).forEach(options::add);
+        if (flags.has("--timeout")) {
+            options.add("--timeout=" + flags.value("--timeout"));
+        }
+        return options;
     }
 
     private static Duration timeout(Flags flags) {

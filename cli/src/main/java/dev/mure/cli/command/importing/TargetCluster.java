@@ -63,10 +63,13 @@ final class TargetCluster {
 
     private final Invocation invocation;
     private final ControlClient client;
+    private final List<String> resumeOptions;
     /** The latest state index read. */
     private long index;
 
-    TargetCluster(Invocation invocation) {
+    /** @param resumeOptions recorded in each service, for the command that {@code mure explain} suggests */
+    TargetCluster(Invocation invocation, List<String> resumeOptions) {
+        this.resumeOptions = resumeOptions;
         this.invocation = invocation;
         this.client = invocation.client();
     }
@@ -169,6 +172,7 @@ final class TargetCluster {
         }
         for (CreateServiceRequest service : step.services()) {
             CreateServiceRequest.Builder builder = service.toBuilder().setRequest(newRequestId());
+            builder.getArrivalBuilder().addAllCommandOptions(resumeOptions);
             Optional.ofNullable(logins.get(registryOf(service))).ifPresent(builder::setRegistryLogin);
             client.call(builder.build(), CreateServiceResponse.getDefaultInstance());
         }

@@ -7,6 +7,7 @@ import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.testing.CliRun;
 import dev.mure.cli.testing.StubHttpManager;
 import dev.mure.cli.testing.TestWithManager;
+import dev.mure.v1.CreateServiceRequest;
 import dev.mure.v1.ImportView;
 import dev.mure.v1.ListImportsResponse;
 import dev.mure.v1.ListNodesResponse;
@@ -127,6 +128,19 @@ class ImportCommandTest extends TestWithManager {
                   starting in Mure
                   running in Mure
                 """);
+    }
+
+    @Test
+    void recordsTheOptionsThatResumeIt() throws IOException {
+        stubUntilPrepared();
+        stubEngine(UPDATE, "{}");
+        Stream.of(RUNNING, RUNNING, "[]").forEach(tasks -> stubEngine(TASKS, tasks));
+
+        assertThat(mure("import", "--force", "--from", engine.address(), "--timeout", "1s").exitCode())
+                .isEqualTo(ExitCode.OK);
+
+        assertThat(CreateServiceRequest.parseFrom(manager.bodies("CreateService").getFirst()).getArrival()
+                .getCommandOptionsList()).containsExactly("--from", engine.address(), "--force", "--timeout=1s");
     }
 
     @Test

@@ -28,12 +28,17 @@ import java.util.regex.Pattern;
 public record ImportService(CreateService creation, Arrival arrival) implements Decision<CreateServiceResponse> {
 
     private static final Pattern SWARM_ID = Pattern.compile("[a-z0-9]{1,64}");
+    private static final Pattern OPTION = Pattern.compile("\\P{Cc}{1,256}");
+    private static final int MAX_OPTIONS = 8;
 
     @Override
     public DecisionResult<CreateServiceResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
         RequestChecks.require(SWARM_ID.matcher(arrival.getSwarmServiceId()).matches(),
                 "arrival: expected the id that the service has in the swarm");
         RequestChecks.require(arrival.getPhase() == Arrival.Phase.HELD, "arrival: the first phase is HELD");
+        RequestChecks.require(arrival.getCommandOptionsCount() <= MAX_OPTIONS
+                && arrival.getCommandOptionsList().stream().allMatch(OPTION.asMatchPredicate()),
+                "arrival: expected at most " + MAX_OPTIONS + " command options, each a line of up to 256 characters");
         DecisionResult<CreateServiceResponse> created = creation.decide(pending, nowMillis);
         List<Mutation> mutations = new ArrayList<>(created.mutations());
         mutations.replaceAll(mutation -> mutation.hasPutService()

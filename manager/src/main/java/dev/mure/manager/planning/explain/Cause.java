@@ -188,6 +188,9 @@ sealed interface Cause {
     /** The latest deployment of a stack is in progress, or has failed. */
     record Deployment(ProblemKind problem, String stack, StackRollout rollout) implements Cause {}
 
+    /** The import of a service from Docker Swarm is in progress, or was interrupted. */
+    record UnfinishedImport(ProblemKind problem, Service service) implements Cause {}
+
     /** A published port is unreachable on some nodes. */
     record ClosedPort(Service service, ClosedPorts.PortProblem port) implements Cause {
         @Override

@@ -127,6 +127,7 @@ final class FindingText {
                             + rollout.getFailure().getError()
                     : new PauseText(state, nowMillis).describe(rollout);
             case Cause.Deployment deployment -> DeploymentCauses.summary(deployment);
+            case Cause.UnfinishedImport unfinished -> ImportCauses.summary(unfinished);
             case Cause.ImageUnreachable image -> ImageCauses.summary(image);
             case Cause.Uncertified domain -> DomainCauses.summary(domain);
             case Cause.DomainsUnsupported unsupported -> DomainCauses.summary(unsupported);
@@ -182,6 +183,7 @@ final class FindingText {
                     rollout.hasFailure() && !rollout.getFailure().getNodeName()
                             .isEmpty() ? List.of("failed on " + rollout.getFailure().getNodeName()) : List.of();
             case Cause.Deployment deployment -> DeploymentCauses.details(deployment);
+            case Cause.UnfinishedImport _ -> List.of();
             case Cause.ImageUnreachable image -> ImageCauses.details(image);
             case Cause.Uncertified domain -> DomainCauses.details(domain);
             case Cause.ClosedDomainPort _,Cause.DomainsUnsupported _,Cause.NotListening _ -> List.of();

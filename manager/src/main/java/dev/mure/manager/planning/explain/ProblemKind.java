@@ -27,6 +27,8 @@ public enum ProblemKind {
     UPDATE_FAILED, UPDATE_STUCK, CANARY_WAITS, STAGE_WAITS, UPDATE_PAUSED, ROLLED_BACK, UPDATE_JUDGED_BAD,
     // Problems of a stack deployment.
     DEPLOYMENT_RUNNING, DEPLOYMENT_ROLLED_BACK, DEPLOYMENT_ROLLBACK_FAILED,
+    // Problems of an import from Docker Swarm.
+    IMPORT_RUNNING, IMPORT_INTERRUPTED,
     // Problems of a domain's requests.
     DOMAIN_FAILING,
     // Problems of a domain's certificate.

@@ -130,6 +130,7 @@ final class Remediation {
                             "journalctl -u mure-agent");
             case Cause.RolloutStopped stopped -> adviseOnRollout(stopped);
             case Cause.Deployment deployment -> DeploymentCauses.advice(deployment);
+            case Cause.UnfinishedImport unfinished -> ImportCauses.advice(unfinished);
             case Cause.ImageUnreachable image -> ImageCauses.advice(image);
             case Cause.Uncertified domain -> DomainCauses.advice(domain);
             case Cause.NotListening refused -> RefusedDomains.advice(refused);

@@ -64,6 +64,7 @@ final class RootCauses {
                     holders.stream().flatMap(node -> downSince(node).stream()).max(Timestamps.comparator());
             case Cause.Uncertified(var _, var view, var _) ->
                     Optional.of(view.getProblem()).filter(DomainProblem::hasSince).map(DomainProblem::getSince);
+            case Cause.UnfinishedImport(var _, var service) -> Optional.of(service.getMeta().getUpdatedAt());
             case Cause.FailingDomain(var _, var revision) -> Optional.of(revision.getFailing().getSince());
             case Cause.ClosedDomainPort _,Cause.DomainsUnsupported _ -> Optional.empty();
             case Cause.RemovalPending(var service, var _) -> Optional.of(service.getMeta().getUpdatedAt());

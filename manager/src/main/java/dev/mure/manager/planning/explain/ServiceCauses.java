@@ -40,6 +40,10 @@ final class ServiceCauses {
         if (service.getRemoved()) {
             return pendingRemoval(service);
         }
+        Optional<Cause> unfinishedImport = ImportCauses.of(state, service, nowMillis);
+        if (unfinishedImport.isPresent()) {
+            return unfinishedImport;
+        }
         Optional<Task> blocking = ScheduledRuns.blockingTask(state, service);
         if (blocking.isPresent()) {
             return Optional.of(new Cause.RunBlocked(blocking.get()));

@@ -32,6 +32,7 @@ final class Urgencies {
             };
             case Cause.ImageUnreachable image ->
                     image.affectsOnlyRollback() ? Urgency.URGENCY_NOTE : Urgency.URGENCY_BROKEN;
+            case Cause.UnfinishedImport unfinished -> ImportCauses.urgency(unfinished);
             case Cause.Uncertified domain -> DomainCauses.urgency(domain);
             // A task that is still starting gets no requests, and its rollout has a deadline.
             case Cause.NotListening(var _, var task, var _) ->

@@ -2,8 +2,10 @@ package dev.mure.manager.api.control.importing;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.tuple;
 
 import dev.mure.manager.api.control.importing.ImportCalls.AdvanceImport;
+import com.google.protobuf.util.Durations;
 import dev.mure.manager.operations.service.CreateService;
 import dev.mure.manager.operations.service.ImportService;
 import dev.mure.manager.operations.service.RequestLogin;
@@ -11,12 +13,15 @@ import dev.mure.manager.operations.service.ResolvedImage;
 import dev.mure.manager.operations.service.UpdateService;
 import dev.mure.manager.planning.Scenario;
 import dev.mure.manager.planning.Slot;
+import dev.mure.manager.planning.explain.Explanations;
+import dev.mure.manager.planning.explain.ManagerObservations;
 import dev.mure.manager.planning.traffic.ServiceRoutes;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.v1.Arrival;
 import dev.mure.v1.CreateServiceRequest;
 import dev.mure.v1.EndpointSpec;
+import dev.mure.v1.Explanation;
 import dev.mure.v1.GlobalMode;
 import dev.mure.v1.ImportView;
 import dev.mure.v1.ImportView.Progress;
@@ -32,6 +37,7 @@ import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
 import dev.mure.v1.UpdateNodeRequest;
 import dev.mure.v1.UpdateServiceRequest;
+import dev.mure.v1.Urgency;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -98,6 +104,54 @@ class ServiceImportTest {
         advance(Arrival.Phase.DONE);
         cluster.nodeDown("n2").settleFor(60_000);
         assertThat(view().getArrival().getNodeIdsList()).containsExactly("n3", "n3", "n1");
+    }
+
+    private List<Explanation> explain() {
+        return new Explanations(cluster.state(), cluster.now(), ManagerObservations.HEALTHY).all();
+    }
+
+    private void assertExplained(String cause, Urgency urgency) {
+        assertThat(explain()).extracting(Explanation::getName, Explanation::getCause, Explanation::getUrgency)
+                .containsExactly(tuple("db", cause, urgency));
+    }
+
+    @Test
+    void explainsAnImportThatStopsAdvancing() throws RejectedException {
+        ServiceSpec.Builder spec = db("db:1", 2);
+        spec.getTaskBuilder().getContainerBuilder().setStopGracePeriod(Durations.fromSeconds(60));
+        create(spec, "n1", "n2");
+        cluster.advance(120_000);
+        assertThat(explain()).as("still preparing").extracting(Explanation::getCause).contains("import-running");
+        cluster.settleFor(80_000);
+        assertExplained("import-running", Urgency.URGENCY_NOTE);
+        cluster.leaderChange().settleFor(15_000);
+        assertExplained("import-interrupted", Urgency.URGENCY_BROKEN);
+        assertThat(explain().getFirst().getCommand()).isEqualTo("mure import --from unix:///var/run/docker.sock db");
+
+        advance(Arrival.Phase.STARTED);
+        cluster.settleFor(10_000);
+        assertExplained("import-running", Urgency.URGENCY_NOTE);
+        cluster.settleFor(30_000);
+        assertExplained("import-interrupted", Urgency.URGENCY_WAITS);
+
+        advance(Arrival.Phase.DONE);
+        assertThat(explain()).isEmpty();
+    }
+
+    @Test
+    void advisesTheRecordedOptions() throws RejectedException {
+        CreateService creation =
+                new CreateService(ID, db("db:1", 1).build(), new RequestLogin(Optional.empty()), ResolvedImage.NONE);
+        Arrival arrival = arrivalOn("n1").toBuilder()
+                .addAllCommandOptions(List.of("--from", "unix:///run/old engine.sock", "--force")).build();
+        assertThatThrownBy(
+                () -> decide(new ImportService(creation, arrival.toBuilder().addCommandOptions("a\nb").build())))
+                .hasMessageContaining("command options");
+
+        decide(new ImportService(creation, arrival));
+
+        assertThat(explain().getFirst().getCommand())
+                .isEqualTo("mure import --from 'unix:///run/old engine.sock' --force db");
     }
 
     @Test

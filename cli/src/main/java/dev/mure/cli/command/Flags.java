@@ -65,7 +65,10 @@ public final class Flags {
 
     /** Parses a flag, which must be present, as a duration. */
     public Duration duration(String name) {
-        String text = requiredValue(name);
+        return duration(name, requiredValue(name));
+    }
+
+    public static Duration duration(String name, String text) {
         try {
             return GoDuration.parse(text);
         } catch (IllegalArgumentException e) {

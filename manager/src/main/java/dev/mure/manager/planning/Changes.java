@@ -139,7 +139,8 @@ public record Changes(SortedSet<String> nodes, SortedSet<String> services, Sorte
         return new Changes(
                 ids(timerKeys, TimerKey.Kind.NODE),
                 ids(timerKeys, TimerKey.Kind.SERVICE),
-                ids(timerKeys, TimerKey.Kind.TASK));
+                ids(timerKeys, TimerKey.Kind.TASK),
+                ids(timerKeys, TimerKey.Kind.OBJECT));
     }
 
     public boolean isEmpty() {
@@ -164,7 +165,7 @@ public record Changes(SortedSet<String> nodes, SortedSet<String> services, Sorte
         return new Changes(without(nodes, TimerKey.Kind.NODE, timerKeys),
                 without(services, TimerKey.Kind.SERVICE, timerKeys),
                 without(tasks, TimerKey.Kind.TASK, timerKeys),
-                objects);
+                without(objects, TimerKey.Kind.OBJECT, timerKeys));
     }
 
     private static SortedSet<String> without(SortedSet<String> ids, TimerKey.Kind kind, Set<TimerKey> timerKeys) {

@@ -9,7 +9,7 @@ public record TimerKey(Kind kind, String id) implements Comparable<TimerKey> {
 
     /** The type of object that the id refers to. */
     public enum Kind {
-        NODE, SERVICE, TASK
+        NODE, SERVICE, TASK, OBJECT
     }
 
     public static TimerKey node(String id) {
@@ -22,6 +22,10 @@ public record TimerKey(Kind kind, String id) implements Comparable<TimerKey> {
 
     public static TimerKey task(String id) {
         return new TimerKey(Kind.TASK, id);
+    }
+
+    public static TimerKey object(String id) {
+        return new TimerKey(Kind.OBJECT, id);
     }
 
     @Override

@@ -21,13 +21,14 @@ public final class ImageCommands implements CommandGroup {
 
     @Override
     public List<String> verbs() {
-        return List.of("ls", "push", "rm");
+        return List.of("ls", "prune", "push", "rm");
     }
 
     @Override
     public @Nullable Command verb(String name) {
         return switch (name) {
             case "ls", "list" -> new ImageList();
+            case "prune" -> new ImagePrune();
             case "push" -> new ImagePush();
             case "rm", "remove" -> new ImageRemove();
             default -> null;

@@ -63,6 +63,10 @@ final class SwarmStatus implements Command {
         if (status.getHostAccess()) {
             text.append("Access:  services may have host access\n");
         }
+        if (status.hasPruneImagesAfter()) {
+            text.append("Images:  pruned when unused for ")
+                    .append(GoDuration.format(ProtoTime.toDuration(status.getPruneImagesAfter()))).append('\n');
+        }
         if (status.getRoot().getReplacing()) {
             text.append("Root:    ").append(RootRotationText.summary(status.getRoot())).append('\n');
         }

@@ -6,6 +6,7 @@ import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.process.CliUsageException;
 import dev.mure.cli.process.ExitCode;
+import dev.mure.features.ProtoTime;
 import dev.mure.v1.DomainSettingsUpdate;
 import dev.mure.v1.GetUnlockKeyRequest;
 import dev.mure.v1.GetUnlockKeyResponse;
@@ -17,6 +18,7 @@ import dev.mure.v1.SetTaskHistoryLimitRequest;
 import dev.mure.v1.SetTaskHistoryLimitResponse;
 import dev.mure.v1.UpdateSwarmRequest;
 import dev.mure.v1.UpdateSwarmResponse;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalInt;
 import picocli.CommandLine.Model.CommandSpec;
@@ -27,6 +29,7 @@ final class SwarmUpdate implements Command {
     private static final String HISTORY_LIMIT_FLAG = "--task-history-limit";
     private static final int MAX_HISTORY_LIMIT = 1_000;
     private static final String HOST_ACCESS_FLAG = "--host-access";
+    private static final String PRUNE_IMAGES_FLAG = "--prune-images-after";
 
     @Override
     public CommandSpec spec() {
@@ -39,6 +42,9 @@ final class SwarmUpdate implements Command {
                 .flag(HOST_ACCESS_FLAG,
                         "Let services use devices, privileged mode and other access to their nodes; disable it with"
                                 + " --host-access=false. Changes no running service.")
+                .value(PRUNE_IMAGES_FLAG, "DURATION",
+                        "Remove pushed images that were neither needed nor pushed for this long, at least 1h; or"
+                                + " never (default). The cluster may hold the only copy.")
                 .flag("--rotate-data-key", "Encrypt the managers' data with a new key from now on.")
                 .value(HISTORY_LIMIT_FLAG, "N",
                         "Number of tasks retained per slot, with their logs, 0 to 1000 (default 5).");
@@ -51,16 +57,16 @@ final class SwarmUpdate implements Command {
         flags.requireNoArguments();
         Optional<DomainSettingsUpdate> domainSettings = DomainSettingsFlags.parse(flags, invocation.in());
         if (!flags.has("--autolock") && !flags.has("--cert-expiry") && !flags.isSet("--rotate-data-key")
-                && !flags.has(HISTORY_LIMIT_FLAG) && !flags.has(HOST_ACCESS_FLAG) && domainSettings.isEmpty()) {
+                && !flags.has(HISTORY_LIMIT_FLAG) && !flags.has(HOST_ACCESS_FLAG) && !flags.has(PRUNE_IMAGES_FLAG) && domainSettings.isEmpty()) {
             throw new CliUsageException("nothing to change: give --autolock, --cert-expiry, " + HOST_ACCESS_FLAG
-                    + ", --rotate-data-key, " + HISTORY_LIMIT_FLAG + ", --trusted-proxy, --proxy-protocol"
-                    + " or an --acme-… flag");
+                    + ", " + PRUNE_IMAGES_FLAG + ", --rotate-data-key, " + HISTORY_LIMIT_FLAG
+                    + ", --trusted-proxy, --proxy-protocol or an --acme-… flag");
         }
         OptionalInt history =
                 flags.has(HISTORY_LIMIT_FLAG)
                         ? OptionalInt.of(flags.count(HISTORY_LIMIT_FLAG, MAX_HISTORY_LIMIT))
                         : OptionalInt.empty();
-        if (flags.has(HOST_ACCESS_FLAG) || domainSettings.isPresent()) {
+        if (flags.has(HOST_ACCESS_FLAG) || flags.has(PRUNE_IMAGES_FLAG) || domainSettings.isPresent()) {
             updateSwarm(invocation, domainSettings);
         }
         if (flags.has("--cert-expiry")) {
@@ -98,7 +104,23 @@ final class SwarmUpdate implements Command {
         if (invocation.flags().has(HOST_ACCESS_FLAG)) {
             request.getSwarmUpdateBuilder().setHostAccess(invocation.flags().isSet(HOST_ACCESS_FLAG));
         }
+        if (invocation.flags().has(PRUNE_IMAGES_FLAG)) {
+            request.getSwarmUpdateBuilder().setPruneImagesAfter(ProtoTime.toProto(pruningDelay(invocation.flags())));
+        }
         domainSettings.ifPresent(request.getSwarmUpdateBuilder()::setDomainSettings);
         invocation.client().call(request.build(), UpdateSwarmResponse.getDefaultInstance());
+    }
+
+    /** Returns zero for {@code never}. The user cannot type zero, which reads like "at once". */
+    private static Duration pruningDelay(Flags flags) {
+        String text = String.valueOf(flags.value(PRUNE_IMAGES_FLAG));
+        if (text.equals("never")) {
+            return Duration.ZERO;
+        }
+        Duration delay = flags.duration(PRUNE_IMAGES_FLAG);
+        if (delay.toHours() < 1) {
+            throw Flags.invalid(PRUNE_IMAGES_FLAG, text, "at least 1h, or never");
+        }
+        return delay;
     }
 }

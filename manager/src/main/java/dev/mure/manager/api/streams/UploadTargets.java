@@ -126,7 +126,7 @@ final class UploadTargets implements AutoCloseable {
                         + " and has " + formatSize(receiver.freeBytes()))
                 .collect(Collectors.joining(", "));
         return Status.FAILED_PRECONDITION.withDescription("no node has the disk space for image " + start.getName()
-                + " (" + shortages + "): free some, for example with 'mure image rm'").asException();
+                + " (" + shortages + "): free some, for example with 'mure image prune'").asException();
     }
 
     private static String formatSize(long bytes) {

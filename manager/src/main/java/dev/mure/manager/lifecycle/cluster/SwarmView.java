@@ -67,6 +67,8 @@ public final class SwarmView implements DescribeSwarm.LocalView {
                 .setFeatureLevel(state.featureLevel())
                 .setHostAccess(HostAccessPolicy.isEnabled(state))
                 .setHttpAddress(httpAddress);
+        state.cluster().filter(Cluster::hasPruneImagesAfter)
+                .ifPresent(cluster -> response.setPruneImagesAfter(cluster.getPruneImagesAfter()));
         member.leaderSince().ifPresent(since -> response.setLeaderSince(ProtoTime.toTimestamp(since)));
         quorum.leaderlessSince().ifPresent(since -> response.setNoLeaderSince(ProtoTime.toTimestamp(since)));
         return response.build();

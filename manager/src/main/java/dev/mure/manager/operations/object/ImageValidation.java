@@ -51,7 +51,7 @@ public final class ImageValidation {
                 && PushedImages.all(state).size() >= Limits.IMAGE_VERSIONS) {
             throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "the cluster has "
                     + Limits.IMAGE_VERSIONS + " versions of pushed images, the limit:"
-                    + " remove some with 'mure image rm'");
+                    + " remove some with 'mure image prune' or 'mure image rm'");
         }
     }
 

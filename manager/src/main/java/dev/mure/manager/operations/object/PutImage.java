@@ -36,10 +36,10 @@ public record PutImage(PutImageRequest request) implements Decision<PutImageResp
         List<Mutation> mutations = new ArrayList<>();
         List<String> nodeIds = nodes.stream().map(Node::getId).toList();
         NamedObject version = existing.orElseGet(() -> PushedImages.newVersion(name, request.getContent(), nodeIds));
-        NamedObject image = ImageOrigins.withBuild(version, request.getOrigin());
-        if (changed || !image.equals(version)) {
-            mutations.add(Mutation.newBuilder().setPutObject(image.toBuilder().clearMeta().clearSuperseded()).build());
-        }
+        NamedObject.Builder image = ImageOrigins.withBuild(version, request.getOrigin()).toBuilder();
+        // A push of unchanged content counts too, because a deployment may follow it.
+        image.getImageBuilder().setPushedClockMillis(nowMillis).clearUnusedSinceClockMillis();
+        mutations.add(Mutation.newBuilder().setPutObject(image.clearMeta().clearSuperseded()).build());
         nodes.stream().filter(node -> !ImageCopies.hasCopy(node, digest))
                 .forEach(node -> mutations.add(ImageCopies.addCopy(node, digest)));
         PutImageResponse.Builder response = PutImageResponse.newBuilder()

@@ -1,11 +1,13 @@
 package dev.mure.manager.operations.object;
 
+import dev.mure.manager.planning.images.ImageUsage;
 import dev.mure.manager.planning.images.ImageUsers;
 import dev.mure.manager.planning.images.PushedImages;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.ImageView.Usage;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.RemoveImageResponse;
@@ -13,8 +15,12 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 
-/** Removes all versions of a pushed image, unless one is needed. The agents then delete their copies. */
-public record RemoveImage(String reference) implements Decision<RemoveImageResponse> {
+/**
+ * Removes all versions of a pushed image, unless one is needed. The agents then delete their copies.
+ *
+ * @param prune true if a recent push protects the image too
+ */
+public record RemoveImage(String reference, boolean prune) implements Decision<RemoveImageResponse> {
 
     @Override
     public DecisionResult<RemoveImageResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
@@ -29,6 +35,10 @@ public record RemoveImage(String reference) implements Decision<RemoveImageRespo
         ImageUsers users = new ImageUsers(pending);
         requireNone(versions, users::services, "a retained revision of service");
         requireNone(versions, users::stacks, "the deployment or rollback of stack");
+        if (prune && new ImageUsage(pending, users).of(versions.getFirst(), nowMillis) != Usage.USAGE_UNUSED) {
+            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION,
+                    "image " + name + " was pushed within the last hour");
+        }
         List<Mutation> removals =
                 versions.stream().map(image -> Mutation.newBuilder().setRemoveObject(image.getId()).build()).toList();
         return new DecisionResult<>(removals, Optional.empty(),

@@ -1,6 +1,7 @@
 package dev.mure.manager.planning.images;
 
 import dev.mure.docker.StackLabel;
+import dev.mure.manager.planning.StackStates;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.NamedObject;
@@ -56,7 +57,7 @@ public final class ImageUsers {
     private static boolean isActive(ClusterState state, NamedObject stack) {
         boolean hasWaitingSteps = stack.getStack().getRollout().getStepsList().stream()
                 .anyMatch(step -> step.getProgress() == StackStep.Progress.WAITING);
-        return hasWaitingSteps || state.services().stream().anyMatch(
+        return hasWaitingSteps || StackStates.isInProgress(stack.getStack().getRollout()) || state.services().stream().anyMatch(
                 service -> !service.getRemoved() && StackLabel.belongsTo(service.getLabelsList(), stack.getName()));
     }
 

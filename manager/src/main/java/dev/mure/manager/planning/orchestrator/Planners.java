@@ -3,6 +3,7 @@ package dev.mure.manager.planning.orchestrator;
 import dev.mure.manager.planning.IdSource;
 import dev.mure.manager.planning.Planner;
 import dev.mure.manager.planning.images.ImagePlanner;
+import dev.mure.manager.planning.images.ImagePruningPlanner;
 import dev.mure.manager.planning.network.MeshPlanner;
 import dev.mure.manager.planning.network.NetworkRemovalPlanner;
 import dev.mure.manager.planning.network.VirtualIpPlanner;
@@ -40,9 +41,9 @@ public final class Planners {
         return inOrder(ids, DEFAULT_BATCH_SIZE);
     }
 
-    /** Returns the planners for a forecast, which runs until no timer is left, and so must not follow schedules. */
+    /** Returns the planners for a forecast, which runs until no timer is left, and so must not follow schedules or wait for pruning. */
     public static List<Planner> forForecast(IdSource ids) {
-        return inOrder(ids).stream().filter(planner -> !(planner instanceof SchedulePlanner)).toList();
+        return inOrder(ids).stream().filter(planner -> !(planner instanceof SchedulePlanner || planner instanceof ImagePruningPlanner)).toList();
     }
 
     /**
@@ -73,6 +74,7 @@ public final class Planners {
                 new ReaperPlanner(),
                 new NetworkRemovalPlanner(),
                 new FilePlanner(),
-                new ImagePlanner());
+                new ImagePlanner(),
+                new ImagePruningPlanner());
     }
 }

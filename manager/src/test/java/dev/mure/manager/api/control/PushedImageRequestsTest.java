@@ -7,6 +7,7 @@ import static dev.mure.v1.ImageChoice.IMAGE_CHOICE_UNSPECIFIED;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.util.Durations;
 import dev.mure.docker.TaggedImage;
 import dev.mure.features.FeatureLevel;
 import dev.mure.manager.api.common.FakeState;
@@ -19,6 +20,7 @@ import dev.mure.manager.state.store.ClusterState;
 import dev.mure.spec.placement.Platforms;
 import dev.mure.v1.AgentQuery;
 import dev.mure.v1.AgentResponse;
+import dev.mure.v1.Cluster;
 import dev.mure.v1.ControlGrpc;
 import dev.mure.v1.CreateServiceRequest;
 import dev.mure.v1.DeployStackRequest;
@@ -27,6 +29,7 @@ import dev.mure.v1.ExportStackRequest;
 import dev.mure.v1.GetServiceRequest;
 import dev.mure.v1.ImageChoice;
 import dev.mure.v1.ImageFound;
+import dev.mure.v1.ImageView.Usage;
 import dev.mure.v1.ImageView;
 import dev.mure.v1.ListImagesRequest;
 import dev.mure.v1.LookUpImageRequest;
@@ -50,6 +53,7 @@ import dev.mure.v1.StackSpec;
 import dev.mure.v1.UpdateServiceRequest;
 import dev.mure.v1.UpdateServiceResponse;
 import dev.mure.v1.UpdateServiceResponse.Effect;
+import dev.mure.v1.UpdateSwarmRequest;
 import io.grpc.ManagedChannel;
 import java.io.IOException;
 import java.time.Duration;
@@ -278,6 +282,53 @@ class PushedImageRequestsTest {
         remove(APP);
         assertThat(list()).isEmpty();
         assertThatThrownBy(() -> remove(APP)).hasMessageStartingWith("NOT_FOUND: no such image: app:1");
+    }
+
+    private void prune(String name) {
+        assertThat(control.removeImage(RemoveImageRequest.newBuilder().setName(name).setPrune(true).build()).getName())
+                .isNotEmpty();
+    }
+
+    @Test
+    void pruningSparesAnImageForAnHourAfterEachPush() {
+        push(APP, 1);
+        manager.state.advance(Duration.ofMinutes(61));
+        assertThat(list()).extracting(ImageView::getUsage).containsExactly(Usage.USAGE_UNUSED);
+
+        push(APP, 1);
+        manager.state.advance(Duration.ofMinutes(59));
+        assertThat(list()).extracting(ImageView::getUsage).containsExactly(Usage.USAGE_JUST_PUSHED);
+        assertThatThrownBy(() -> prune(APP)).hasMessageEndingWith("image app:1 was pushed within the last hour");
+
+        manager.state.advance(Duration.ofMinutes(2));
+        prune(APP);
+        assertThat(list()).isEmpty();
+    }
+
+    @Test
+    void pruningSparesEveryVersionOfANameThatIsNeeded() {
+        push(APP, 1);
+        create(APP);
+        push(APP, 2);
+        manager.state.advance(Duration.ofDays(1));
+
+        assertThat(list()).extracting(ImageView::getUsage).containsExactly(Usage.USAGE_NEEDED, Usage.USAGE_NEEDED);
+        assertThatThrownBy(() -> prune(APP)).hasMessageContaining("is needed by");
+    }
+
+    private Cluster pruneAfter(long minutes) {
+        UpdateSwarmRequest.Builder request = UpdateSwarmRequest.newBuilder();
+        request.getSwarmUpdateBuilder().setPruneImagesAfter(Durations.fromMinutes(minutes));
+        var _ = control.updateSwarm(request.build());
+        return manager.state.current().cluster().orElseThrow();
+    }
+
+    @Test
+    void automaticPruningWaitsAtLeastAnHour() {
+        assertThatThrownBy(() -> pruneAfter(59)).hasMessageContaining("must be at least 1h");
+        assertThatThrownBy(() -> pruneAfter(-60)).hasMessageContaining("must be at least 1h");
+        assertThat(pruneAfter(60).getPruneImagesAfter()).isEqualTo(Durations.fromHours(1));
+        assertThat(pruneAfter(0).hasPruneImagesAfter()).isFalse();
     }
 
     private static DeployStackRequest.Builder stack(String webVersion) {

@@ -6,12 +6,16 @@ import static dev.mure.v1.RolloutState.ROLLOUT_STATE_COMPLETED;
 import static dev.mure.v1.RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mure.manager.planning.images.ImageUsage;
+import dev.mure.manager.planning.images.ImageUsers;
 import dev.mure.manager.planning.images.PushedImages;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.v1.ImageContent;
+import dev.mure.v1.ImageView.Usage;
 import dev.mure.v1.Label;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.ServiceSpec;
+import java.time.Duration;
 import java.util.List;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
@@ -100,6 +104,32 @@ class StackImageRollbackTest {
         rollBack();
 
         assertThat(meaningOfName()).isEqualTo(FIRST);
+    }
+
+    private Usage usageAfterADay() {
+        return new ImageUsage(shop.state(), new ImageUsers(shop.state())).of(
+                PushedImages.newest(shop.state(), "app:1").orElseThrow(),
+                shop.cluster.now() + Duration.ofDays(1).toMillis());
+    }
+
+    @Test
+    void pruningSparesTheImageOfAServiceThatARollbackWouldRecreate() throws Exception {
+        shop.service("db", "db:1").service("web", "app:1", push(FIRST)).deploySuccessfully();
+        shop.without("web").deploy(true);
+        assertThat(shop.runToEnd()).isEqualTo(ROLLOUT_STATE_COMPLETED);
+        assertThat(shop.advance(30).state().serviceByName("shop_web")).isEmpty();
+        assertThat(usageAfterADay()).isEqualTo(Usage.USAGE_NEEDED);
+
+        shop.remove();
+        assertThat(usageAfterADay()).isEqualTo(Usage.USAGE_UNUSED);
+    }
+
+    @Test
+    void pruningSparesTheImageOfAStepThatIsWaiting() throws Exception {
+        shop.service("db", "db:1").service("web", "app:1", push(FIRST), "db").deploy();
+
+        assertThat(shop.state().serviceByName("shop_web")).isEmpty();
+        assertThat(usageAfterADay()).isEqualTo(Usage.USAGE_NEEDED);
     }
 
     @Test

@@ -9,6 +9,7 @@ import dev.mure.manager.api.streams.ImageUploads;
 import dev.mure.manager.operations.object.PutImage;
 import dev.mure.manager.operations.object.RemoveImage;
 import dev.mure.manager.planning.images.ImageCopies;
+import dev.mure.manager.planning.images.ImageUsage;
 import dev.mure.manager.planning.images.ImageUsers;
 import dev.mure.manager.planning.images.PushedImages;
 import dev.mure.manager.replication.leader.RejectedException;
@@ -23,9 +24,11 @@ import io.grpc.stub.ServerCalls;
 /** Handles the Control API calls for pushed images. */
 public final class ImageCalls implements ControlMethods.MethodGroup {
 
+    private final AppliedState applied;
     private final ImageUploads uploads;
 
     public ImageCalls(AppliedState state, AgentStreams agents) {
+        this.applied = state;
         this.uploads = new ImageUploads(state, agents);
     }
 
@@ -33,14 +36,16 @@ public final class ImageCalls implements ControlMethods.MethodGroup {
     public void addTo(ControlMethods methods) {
         methods.add(ControlGrpc.getUploadImageMethod(), ServerCalls.asyncBidiStreamingCall(uploads::accept));
         methods.write(ControlGrpc.getPutImageMethod(), PutImage::new);
-        methods.write(ControlGrpc.getRemoveImageMethod(), request -> new RemoveImage(request.getName()));
-        methods.list(ControlGrpc.getListImagesMethod(), ImageCalls::list);
+        methods.write(ControlGrpc.getRemoveImageMethod(), request -> new RemoveImage(request.getName(), request.getPrune()));
+        methods.list(ControlGrpc.getListImagesMethod(), this::list);
     }
 
-    static ResultPage<ImageView> list(ListImagesRequest request, ClusterState state) throws RejectedException {
+    private ResultPage<ImageView> list(ListImagesRequest request, ClusterState state) throws RejectedException {
         ImageUsers users = new ImageUsers(state);
+        ImageUsage usage = new ImageUsage(state, users);
+        long nowMillis = applied.nowMillis();
         return ResultPage.of(PushedImages.all(state).stream(), ImageCalls::cursor,
-                image -> view(state, image, users),
+                image -> view(state, image, users, usage.of(image, nowMillis)),
                 new ResultPage.PageRequest(request.getPageSize(), request.getPageToken()));
     }
 
@@ -50,7 +55,7 @@ public final class ImageCalls implements ControlMethods.MethodGroup {
                 image.getMeta().getCreatedVersion(), image.getId());
     }
 
-    private static ImageView view(ClusterState state, NamedObject image, ImageUsers users) {
+    private static ImageView view(ClusterState state, NamedObject image, ImageUsers users, ImageView.Usage usage) {
         String digest = PushedImages.digest(image);
         long capableNodes = state.nodes().stream().filter(node -> ImageCopies.canKeep(node, digest))
                 .limit(ImageCopies.DESIRED).count();
@@ -59,6 +64,7 @@ public final class ImageCalls implements ControlMethods.MethodGroup {
                 .addAllNodeNames(ImageCopies.sources(state, digest).stream().map(Node::getName).sorted().toList())
                 .setDesiredCopies((int) capableNodes)
                 .addAllServiceNames(users.services(image))
+                .setUsage(usage)
                 .build();
     }
 }

@@ -1,11 +1,14 @@
 package dev.mure.manager.api.control.trust;
 
+import com.google.protobuf.Duration;
+import com.google.protobuf.util.Durations;
 import dev.mure.docker.StackLabel;
 import dev.mure.manager.api.control.swarm.SetHostAccess;
 import dev.mure.manager.api.control.swarm.SetTaskHistoryLimit;
 import dev.mure.manager.operations.NextState;
 import dev.mure.manager.operations.RequestChecks;
 import dev.mure.manager.operations.domain.SetDomainSettings;
+import dev.mure.manager.planning.images.ImageUsage;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
@@ -60,6 +63,9 @@ record UpdateSwarm(SwarmUpdate update, JoinTokens tokens, EncryptionKeys keys)
         if (update.hasHostAccess()) {
             steps.add(new SetHostAccess(update.getHostAccess()));
         }
+        if (update.hasPruneImagesAfter()) {
+            steps.add((Decision<Boolean>) (state, _) -> setImagePruning(state));
+        }
         if (update.hasDomainSettings()) {
             steps.add(new SetDomainSettings(update.getDomainSettings()));
         }
@@ -93,6 +99,22 @@ record UpdateSwarm(SwarmUpdate update, JoinTokens tokens, EncryptionKeys keys)
                 EncryptionKeys.requireCluster(state).toBuilder().setSentSettings(update.getSentSettings());
         return new DecisionResult<>(List.of(Mutation.newBuilder().setPutCluster(cluster).build()), Optional.empty(),
                 true);
+    }
+
+    private DecisionResult<Boolean> setImagePruning(ClusterState state) throws RejectedException {
+        Duration delay = update.getPruneImagesAfter();
+        boolean never = delay.equals(Duration.getDefaultInstance());
+        RequestChecks.require(
+                never || (Durations.isValid(delay) && delay.getSeconds() >= ImageUsage.PUSH_GRACE.toSeconds()),
+                "prune images after: must be at least 1h, so that a push lasts until its deployment");
+        Cluster cluster = EncryptionKeys.requireCluster(state);
+        Cluster changed =
+                (never ? cluster.toBuilder().clearPruneImagesAfter() : cluster.toBuilder().setPruneImagesAfter(delay))
+                        .build();
+        return changed.equals(cluster)
+                ? DecisionResult.unchanged(false)
+                : new DecisionResult<>(List.of(Mutation.newBuilder().setPutCluster(changed).build()), Optional.empty(),
+                        true);
     }
 
     /** Keeps the current id once tools may have stored stacks under it. */

@@ -127,13 +127,15 @@ class ImportIT {
     }
 
     /**
-     * Kills the command while Mure prepares the tasks and again while Swarm stops its tasks, then kills the leader
-     * while Mure starts them.
+     * Kills the command while Mure prepares the tasks and again while Swarm stops its tasks, then resumes it as
+     * {@code explain} advises, and kills the leader while Mure starts the tasks.
      */
     private void importWithFaults() {
         killImportWhen(() -> SWARM.docker("ps -a --filter label=dev.mure.task").contains("shop_db"), "shop");
         killImportWhen(() -> specs().contains("mure.parked"), "shop");
-        RunningCli lastImport = SWARM.startImport(mure, "shop");
+        String explanation = mure.run("explain", "shop_db").out();
+        assertThat(explanation).contains("mure import --from");
+        RunningCli lastImport = mure.startTyping(explanation.replaceAll("(?s).*(mure import --from [^\n]*).*", "$1"));
         awaitConditionOrExit(lastImport, () -> lastImport.output().contains("starting in Mure"));
         ManagerNode leader = cluster.awaitLeader();
         leader.process().kill();

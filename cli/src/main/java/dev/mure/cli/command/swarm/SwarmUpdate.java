@@ -57,7 +57,8 @@ final class SwarmUpdate implements Command {
         flags.requireNoArguments();
         Optional<DomainSettingsUpdate> domainSettings = DomainSettingsFlags.parse(flags, invocation.in());
         if (!flags.has("--autolock") && !flags.has("--cert-expiry") && !flags.isSet("--rotate-data-key")
-                && !flags.has(HISTORY_LIMIT_FLAG) && !flags.has(HOST_ACCESS_FLAG) && !flags.has(PRUNE_IMAGES_FLAG) && domainSettings.isEmpty()) {
+                && !flags.has(HISTORY_LIMIT_FLAG) && !flags.has(HOST_ACCESS_FLAG) && !flags.has(PRUNE_IMAGES_FLAG)
+                && domainSettings.isEmpty()) {
             throw new CliUsageException("nothing to change: give --autolock, --cert-expiry, " + HOST_ACCESS_FLAG
                     + ", " + PRUNE_IMAGES_FLAG + ", --rotate-data-key, " + HISTORY_LIMIT_FLAG
                     + ", --trusted-proxy, --proxy-protocol or an --acme-… flag");

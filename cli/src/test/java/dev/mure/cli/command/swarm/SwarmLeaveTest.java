@@ -60,7 +60,8 @@ class SwarmLeaveTest extends TestWithManager {
         GetSwarmStatusResponse.Builder status = GetSwarmStatusResponse.newBuilder();
         status.addManagersBuilder().setNodeId("id1").setNodeName("m1").setLeader(true);
         status.addManagersBuilder().setNodeId("id2").setNodeName("m2").setSelf(true);
-        manager.respond("GetSwarmStatus", status.build()).respond("LeaveSwarm", LeaveSwarmResponse.getDefaultInstance());
+        manager.respond("GetSwarmStatus", status.build()).respond("LeaveSwarm",
+                LeaveSwarmResponse.getDefaultInstance());
     }
 
     @Test

@@ -57,8 +57,10 @@ public final class ImageUsers {
     private static boolean isActive(ClusterState state, NamedObject stack) {
         boolean hasWaitingSteps = stack.getStack().getRollout().getStepsList().stream()
                 .anyMatch(step -> step.getProgress() == StackStep.Progress.WAITING);
-        return hasWaitingSteps || StackStates.isInProgress(stack.getStack().getRollout()) || state.services().stream().anyMatch(
-                service -> !service.getRemoved() && StackLabel.belongsTo(service.getLabelsList(), stack.getName()));
+        return hasWaitingSteps || StackStates.isInProgress(stack.getStack().getRollout())
+                || state.services().stream().anyMatch(
+                        service -> !service.getRemoved()
+                                && StackLabel.belongsTo(service.getLabelsList(), stack.getName()));
     }
 
     private static void add(Map<String, SortedSet<String>> users, TaskSpec task, String user) {

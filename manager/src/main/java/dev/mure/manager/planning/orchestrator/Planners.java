@@ -43,7 +43,9 @@ public final class Planners {
 
     /** Returns the planners for a forecast, which runs until no timer is left, and so must not follow schedules or wait for pruning. */
     public static List<Planner> forForecast(IdSource ids) {
-        return inOrder(ids).stream().filter(planner -> !(planner instanceof SchedulePlanner || planner instanceof ImagePruningPlanner)).toList();
+        return inOrder(ids).stream()
+                .filter(planner -> !(planner instanceof SchedulePlanner || planner instanceof ImagePruningPlanner))
+                .toList();
     }
 
     /**

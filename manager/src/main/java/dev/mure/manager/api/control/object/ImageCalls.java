@@ -36,7 +36,8 @@ public final class ImageCalls implements ControlMethods.MethodGroup {
     public void addTo(ControlMethods methods) {
         methods.add(ControlGrpc.getUploadImageMethod(), ServerCalls.asyncBidiStreamingCall(uploads::accept));
         methods.write(ControlGrpc.getPutImageMethod(), PutImage::new);
-        methods.write(ControlGrpc.getRemoveImageMethod(), request -> new RemoveImage(request.getName(), request.getPrune()));
+        methods.write(ControlGrpc.getRemoveImageMethod(),
+                request -> new RemoveImage(request.getName(), request.getPrune()));
         methods.list(ControlGrpc.getListImagesMethod(), this::list);
     }
 

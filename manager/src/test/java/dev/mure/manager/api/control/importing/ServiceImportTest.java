@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
-import dev.mure.manager.api.control.importing.ImportCalls.AdvanceImport;
 import com.google.protobuf.util.Durations;
+import dev.mure.manager.api.control.importing.ImportCalls.AdvanceImport;
 import dev.mure.manager.operations.service.CreateService;
 import dev.mure.manager.operations.service.ImportService;
 import dev.mure.manager.operations.service.RequestLogin;

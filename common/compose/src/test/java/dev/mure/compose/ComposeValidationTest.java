@@ -40,6 +40,9 @@ class ComposeValidationTest {
             volumes: ["/a:b"]                              | volumes: the target "b" must be an absolute path
             tmpfs: [run]                                   | tmpfs: the target "run" must be an absolute path
             x-mure: {schedule: {cron: daily}}              | x-mure.schedule.cron: "daily" is not a cron expression
+            x-mure: {schedule: {cron: "@reboot"}}          | x-mure.schedule.cron: @reboot is not supported: to run once on each node
+            x-mure: {schedule: {cron: "@every 1h"}}        | x-mure.schedule.cron: "@every 1h" is not supported: write @hourly
+            x-mure: {schedule: {cron: TZ=UTC 0 3 * * *}}   | x-mure.schedule.cron: a time zone in the expression is not supported: set time_zone
             x-mure: {schedule: {cron: 0 3 * * *, time_zone: Mars}} | x-mure.schedule.time_zone: "Mars" is not a known time zone
             x-mure: {update: {canary_wait: 5s}}            | x-mure.update.canary_wait: there is no canary to wait for: give canary or shares as well
             x-mure: {update: {shares: [10%]}}              | x-mure.update.shares: only the requests to a domain

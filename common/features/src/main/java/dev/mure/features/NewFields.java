@@ -9,6 +9,7 @@ import dev.mure.v1.FeatureOptions;
 import dev.mure.v1.FileTarget;
 import dev.mure.v1.Mount;
 import dev.mure.v1.NewValue;
+import dev.mure.v1.Schedule;
 import dev.mure.v1.SecretReference;
 import java.util.ArrayList;
 import java.util.List;
@@ -109,7 +110,7 @@ public record NewFields(int level, Set<String> names) {
                                 .ifPresent(sinceLevel -> add(name + '=' + token, sinceLevel)));
                     }
                     if (value instanceof Message nested) {
-                        WidenedValues.find(nested).ifPresent(kind -> add(name + '=' + kind, WidenedValues.LEVEL));
+                        WidenedValues.find(nested).ifPresent(found -> add(name + '=' + found.kind(), found.level()));
                         scan(name + '.', nested);
                     }
                 }
@@ -163,22 +164,32 @@ public record NewFields(int level, Set<String> names) {
      */
     private static final class WidenedValues {
 
-        static final int LEVEL = 11;
+        /** A kind of value, and the feature level that it requires. */
+        record Value(String kind, int level) {}
+
+        private static final Value PLUGIN_VOLUME_NAME = new Value("plugin volume name", 11);
+        private static final Value LARGE_OWNER = new Value("large owner id", 11);
+        private static final Value CRON_SHORTHAND = new Value("cron shorthand", 14);
 
         private static final Pattern TEN_DIGITS = Pattern.compile("[0-9]{10}");
 
-        /** Describes the widened value that the message has, if any. */
-        static Optional<String> find(Message message) {
+        /** Returns the widened value that the message has, if any. */
+        static Optional<Value> find(Message message) {
             return switch (message) {
-                case Mount mount when hasPluginVolumeName(mount) -> Optional.of("plugin volume name");
-                case SecretReference secret when hasLargeOwner(secret.getFile()) -> Optional.of("large owner id");
-                case ConfigReference config when hasLargeOwner(config.getFile()) -> Optional.of("large owner id");
+                case Mount mount when hasPluginVolumeName(mount) -> Optional.of(PLUGIN_VOLUME_NAME);
+                case SecretReference secret when hasLargeOwner(secret.getFile()) -> Optional.of(LARGE_OWNER);
+                case ConfigReference config when hasLargeOwner(config.getFile()) -> Optional.of(LARGE_OWNER);
+                case Schedule schedule when hasShorthand(schedule) -> Optional.of(CRON_SHORTHAND);
                 default -> Optional.empty();
             };
         }
 
         private static boolean hasPluginVolumeName(Mount mount) {
             return mount.getType() == Mount.Type.VOLUME && VolumeNames.requiresPlugin(mount.getSource());
+        }
+
+        private static boolean hasShorthand(Schedule schedule) {
+            return !CronShorthands.expand(schedule.getCron()).equals(schedule.getCron());
         }
 
         private static boolean hasLargeOwner(FileTarget file) {

@@ -15,6 +15,8 @@ import dev.mure.v1.Placement;
 import dev.mure.v1.PortConfig;
 import dev.mure.v1.ResourceAmounts;
 import dev.mure.v1.Revision;
+import dev.mure.v1.Schedule;
+import dev.mure.v1.Service;
 import dev.mure.v1.TaskSpec;
 import dev.mure.v1.Transaction;
 import java.util.Set;
@@ -91,6 +93,21 @@ class NewFieldsTest {
         Batch entry = logEntry(TextFormat.parse(container, ContainerSpec.class).toBuilder());
 
         assertThat(NewFields.of(entry).level()).isEqualTo(level);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            17  3 * * mon-fri       | 11
+            */59 */23 */31 */12 */7 | 11
+            @daily                  | 14
+            0 0 ? * mon             | 14
+            */60 * * * *            | 14
+            0 1,2-23/24 * * *       | 14
+            """)
+    void aScheduleThatOlderManagersCannotParseNeedsANewerLevel(String cron, int level) {
+        Service job = Service.newBuilder().setSchedule(Schedule.newBuilder().setCron(cron)).build();
+
+        assertThat(NewFields.of(Mutation.newBuilder().setPutService(job).build()).level()).isEqualTo(level);
     }
 
     @Test

@@ -2,6 +2,7 @@ package dev.mure.spec;
 
 import static dev.mure.spec.SpecValidation.quote;
 
+import dev.mure.features.CronShorthands;
 import dev.mure.features.UnknownFields;
 import dev.mure.node.template.TaskTemplate;
 import dev.mure.spec.SpecProblem.Syntax;
@@ -105,8 +106,7 @@ public final class SpecValidation {
         String expression = spec.getSchedule().getCron();
         if (cron.require(expression.length() <= MAX_CRON_LENGTH,
                 quote(expression) + " is too long: at most " + MAX_CRON_LENGTH + " characters")) {
-            cron.require(expression.strip().matches(CRON_FIELDS), quote(expression)
-                    + " is not a cron expression: write minute, hour, day, month and weekday, such as \"17 3 * * *\"");
+            checkExpression(expression.strip(), cron);
         }
         String zone = spec.getSchedule().getTimeZone();
         problems.field("schedule.time_zone", "schedule-timezone").require(
@@ -118,6 +118,25 @@ public final class SpecValidation {
         cron.warnIf(retries && restart.getMaxAttempts() == 0,
                 "a failing run is retried until the next due time, and only then counts as failed: set "
                         + problems.spelling("--restart-max-attempts", "max_attempts in the restart policy"));
+    }
+
+    private static void checkExpression(String expression, ProblemCollector problems) {
+        String fields = "minute, hour, day, month and weekday, such as \"17 3 * * *\"";
+        if (CronShorthands.expand(expression).matches(CRON_FIELDS)) {
+            CronShorthands.findOverlongStep(expression).ifPresent(item -> problems.warnIf(true, quote(item)
+                    + " selects only its first value, because a step does not carry over into the next field"));
+        } else if (expression.equals("@reboot")) {
+            problems.fail("@reboot is not supported: to run once on each node, leave out the schedule and use "
+                    + problems.spelling("--mode", "deploy.mode") + " global-job");
+        } else if (expression.startsWith("@")) {
+            problems.fail(quote(expression) + " is not supported: write @hourly, @daily, @weekly, @monthly or @yearly,"
+                    + " or " + fields);
+        } else if (expression.startsWith("TZ=") || expression.startsWith("CRON_TZ=")) {
+            problems.fail("a time zone in the expression is not supported: set "
+                    + problems.spelling("--schedule-timezone", "time_zone") + " instead");
+        } else {
+            problems.fail(quote(expression) + " is not a cron expression: write " + fields);
+        }
     }
 
     private static void checkCount(int count, ProblemCollector problems) {

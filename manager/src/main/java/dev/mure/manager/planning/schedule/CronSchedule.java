@@ -8,6 +8,7 @@ import com.cronutils.model.definition.CronDefinitionBuilder;
 import com.cronutils.model.field.CronFieldName;
 import com.cronutils.model.time.ExecutionTime;
 import com.cronutils.parser.CronParser;
+import dev.mure.features.CronShorthands;
 import dev.mure.spec.InvalidSpecException;
 import dev.mure.v1.Schedule;
 import java.time.DateTimeException;
@@ -58,7 +59,7 @@ public final class CronSchedule {
     public static CronSchedule parse(Schedule schedule) throws InvalidSpecException {
         try {
             ZoneId zone = schedule.getTimeZone().isEmpty() ? ZoneOffset.UTC : ZoneId.of(schedule.getTimeZone());
-            String expression = SUNDAY_AS_START.matcher(schedule.getCron()).replaceAll("0");
+            String expression = SUNDAY_AS_START.matcher(CronShorthands.expand(schedule.getCron())).replaceAll("0");
             return new CronSchedule(PARSER.parse(expression), zone);
         } catch (DateTimeException e) {
             throw new InvalidSpecException("schedule-timezone: " + quote(schedule.getTimeZone()) + " is not known");

@@ -496,7 +496,7 @@ class ScheduledJobTest {
                 .hasMessageContaining("is never due");
         assertThatThrownBy(() -> create("backup:1", StackScenario.replicas(1)))
                 .hasMessageStartingWith("schedule: only a job can have a schedule");
-        assertThatThrownBy(() -> stack.createStandalone("backup", "backup:1", scheduled("@daily")))
+        assertThatThrownBy(() -> stack.createStandalone("backup", "backup:1", scheduled("daily")))
                 .hasMessageContaining("is not a cron expression");
         assertThatThrownBy(() -> create("backup:1",
                 spec -> spec.setSchedule(spec.getSchedule().toBuilder().setTimeZone("Berlin"))))
@@ -504,6 +504,23 @@ class ScheduledJobTest {
         assertThatThrownBy(() -> stack.service("db", "db:1").service("backup", "b:1", scheduled("61 * * * *")).deploy())
                 .hasMessageContaining("backup").hasMessageContaining("is not valid");
         assertThat(stack.state().services()).isEmpty();
+    }
+
+    @Test
+    void aMacroIsStoredAsWritten() throws RejectedException {
+        create("backup:1", scheduled("@daily"));
+
+        assertThat(stack.spec("backup").getSchedule().getCron()).isEqualTo("@daily");
+        assertThat(nextDue()).isEqualTo("2027-01-02T00:00:00Z");
+    }
+
+    @Test
+    void warnsOfAStepThatIsLongerThanItsField() throws RejectedException {
+        create();
+
+        assertThat(update(scheduled("*/60 */24 * * *")).getWarningsList()).isEmpty();
+        assertThat(update(scheduled("*/90 * * * *")).getWarningsList()).singleElement().asString()
+                .startsWith("schedule: \"*/90\" selects only its first value");
     }
 
     @Test

@@ -35,6 +35,24 @@ class CronScheduleTest {
             from Sunday | 0 0 * * SUN-mon | '' | 01-01T00:00 | 01-03T00:00 01-04T00:00 01-10T00:00
             until Sunday | 0 0 * * sat-sun | '' | 01-01T00:00 | 01-02T00:00 01-03T00:00 01-09T00:00
             day step or weekday | 0 0 */9 * 1 | '' | 01-02T00:00 | 01-04T00:00 01-10T00:00 01-11T00:00
+            hourly macro  | @hourly   | '' | 01-01T00:30 | 01-01T01:00 01-01T02:00
+            daily macro   | @daily    | Europe/Berlin | 01-01T00:00 | 01-01T23:00 01-02T23:00
+            midnight      | @midnight | '' | 01-01T00:00 | 01-02T00:00 01-03T00:00
+            weekly macro  | @weekly   | '' | 01-01T00:00 | 01-03T00:00 01-10T00:00
+            monthly macro | @monthly  | '' | 01-01T00:00 | 02-01T00:00 03-01T00:00
+            yearly macro  | @yearly   | America/Lima | 01-01T00:00 | 01-01T05:00
+            annually      | @annually | Asia/Tokyo   | 01-01T00:00 | 12-31T15:00
+            any day       | 0 0 ? * fri | '' | 01-02T00:00 | 01-08T00:00 01-15T00:00
+            any weekday   | 0 0 13 * ?  | '' | 01-02T00:00 | 01-13T00:00 02-13T00:00
+            any with step | ?/30 ? ? ? ? | '' | 01-01T00:00 | 01-01T00:30 01-01T01:00
+            60 minutes    | */60 * * * * | '' | 01-01T00:00 | 01-01T01:00 01-01T02:00
+            90 minutes    | */90 * * * * | '' | 01-01T00:00 | 01-01T01:00 01-01T02:00
+            24 hours      | 0 */24 * * * | '' | 01-01T00:00 | 01-02T00:00 01-03T00:00
+            long steps in a list | 5/60,7-50/60 3 * * * | '' | 01-01T00:00 | 01-01T03:05 01-01T03:07 01-02T03:05
+            long day step   | 0 0 */32 * *       | '' | 01-01T00:00 | 02-01T00:00 03-01T00:00
+            long named step | 0 0 1 mar-dec/13 * | '' | 01-01T00:00 | 03-01T00:00
+            long weekday step | 0 0 * * */8      | '' | 01-01T00:00 | 01-03T00:00 01-10T00:00
+            longest plain steps | */59 */23 */31 */12 */7 | '' | 01-01T00:00 | 01-01T00:59 01-01T23:00 01-01T23:59 01-03T00:00
             short months          | 0 0 31 * *   | ''               | 01-01T00:00    | 01-31T00:00 03-31T00:00
             skipped time          | 30 2 * * *   | Europe/Berlin    | 03-27T00:00    | 03-27T01:30 03-28T01:00 03-29T00:30
             skipped times as one  | */20 2 * * * | Europe/Berlin    | 03-27T12:00    | 03-28T01:00 03-29T00:00
@@ -44,6 +62,7 @@ class CronScheduleTest {
             during the repetition | 30 2 * * *   | Europe/Berlin    | 10-31T01:10    | 11-01T01:30
             hourly in autumn      | 30 * * * *   | Europe/Berlin    | 10-30T23:40    | 10-31T00:30 10-31T01:30 10-31T02:30
             on the hour in autumn | 0 * * * *    | Europe/Berlin    | 10-30T23:40    | 10-31T00:00 10-31T01:00 10-31T02:00
+            hourly macro, autumn  | @hourly      | Europe/Berlin    | 10-30T23:40    | 10-31T00:00 10-31T01:00 10-31T02:00
             hourly in spring      | 0 * * * *    | Europe/Berlin    | 03-27T23:40    | 03-28T00:00 03-28T01:00 03-28T02:00
             """)
     void computesDueTimes(String description, String cron, String zone, String after, String expected)
@@ -73,6 +92,8 @@ class CronScheduleTest {
             0 0 31 4,6 * | is never due
             60 * * * *   | is not valid (Value 60 not in range [0, 59]): write minute 0-59
             */0 * * * *  | is not valid
+            60/60 * * * * | is not valid
+            5-70/60 * * * * | is not valid
             0 22-2 * * * | is not valid
             a b c d e    | is not valid
             1,,2 * * * * | is not valid

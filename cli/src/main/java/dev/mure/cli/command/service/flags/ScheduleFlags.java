@@ -15,8 +15,9 @@ final class ScheduleFlags {
 
     static void declare(FlagSpecs specs) {
         specs.value(SCHEDULE, "CRON",
-                "Run a job at these times instead of now: minute, hour, day, month and weekday, such as '17 3 * * *';"
-                        + " none = no schedule (default). 'service update --force' runs it now.")
+                "Run a job at these times instead of now: minute, hour, day, month and weekday, such as '17 3 * * *',"
+                        + " or @hourly, @daily, @weekly, @monthly or @yearly; none = no schedule (default)."
+                        + " 'service update --force' runs it now.")
                 .value(TIME_ZONE, "ZONE", "Time zone of the schedule, such as Europe/Berlin. Default UTC.");
     }
 

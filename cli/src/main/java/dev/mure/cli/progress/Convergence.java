@@ -106,6 +106,11 @@ public final class Convergence {
                     ? evaluateRun(service.getScheduleStatus(), run, nowNanos)
                     : new ConvergenceResult.Done();
         }
+        if (!service.getTimeoutError().isEmpty()) {
+            return new ConvergenceResult.Stopped(ExitCode.TIMED_OUT, "job failed: " + service.getTimeoutError(),
+                    List.of("see 'mure service logs " + serviceName() + "'; 'mure service update --force "
+                            + serviceName() + "' runs it again"));
+        }
         RolloutState state = state(service);
         if (isSuperseded(service, state)) {
             return new ConvergenceResult.Stopped(ExitCode.FAILURE,

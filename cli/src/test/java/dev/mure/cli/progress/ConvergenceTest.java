@@ -88,6 +88,17 @@ class ConvergenceTest {
     }
 
     @Test
+    void stopsFollowingAJobThatHasTimedOut() {
+        ServiceProgress.Builder job = jobOfTwo().toBuilder();
+        job.getServiceBuilder().setTimeoutError("timed out after 5s");
+
+        convergence.observe(job.build(), 0);
+
+        assertThat(convergence.evaluate(0)).isInstanceOfSatisfying(ConvergenceResult.Stopped.class,
+                stopped -> assertThat(stopped.message()).isEqualTo("job failed: timed out after 5s"));
+    }
+
+    @Test
     void doesNotWaitForTheNextRunOfAScheduledJob() {
         ServiceProgress.Builder job = jobOfTwo().toBuilder();
         job.getServiceBuilder().getScheduleStatusBuilder().getNextDueBuilder().setSeconds(1_800_000_000);

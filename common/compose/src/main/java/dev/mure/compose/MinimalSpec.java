@@ -71,7 +71,7 @@ final class MinimalSpec {
     /** Returns the defaults for a spec; some of them depend on its other fields. */
     private static ServiceSpec defaults(ServiceSpec spec) {
         ServiceSpec.Builder defaults = ServiceSpec.newBuilder().setUpdate(defaults(spec.getUpdate()))
-                .setRollback(defaults(spec.getRollback()));
+                .setRollback(defaults(spec.getRollback())).setJobTimeout(ZERO);
         if (spec.hasReplicatedJob()) {
             ReplicatedJobMode job = spec.getReplicatedJob();
             defaults.getReplicatedJobBuilder().setTotalCompletions(1)

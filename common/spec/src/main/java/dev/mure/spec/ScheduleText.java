@@ -3,6 +3,7 @@ package dev.mure.spec;
 import com.google.protobuf.Timestamp;
 import dev.mure.v1.Schedule;
 import dev.mure.v1.ScheduleStatus;
+import dev.mure.v1.ScheduledRun;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
@@ -37,8 +38,18 @@ public final class ScheduleText {
         return MINUTES.format(Instant.ofEpochSecond(time.getSeconds()).atZone(zone));
     }
 
-    /** Returns, for example, {@code next run 2031-05-04 03:17 UTC}. */
+    /** Returns, for example, {@code 2031-05-04 03:17 UTC}. */
+    public String timeInZone(Timestamp time) {
+        return time(time) + " " + zone.getId();
+    }
+
+    /** Returns, for example, {@code next run 2031-05-04 03:17 UTC}. That time can pass while a run is in progress. */
     public String nextRun(ScheduleStatus status) {
-        return status.hasNextDue() ? "next run " + time(status.getNextDue()) + " " + zone.getId() : "no run scheduled";
+        if (!status.hasNextDue()) {
+            return "no run scheduled";
+        }
+        boolean running = status.getRunsList().stream().anyMatch(run -> run.getState() == ScheduledRun.State.RUNNING);
+        return "next run " + timeInZone(status.getNextDue())
+                + (running ? ", but not before the run in progress has ended" : "");
     }
 }

@@ -75,6 +75,9 @@ public final class SpecDefaults {
         } else {
             builder.setEndpoint(endpoint);
         }
+        if (spec.getJobTimeout().equals(Duration.getDefaultInstance())) {
+            builder.clearJobTimeout();
+        }
         builder.setTask(complete(spec.getTask()));
         if (spec.hasReplicatedJob() || spec.hasGlobalJob()) {
             RestartPolicy.Builder restart = builder.getTaskBuilder().getRestartBuilder();

@@ -2,6 +2,7 @@ package dev.mure.spec;
 
 import static dev.mure.spec.SpecValidation.quote;
 
+import com.google.protobuf.Duration;
 import dev.mure.features.CronShorthands;
 import dev.mure.features.UnknownFields;
 import dev.mure.node.template.TaskTemplate;
@@ -59,6 +60,7 @@ public final class SpecValidation {
         if (spec.hasSchedule()) {
             checkSchedule(spec, problems);
         }
+        checkJobTimeout(spec, problems.field("job_timeout", "job-timeout"));
         ExampleTask example = ExampleTask.of(spec);
         example.unrendered().forEach(line -> problems.warnIf(true, line));
         TaskSpecValidation.check(example.spec(), problems.field("task"));
@@ -95,6 +97,15 @@ public final class SpecValidation {
                             + problems.spelling("update-… and rollback-…", "update and rollback"));
             problems.field("rollback").warnIf(!spec.getRollback().equals(UpdateConfig.getDefaultInstance()),
                     "the rollback config of a job has no effect: leave it out");
+        }
+    }
+
+    private static void checkJobTimeout(ServiceSpec spec, ProblemCollector problems) {
+        Duration timeout = spec.getJobTimeout();
+        if (!timeout.equals(Duration.getDefaultInstance()) && problems.checkDuration(timeout)) {
+            problems.require(spec.hasReplicatedJob() || spec.hasGlobalJob(), "only a job can have a timeout: create it"
+                    + " with " + problems.spelling("--mode", "deploy.mode") + " replicated-job or global-job");
+            problems.require(timeout.getSeconds() >= 1, "must be at least 1s, or 0 for no limit");
         }
     }
 

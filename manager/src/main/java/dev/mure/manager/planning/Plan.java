@@ -11,11 +11,13 @@ import dev.mure.v1.OrphanTask;
 import dev.mure.v1.Revision;
 import dev.mure.v1.RevisionKey;
 import dev.mure.v1.Rollout;
+import dev.mure.v1.RunTimer;
 import dev.mure.v1.ScheduleStatus;
 import dev.mure.v1.Service;
 import dev.mure.v1.SetDesiredState;
 import dev.mure.v1.SetMeshNumber;
 import dev.mure.v1.SetNodeState;
+import dev.mure.v1.SetRunTimer;
 import dev.mure.v1.SetScheduleStatus;
 import dev.mure.v1.SetVirtualIps;
 import dev.mure.v1.Task;
@@ -102,6 +104,14 @@ public record Plan(List<Mutation> mutations, Wakeups wakeups) {
         public void setScheduleStatus(String serviceId, ScheduleStatus status) {
             add(Mutation.newBuilder()
                     .setSetScheduleStatus(SetScheduleStatus.newBuilder().setServiceId(serviceId).setStatus(status)));
+        }
+
+        public void setRunTimer(String serviceId, RunTimer timer) {
+            add(Mutation.newBuilder().setSetRunTimer(SetRunTimer.newBuilder().setServiceId(serviceId).setTimer(timer)));
+        }
+
+        public void removeRunTimer(String serviceId) {
+            add(Mutation.newBuilder().setSetRunTimer(SetRunTimer.newBuilder().setServiceId(serviceId)));
         }
 
         public void explainPending(Task task, String error) {

@@ -2,12 +2,16 @@ package dev.mure.manager.simulator;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.util.Durations;
+import dev.mure.manager.planning.CurrentSpec;
 import dev.mure.manager.planning.Slot;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.RestartPolicy;
 import dev.mure.v1.Revision;
+import dev.mure.v1.RunTimer;
 import dev.mure.v1.Service;
+import dev.mure.v1.SetRunTimer;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskSpec;
 import dev.mure.v1.TaskState;
@@ -20,7 +24,7 @@ import java.util.Set;
 /**
  * Checks I25: a job with restart condition none starts at most one process per run in each slot, or on each node if it
  * is global. Runs are derived from the users' changes, independently of the planners: every update starts a new run,
- * unless it changes only the placement.
+ * unless it changes only the placement. Also checks that no run times out early, or gets a task afterwards.
  */
 final class JobRunInvariant {
 
@@ -31,6 +35,8 @@ final class JobRunInvariant {
      */
     private record WorkItem(Run run, long scheduledRun, String slotKey, int generation) {}
 
+    private record TimedRun(String serviceId, long run, long scheduledRun) {}
+
     /** Maps each service revision to the run that it belongs to. */
     private final Map<Run, Run> runByRevision = new HashMap<>();
     /** Runs whose restart condition was not none at some point. */
@@ -38,12 +44,19 @@ final class JobRunInvariant {
     private final Map<String, Integer> generations = new HashMap<>();
     private final Map<String, WorkItem> workByTask = new HashMap<>();
     private final Map<WorkItem, String> startedTasks = new HashMap<>();
+    private final Map<TimedRun, Long> firstTaskMillis = new HashMap<>();
+    /** The run that has timed out, by service id. */
+    private final Map<String, TimedRun> timedOut = new HashMap<>();
 
     void onApplied(ClusterState before, ClusterState after, Transaction transaction) {
         for (Mutation mutation : transaction.getMutationsList()) {
             switch (mutation.getKindCase()) {
                 case PUT_REVISION -> track(before, mutation.getPutRevision());
-                case CREATE_TASK -> track(after, mutation.getCreateTask());
+                case CREATE_TASK -> {
+                    track(after, mutation.getCreateTask());
+                    checkCreation(after, mutation.getCreateTask());
+                }
+                case SET_RUN_TIMER -> checkTimer(after, mutation.getSetRunTimer());
                 case SET_DESIRED_STATE -> before.task(mutation.getSetDesiredState().getTaskId())
                         .filter(task -> mutation.getSetDesiredState().getState() == TaskState.TASK_STATE_REMOVE
                                 && hasExcessSlots(before, task.getServiceId()))
@@ -75,6 +88,27 @@ final class JobRunInvariant {
                     new WorkItem(runByRevision.getOrDefault(revisionKey, revisionKey), task.getScheduledRun(),
                             slotKey(task), generations.getOrDefault(slotKey(task), 0)));
         }
+    }
+
+    private void checkCreation(ClusterState after, Task task) {
+        long run = CurrentSpec.run(after, task.getServiceId(), task.getRevision());
+        TimedRun key = new TimedRun(task.getServiceId(), run, task.getScheduledRun());
+        firstTaskMillis.putIfAbsent(key, after.clockMillis());
+        assertThat(timedOut.get(task.getServiceId())).as("timed-out run when " + task.getId() + " is created")
+                .isNotEqualTo(key);
+    }
+
+    private void checkTimer(ClusterState after, SetRunTimer set) {
+        RunTimer timer = set.getTimer();
+        if (timer.getError().isEmpty()) {
+            timedOut.remove(set.getServiceId());
+            return;
+        }
+        TimedRun key = new TimedRun(set.getServiceId(), timer.getRun(), timer.getScheduledRun());
+        timedOut.put(set.getServiceId(), key);
+        after.service(set.getServiceId()).ifPresent(job -> assertThat(firstTaskMillis.get(key))
+                .as("creation of the first task of " + key)
+                .isLessThanOrEqualTo(after.clockMillis() - Durations.toMillis(job.getJob().getTimeout())));
     }
 
     private static boolean differInPlacementOnly(TaskSpec first, TaskSpec second) {

@@ -2,8 +2,10 @@ package dev.mure.manager.simulator;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.util.Durations;
 import dev.mure.manager.planning.CurrentSpec;
 import dev.mure.manager.planning.EffectiveTaskState;
+import dev.mure.manager.planning.RunTimers;
 import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.schedule.ScheduledRuns;
 import dev.mure.manager.state.store.ClusterState;
@@ -23,6 +25,7 @@ import java.util.Random;
 final class SimulatedJobs {
 
     private static final int MAX_CONCURRENT = 3;
+    private static final int MAX_TIMEOUT_MILLIS = 20_000;
 
     private final Random random;
 
@@ -41,6 +44,9 @@ final class SimulatedJobs {
                 .setImage((random.nextInt(4) == 0 ? SimulatedImage.FLAPS : SimulatedImage.COMPLETES).tagged(0));
         if (random.nextBoolean()) {
             spec.getRestartBuilder().setCondition(RestartPolicy.Condition.NONE);
+        }
+        if (random.nextInt(3) == 0) {
+            service.getJobBuilder().setTimeout(Durations.fromMillis(random.nextInt(1_000, MAX_TIMEOUT_MILLIS)));
         }
         normalize(service, spec);
     }
@@ -87,6 +93,12 @@ final class SimulatedJobs {
         CurrentSpec current = new CurrentSpec(state, service);
         boolean completes = completes(state, service, service.getRevision());
         long activeSlots = slots.stream().filter(slot -> !slot.desiredTasks().isEmpty()).count();
+        if (service.getJob().hasTimeout() && activeSlots > 0) {
+            problems.add("job " + service.getId() + " outlasts its timeout");
+        }
+        if (RunTimers.hasTimedOut(state, service)) {
+            return;
+        }
         if (service.hasReplicated() && activeSlots == 0 && slots.size() != service.getReplicated().getReplicas()) {
             problems.add("job " + service.getId() + " has " + slots.size() + " slots");
         }
@@ -123,7 +135,7 @@ final class SimulatedJobs {
     static boolean mayStop(ClusterState state, Service service, Task task) {
         return service.hasJob()
                 && (!new CurrentSpec(state, service).isInCurrentRun(task) || ScheduledRuns.isIdle(service)
-                        || isDone(state, service, task.getSlot()));
+                        || RunTimers.hasTimedOut(state, service) || isDone(state, service, task.getSlot()));
     }
 
     private static boolean isDone(ClusterState state, Service service, int slot) {

@@ -70,6 +70,9 @@ final class PrettyService {
             text.append("\n Schedule:\t").append(schedule.expression()).append(", ")
                     .append(schedule.nextRun(service.getScheduleStatus()));
         }
+        if (spec.hasJobTimeout()) {
+            text.append("\n Job timeout:\t").append(GoDuration.format(DockerText.of(spec.getJobTimeout())));
+        }
         if (spec.hasMaxUnavailable()) {
             text.append("\n Max unavailable:\t").append(ShareText.format(spec.getMaxUnavailable()));
         }

@@ -8,10 +8,14 @@ import dev.mure.v1.ScheduleStatus;
 import dev.mure.v1.ScheduledRun;
 import dev.mure.v1.ServiceView;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Locale;
 
 /** Formats the next due time and the last runs of a scheduled job, for {@code service ps}. */
 final class ScheduleReport {
+
+    /** The leader notices a due time within a minute. */
+    private static final long OVERDUE_AFTER_SECONDS = 60;
 
     private final ServiceView job;
     private final ScheduleText text;
@@ -21,11 +25,11 @@ final class ScheduleReport {
         this.text = new ScheduleText(job.getSpec().getSchedule());
     }
 
-    String print() {
+    String print(Instant now) {
         ScheduleStatus status = job.getScheduleStatus();
         String name = job.getSpec().getName();
         String heading = job.getSpec().hasSchedule()
-                ? name + " runs on schedule " + text.expression() + ": " + text.nextRun(status)
+                ? name + " runs on schedule " + text.expression() + ": " + text.nextRun(status) + overdueNote(now)
                 : name + " has no schedule any more";
         if (status.getRunsCount() == 0) {
             return "\n" + heading + "\nIt has not run yet; 'mure service update --force " + name + "' runs it now.\n";
@@ -37,6 +41,17 @@ final class ScheduleReport {
                     run.getError().isEmpty() ? "" : "\"" + run.getError() + "\"");
         }
         return "\n" + heading + "\n" + table.print();
+    }
+
+    /** Explains a due time that has passed although no run is in the way. */
+    private String overdueNote(Instant now) {
+        ScheduleStatus status = job.getScheduleStatus();
+        boolean overdue = status.hasNextDue() && status.getRunsList().stream().allMatch(ScheduledRun::hasEndedAt)
+                && now.getEpochSecond() - status.getNextDue().getSeconds() > OVERDUE_AFTER_SECONDS;
+        return overdue
+                ? "\nThat time has passed on this machine. The cluster has no leader, or the leader's clock is behind or"
+                        + " it lacks the time zone."
+                : "";
     }
 
     /** The clock may have been set back during the run. */

@@ -74,6 +74,6 @@ final class ServiceTasks implements Command {
         GetServiceRequest request = GetServiceRequest.newBuilder().setService(service)
                 .setConsistency(StaleReads.consistency(invocation.flags())).build();
         ServiceView view = invocation.client().call(request, GetServiceResponse.getDefaultInstance()).getService();
-        return view.hasScheduleStatus() ? new ScheduleReport(view).print() : "";
+        return view.hasScheduleStatus() ? new ScheduleReport(view).print(invocation.environment().time().now()) : "";
     }
 }

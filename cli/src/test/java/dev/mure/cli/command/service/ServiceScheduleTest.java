@@ -2,6 +2,7 @@ package dev.mure.cli.command.service;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.Duration;
 import com.google.protobuf.Timestamp;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.cli.testing.CliRun;
@@ -85,6 +86,37 @@ class ServiceScheduleTest extends ServiceUpdateFixture {
                 .isEqualTo(NIGHTLY.toBuilder().setCron("0 4 * * *").build());
         assertThat(UpdateServiceRequest.parseFrom(manager.bodies("UpdateService").getLast()).getSpec())
                 .isEqualTo(JOB.toBuilder().clearSchedule().build());
+    }
+
+    @Test
+    void aTimeoutNeedsAJobAndZeroRemovesIt() throws IOException {
+        ServiceSpec limited = JOB.toBuilder().setJobTimeout(Duration.newBuilder().setSeconds(60)).build();
+        stubUpdate(limited, Effect.SPEC_CHANGED);
+
+        mure("service", "update", "-d", "--job-timeout", "1h30m", "redis");
+        mure("service", "update", "-d", "--job-timeout", "0", "redis");
+
+        assertThat(UpdateServiceRequest.parseFrom(manager.bodies("UpdateService").getFirst()).getSpec().getJobTimeout()
+                .getSeconds()).isEqualTo(5400);
+        assertThat(UpdateServiceRequest.parseFrom(manager.bodies("UpdateService").getLast()).getSpec()).isEqualTo(JOB);
+        assertThat(mure("service", "inspect", "--pretty", "redis").out()).contains("\n Job timeout:\t1m0s\n");
+        assertThat(mure("service", "create", "--job-timeout", "1h", "report:1").err())
+                .contains("job-timeout can only be used with replicated-job or global-job mode");
+    }
+
+    @Test
+    void psSaysWhyTheNextRunIsInThePast() {
+        ServiceView.Builder job = idleJob().toBuilder();
+        Instant dayAfter = Instant.parse("2027-01-07T00:00:00Z");
+        assertThat(new ScheduleReport(job.build()).print(Instant.parse("2027-01-06T02:17:30Z")))
+                .contains("next run 2027-01-06 03:17 Europe/Berlin\nRUN");
+        assertThat(new ScheduleReport(job.build()).print(dayAfter))
+                .contains("Europe/Berlin\nThat time has passed on this machine. The cluster has no leader");
+
+        job.getScheduleStatusBuilder().addRunsBuilder().setNumber(4).setState(ScheduledRun.State.RUNNING);
+
+        assertThat(new ScheduleReport(job.build()).print(dayAfter))
+                .contains("03:17 Europe/Berlin, but not before the run in progress has ended\nRUN");
     }
 
     @Test

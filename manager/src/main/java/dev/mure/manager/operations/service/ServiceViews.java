@@ -3,6 +3,7 @@ package dev.mure.manager.operations.service;
 import dev.mure.manager.operations.SentFields;
 import dev.mure.manager.planning.CurrentSpec;
 import dev.mure.manager.planning.EffectiveTaskState;
+import dev.mure.manager.planning.RunTimers;
 import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.explain.ClosedPorts;
 import dev.mure.manager.planning.explain.RefusedDomains;
@@ -76,6 +77,8 @@ public final class ServiceViews {
                     .setJobRun(current.run() + current.scheduledRun())
                     .setDesiredTasks(service.hasGlobal() ? desired - completed : service.getJob().getMaxConcurrent())
                     .setTrouble(completed < desired ? firstProblem(service) : "");
+            RunTimers.error(state, service).ifPresent(error -> view.setTrouble("the run " + error));
+            RunTimers.finalError(state, service).ifPresent(view::setTimeoutError);
         }
         if (service.hasScheduleStatus()) {
             view.setScheduleStatus(service.getScheduleStatus());

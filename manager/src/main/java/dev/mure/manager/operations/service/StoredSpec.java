@@ -40,14 +40,18 @@ final class StoredSpec {
         if (spec.hasEndpoint()) {
             service.setEndpoint(spec.getEndpoint());
         }
+        Job.Builder job = Job.newBuilder();
+        if (spec.hasJobTimeout()) {
+            job.setTimeout(spec.getJobTimeout());
+        }
         return switch (spec.getModeCase()) {
             case REPLICATED, MODE_NOT_SET -> service.setReplicated(spec.getReplicated());
             case GLOBAL -> service.setGlobal(spec.getGlobal());
             case REPLICATED_JOB -> service
                     .setReplicated(
                             ReplicatedMode.newBuilder().setReplicas(spec.getReplicatedJob().getTotalCompletions()))
-                    .setJob(Job.newBuilder().setMaxConcurrent(spec.getReplicatedJob().getMaxConcurrent()));
-            case GLOBAL_JOB -> service.setGlobal(GlobalMode.getDefaultInstance()).setJob(Job.getDefaultInstance());
+                    .setJob(job.setMaxConcurrent(spec.getReplicatedJob().getMaxConcurrent()));
+            case GLOBAL_JOB -> service.setGlobal(GlobalMode.getDefaultInstance()).setJob(job);
         };
     }
 
@@ -66,6 +70,9 @@ final class StoredSpec {
         }
         if (service.hasSchedule()) {
             spec.setSchedule(service.getSchedule());
+        }
+        if (service.getJob().hasTimeout()) {
+            spec.setJobTimeout(service.getJob().getTimeout());
         }
         if (service.hasJob()) {
             spec.clearUpdate().clearRollback();

@@ -158,6 +158,22 @@ sealed interface Cause {
         }
     }
 
+    /** The current run of a job has exceeded its timeout. */
+    record RunTimedOut(Service job, String error) implements Cause {
+        @Override
+        public ProblemKind problem() {
+            return ProblemKind.RUN_TIMED_OUT;
+        }
+    }
+
+    /** A scheduled run is still in progress at the next due time. */
+    record RunOverdue(Service job) implements Cause {
+        @Override
+        public ProblemKind problem() {
+            return ProblemKind.RUN_OVERDUE;
+        }
+    }
+
     /**
      * A task terminated on its own, and its slot is being retried.
      *

@@ -214,6 +214,9 @@ public final class Explanations {
         if (serviceCause instanceof Cause.ImageUnreachable image) {
             return !image.affectsOnlyRollback() && slotCause.problem() == image.problem();
         }
+        if (serviceCause instanceof Cause.RunTimedOut) {
+            return slotCause instanceof Cause.NotRestarted(Task task) && TaskProblem.describeExit(task).isEmpty();
+        }
         return serviceCause instanceof Cause.RolloutStopped stopped && slotCause instanceof Cause.Failed failed
                 && stopped.rollout().getFailure().getError().equals(failed.task().getStatus().getError());
     }

@@ -108,6 +108,8 @@ final class FindingText {
             case Cause.NodeDown(Task task) -> taskProblems.describe(task);
             case Cause.RunBlocked(Task task) ->
                     "the run has not started: " + ScheduledRuns.describeBlocking(state, task);
+            case Cause.RunTimedOut(var _, String error) -> "the run " + error;
+            case Cause.RunOverdue overdue -> RunCauses.summary(overdue);
             case Cause.Failed(ProblemKind _, Task task, int consecutiveRestarts, long _) ->
                     TaskProblem.describeExit(task).isEmpty()
                             ? task.getStatus().getError().isEmpty()
@@ -157,6 +159,8 @@ final class FindingText {
                     List.of();
             case Cause.DataInUse(Task _, var blocker) -> List.of(describeRemaining(blocker.task()));
             case Cause.RunBlocked(Task task) -> List.of(describeRemaining(task));
+            case Cause.RunTimedOut(var job, var _) -> List.of(fullLogHint(job));
+            case Cause.RunOverdue(var job) -> List.of(fullLogHint(job));
             case Cause.UnavailableNode(Node node, NodeUnavailability _) -> waitingTaskDetails(node);
             case Cause.ClosedPort(var _, var port) -> port.nodes().size() == 1
                     ? List.of()
@@ -255,8 +259,11 @@ final class FindingText {
 
     /** Points to the full log of a failed job, because its last lines are often only the end of a stack trace. */
     private Optional<String> fullLogHint(Task task) {
-        return state.service(task.getServiceId()).filter(Service::hasJob)
-                .map(job -> "full log: mure service logs " + job.getName());
+        return state.service(task.getServiceId()).filter(Service::hasJob).map(FindingText::fullLogHint);
+    }
+
+    private static String fullLogHint(Service job) {
+        return "full log: mure service logs " + job.getName();
     }
 
     /** Lists how often the slot failed on each node, and further details on this kind of failure. */

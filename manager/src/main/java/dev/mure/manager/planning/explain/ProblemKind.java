@@ -23,6 +23,8 @@ public enum ProblemKind {
     DISK_FULL, START_SLOW, NOT_LISTENING,
     // A task terminated.
     OUT_OF_MEMORY, SHM_FULL, PROGRAM_KILLED, UNHEALTHY, PROGRAM_ENDED, TASK_FAILED, NOT_RESTARTED,
+    // Problems of a job's run.
+    RUN_TIMED_OUT, RUN_OVERDUE,
     // Problems of an update.
     UPDATE_FAILED, UPDATE_STUCK, CANARY_WAITS, STAGE_WAITS, UPDATE_PAUSED, ROLLED_BACK, UPDATE_JUDGED_BAD,
     // Problems of a stack deployment.

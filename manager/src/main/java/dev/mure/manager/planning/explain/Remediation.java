@@ -119,6 +119,9 @@ final class Remediation {
                     .flatMap(node -> NodeUnavailability.of(node).map(reason -> adviseOnNode(node, reason)))
                     .orElseGet(() -> new Advice("wait", ""));
             case Cause.RunBlocked(Task task) -> restartOrRemove(state.node(task.getNodeId()).orElseThrow());
+            case Cause.RunTimedOut timedOut ->
+                    adviseOnJobOfStack(timedOut.job()).orElseGet(() -> RunCauses.advice(timedOut));
+            case Cause.RunOverdue overdue -> RunCauses.advice(overdue);
             case Cause.Failed(ProblemKind problem, Task task, int _, long _) ->
                     adviseOnJobOfStack(task).orElseGet(() -> failureAdvice.advise(problem, task));
             case Cause.NotRestarted(Task task) -> adviseOnJobOfStack(task)
@@ -350,8 +353,13 @@ final class Remediation {
 
     /** A job that its stack's rollback left unfinished would otherwise be run against the previous release. */
     private Optional<Advice> adviseOnJobOfStack(Task task) {
-        return state.service(task.getServiceId()).filter(service -> service.hasJob() && !service.hasScheduleStatus())
-                .flatMap(job -> DeploymentCauses.adviceAfterRollback(state, job));
+        return state.service(task.getServiceId()).flatMap(this::adviseOnJobOfStack);
+    }
+
+    private Optional<Advice> adviseOnJobOfStack(Service service) {
+        return service.hasJob() && !service.hasScheduleStatus()
+                ? DeploymentCauses.adviceAfterRollback(state, service)
+                : Optional.empty();
     }
 
     /** Recommends a rollback. The command names the target if it would otherwise undo a manual rollback. */

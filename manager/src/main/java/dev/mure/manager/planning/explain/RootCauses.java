@@ -44,6 +44,8 @@ final class RootCauses {
             case Cause.UnavailableNode(Node node, var _) -> downSince(node);
             case Cause.NodeDown(Task task) -> state.node(task.getNodeId()).flatMap(RootCauses::downSince);
             case Cause.RunBlocked(Task task) -> state.node(task.getNodeId()).flatMap(RootCauses::downSince);
+            case Cause.RunOverdue(var job) -> Optional.of(job.getScheduleStatus().getNextDue());
+            case Cause.RunTimedOut _ -> Optional.empty();
             case Cause.Draining(var _, var tasks) -> tasks.stream()
                     .flatMap(task -> task.blockedBy().flatMap(this::since).stream())
                     .min(Timestamps.comparator());

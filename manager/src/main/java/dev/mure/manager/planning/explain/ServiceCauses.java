@@ -48,6 +48,10 @@ final class ServiceCauses {
         if (blocking.isPresent()) {
             return Optional.of(new Cause.RunBlocked(blocking.get()));
         }
+        Optional<Cause> slowRun = RunCauses.of(state, service, nowMillis);
+        if (slowRun.isPresent()) {
+            return slowRun;
+        }
         String noNodesReason =
                 state.taskCountOfService(service.getId()) == 0 ? new TaskProblem(state).noNodesReason(service) : "";
         return noNodesReason.isEmpty()

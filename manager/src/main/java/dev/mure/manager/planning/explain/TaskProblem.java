@@ -1,8 +1,10 @@
 package dev.mure.manager.planning.explain;
 
 import com.google.protobuf.util.Durations;
+import dev.mure.manager.planning.CurrentSpec;
 import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.ImportPhases;
+import dev.mure.manager.planning.RunTimers;
 import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.SlotId;
 import dev.mure.manager.planning.StateTime;
@@ -187,6 +189,18 @@ public final class TaskProblem {
 
     private String notRestartedReason(Task task) {
         boolean exitedOnItsOwn = !describeExit(task).isEmpty();
+        Optional<Service> job = state.service(task.getServiceId()).filter(Service::hasJob);
+        if (job.isPresent()) {
+            boolean inCurrentRun = new CurrentSpec(state, job.get()).isInCurrentRun(task);
+            if (inCurrentRun && RunTimers.hasTimedOut(state, job.get())) {
+                return exitedOnItsOwn
+                        ? describeExit(task) + "; not started again: the run timed out"
+                        : "stopped: the run timed out";
+            }
+            if (!inCurrentRun && task.getStatus().getState() == TaskState.TASK_STATE_SHUTDOWN) {
+                return ""; // It was stopped with an earlier run, and its slot is queued for the current one.
+            }
+        }
         String prefix = (exitedOnItsOwn ? describeExit(task) : "its node went down") + "; not started again: ";
         RestartPolicy policy = EffectiveTaskState.restartPolicy(state, task);
         if (policy.getCondition() == RestartPolicy.Condition.NONE) {

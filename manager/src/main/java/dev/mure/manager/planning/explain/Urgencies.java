@@ -38,6 +38,8 @@ final class Urgencies {
             case Cause.NotListening(var _, var task, var _) ->
                     TaskStates.isRunning(task) ? Urgency.URGENCY_BROKEN : Urgency.URGENCY_NOTE;
             case Cause.ClosedDomainPort _,Cause.FailingDomain _ -> Urgency.URGENCY_BROKEN;
+            case Cause.RunTimedOut _ -> Urgency.URGENCY_BROKEN;
+            case Cause.RunOverdue _ -> Urgency.URGENCY_WAITS;
             case Cause.RemovalPending _,Cause.DomainsUnsupported _ -> Urgency.URGENCY_WAITS;
             case Cause.AvoidedNode _,Cause.SlowStart _,Cause.DataInUse _ -> Urgency.URGENCY_NOTE;
             case Cause.Leaderless _,Cause.RootNotValid _,Cause.UnreachableManager _,Cause.ConflictingRoute _ ->

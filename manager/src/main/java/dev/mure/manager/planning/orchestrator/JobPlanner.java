@@ -89,7 +89,7 @@ final class JobPlanner implements Planner {
         }
     }
 
-    private static boolean isDone(ClusterState state, Slot slot, CurrentSpec current) {
+    static boolean isDone(ClusterState state, Slot slot, CurrentSpec current) {
         return slot.tasks()
                 .stream()
                 .anyMatch(task -> current.isInCurrentRun(task)

@@ -30,10 +30,11 @@ public final class Planners {
     /**
      * Returns all planners.
      *
-     * <p>The order affects correctness in two places. The rollout and volume planners must see terminated tasks before
+     * <p>The order affects correctness in three places. The rollout and volume planners must see terminated tasks before
      * the restart policy handles them, so that a failure is counted exactly once, while the failed task is still
-     * desired. And a task that is prepared away from its data must be replaced before any planner can start it. The
-     * rest of the order saves passes: tasks are first removed, then created, started, scheduled and finally pruned.
+     * desired. A task that is prepared away from its data must be replaced before any planner can start it. A
+     * job's timer must see the job's next tasks, or it would start over between two of them. The rest of the order
+     * saves passes: tasks are first removed, then created, started, scheduled and finally pruned.
      *
      * @param ids the source of ids for new tasks
      */
@@ -41,10 +42,14 @@ public final class Planners {
         return inOrder(ids, DEFAULT_BATCH_SIZE);
     }
 
-    /** Returns the planners for a forecast, which runs until no timer is left, and so must not follow schedules or wait for pruning. */
+    /**
+     * Returns the planners for a forecast. It runs until no timer is left, so it must not follow schedules or wait for
+     * pruning. Its jobs never complete, so they must not time out.
+     */
     public static List<Planner> forForecast(IdSource ids) {
         return inOrder(ids).stream()
-                .filter(planner -> !(planner instanceof SchedulePlanner || planner instanceof ImagePruningPlanner))
+                .filter(planner -> !(planner instanceof SchedulePlanner || planner instanceof ImagePruningPlanner
+                        || planner instanceof JobTimeoutPlanner))
                 .toList();
     }
 
@@ -64,6 +69,7 @@ public final class Planners {
                 new ReplicatedPlanner(ids, batchSize),
                 new GlobalPlanner(ids, batchSize),
                 new JobPlanner(ids, batchSize),
+                new JobTimeoutPlanner(),
                 new RolloutPlanner(ids),
                 new RevisionPlanner(),
                 new DomainHandoverPlanner(),

@@ -2,6 +2,7 @@ package dev.mure.manager.planning.schedule;
 
 import dev.mure.manager.planning.CurrentSpec;
 import dev.mure.manager.planning.EffectiveTaskState;
+import dev.mure.manager.planning.RunTimers;
 import dev.mure.manager.planning.Slot;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
@@ -16,8 +17,6 @@ import java.util.stream.Stream;
 
 /** Evaluates the run in progress of a scheduled job from its tasks. */
 final class RunProgress {
-
-    private static final int MAX_ERROR_LENGTH = 300;
 
     private final ClusterState state;
     private final Service job;
@@ -45,8 +44,11 @@ final class RunProgress {
                 .isEmpty();
     }
 
-    /** True if every slot has had its task, and nothing is left to run or to retry. */
+    /** True if every slot has had its task, and nothing is left to run or to retry, or if a timeout has stopped them. */
     boolean isOver() {
+        if (RunTimers.hasTimedOut(state, job)) {
+            return RunTimers.finalError(state, job).isPresent();
+        }
         boolean allSlotsExist = job.hasGlobal() ? !slots.isEmpty() : slots.size() >= job.getReplicated().getReplicas();
         return allSlotsExist
                 && slots.stream().allMatch(slot -> tasksOfRun(slot).findAny().isPresent() && !isUnfinished(slot));
@@ -75,6 +77,9 @@ final class RunProgress {
 
     /** Returns the reason why the run has not succeeded; empty if it has. */
     Optional<String> error() {
+        if (RunTimers.hasTimedOut(state, job)) {
+            return RunTimers.error(state, job);
+        }
         Optional<Task> blocking = ScheduledRuns.blockingTask(state, job);
         if (blocking.isPresent() && !isOver()) {
             return Optional.of(ScheduledRuns.describeBlocking(state, blocking.get()));
@@ -92,20 +97,10 @@ final class RunProgress {
     private Optional<String> errorOf(Slot slot) {
         List<Task> newestFirst = tasksOfRun(slot).toList().reversed();
         return newestFirst.stream()
-                .map(this::errorOf)
+                .map(task -> ScheduledRuns.errorOf(state, task))
                 .filter(error -> !error.isEmpty())
                 .findFirst()
                 .or(() -> newestFirst.stream().findFirst().map(_ -> "the task did not complete"));
-    }
-
-    private String errorOf(Task task) {
-        String error = EffectiveTaskState.isLost(state, task) ? "the node is down" : task.getStatus().getError();
-        String line = error.lines().findFirst().orElse("");
-        String shortened = line.length() > MAX_ERROR_LENGTH ? line.substring(0, MAX_ERROR_LENGTH) + "…" : line;
-        return state.node(task.getNodeId())
-                .filter(_ -> !error.isEmpty())
-                .map(node -> shortened + " on " + node.getName())
-                .orElse(shortened);
     }
 
     private Stream<Task> tasksOfRun(Slot slot) {

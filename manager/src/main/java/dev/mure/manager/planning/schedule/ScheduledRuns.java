@@ -3,6 +3,7 @@ package dev.mure.manager.planning.schedule;
 import com.google.protobuf.Timestamp;
 import dev.mure.manager.planning.CurrentSpec;
 import dev.mure.manager.planning.EffectiveTaskState;
+import dev.mure.manager.planning.RunTimers;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.ScheduleStatus;
 import dev.mure.v1.ScheduledRun;
@@ -15,6 +16,7 @@ import java.util.stream.Stream;
 public final class ScheduledRuns {
 
     public static final int RETAINED_RUNS = 10;
+    private static final int MAX_ERROR_LENGTH = 300;
 
     private ScheduledRuns() {}
 
@@ -27,8 +29,14 @@ public final class ScheduledRuns {
         return status.getRunsCount() > 0 && status.getRunsList().getLast().getState() == ScheduledRun.State.RUNNING;
     }
 
-    /** True unless the service is an idle job, or a scheduled job with a task of an earlier run that may still run. */
+    /**
+     * True unless the service is an idle job, a job whose run has timed out, or a scheduled job with a task of an earlier
+     * run that may still run.
+     */
     public static boolean mayCreateTasks(ClusterState state, Service service) {
+        if (RunTimers.hasTimedOut(state, service)) {
+            return false;
+        }
         if (!service.hasScheduleStatus()) {
             return true;
         }
@@ -59,9 +67,25 @@ public final class ScheduledRuns {
                 + ", which is down";
     }
 
+    /** Returns a task's error and node in one line, for the error of its run; empty if it has none. */
+    public static String errorOf(ClusterState state, Task task) {
+        String error = EffectiveTaskState.isLost(state, task) ? "the node is down" : task.getStatus().getError();
+        String line = error.lines().findFirst().orElse("");
+        String shortened = line.length() > MAX_ERROR_LENGTH ? line.substring(0, MAX_ERROR_LENGTH) + "…" : line;
+        return state.node(task.getNodeId())
+                .filter(_ -> !error.isEmpty())
+                .map(node -> shortened + " on " + node.getName())
+                .orElse(shortened);
+    }
+
     private static Stream<Task> tasksOfEarlierRuns(ClusterState state, Service job) {
         CurrentSpec current = new CurrentSpec(state, job);
         return state.tasksOfService(job.getId()).stream().filter(task -> !current.isInCurrentRun(task));
+    }
+
+    /** True if the run in progress has outlasted the next due time, so that the next run waits for it. */
+    public static boolean delaysNextRun(ScheduleStatus status, Timestamp now) {
+        return isRunning(status) && status.hasNextDue() && now.getSeconds() >= status.getNextDue().getSeconds();
     }
 
     /** Returns the newest run that has succeeded or failed. */

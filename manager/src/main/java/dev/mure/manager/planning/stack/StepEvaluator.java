@@ -3,6 +3,7 @@ package dev.mure.manager.planning.stack;
 import dev.mure.manager.planning.CurrentSpec;
 import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.RolloutStates;
+import dev.mure.manager.planning.RunTimers;
 import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.StackStates;
 import dev.mure.manager.planning.explain.RefusedDomains;
@@ -179,6 +180,11 @@ public final class StepEvaluator {
     }
 
     private StepStatus statusFromSlots(StackStep step, Service service) {
+        if (RunTimers.hasTimedOut(state, service)) {
+            return RunTimers.finalError(state, service)
+                    .map(error -> new StepStatus(Kind.FAILED, service.getName() + ' ' + error))
+                    .orElseGet(() -> new StepStatus(Kind.IN_PROGRESS, "timed out, and is stopping"));
+        }
         List<Slot> slots = Slot.existingOf(state, service.getId());
         CurrentSpec current = new CurrentSpec(state, service);
         List<Slot> unfinishedSlots = slots.stream().filter(slot -> !isDone(service, current, slot)).toList();

@@ -30,6 +30,7 @@ import dev.mure.v1.SetDesiredState;
 import dev.mure.v1.SetManagerRole;
 import dev.mure.v1.SetMeshNumber;
 import dev.mure.v1.SetNodeState;
+import dev.mure.v1.SetRunTimer;
 import dev.mure.v1.SetScheduleStatus;
 import dev.mure.v1.SetVirtualIps;
 import dev.mure.v1.SettledRoutes;
@@ -107,6 +108,7 @@ final class Mutations {
             case SET_MESH_NUMBER -> setMeshNumber(mutation.getSetMeshNumber());
             case SET_VIRTUAL_IPS -> setVirtualIps(mutation.getSetVirtualIps());
             case SET_SCHEDULE_STATUS -> setScheduleStatus(mutation.getSetScheduleStatus());
+            case SET_RUN_TIMER -> setRunTimer(mutation.getSetRunTimer());
             case KIND_NOT_SET ->
                     throw new UnsupportedEntryException("a mutation of a kind that this version does not know");
         };
@@ -286,6 +288,15 @@ final class Mutations {
                 .setScheduleStatus(set.getStatus())
                 .setMeta(nextMeta(old, Service::getMeta))
                 .build()));
+        return old.isPresent();
+    }
+
+    private boolean setRunTimer(SetRunTimer set) {
+        Optional<Service> old = draft.service(set.getServiceId());
+        old.ifPresent(service -> {
+            Service.Builder next = service.toBuilder().setMeta(nextMeta(old, Service::getMeta));
+            draft.putService((set.hasTimer() ? next.setRunTimer(set.getTimer()) : next.clearRunTimer()).build());
+        });
         return old.isPresent();
     }
 

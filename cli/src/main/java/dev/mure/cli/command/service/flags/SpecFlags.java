@@ -9,6 +9,7 @@ import dev.mure.cli.command.UnsupportedFlag;
 import dev.mure.cli.command.policy.PolicyFlags;
 import dev.mure.cli.process.CliEnvironment;
 import dev.mure.cli.process.CliUsageException;
+import dev.mure.docker.DockerText;
 import dev.mure.docker.text.ShareText;
 import dev.mure.docker.text.ShellWords;
 import dev.mure.spec.SharedMemory;
@@ -45,7 +46,10 @@ public final class SpecFlags {
     public static FlagSpecs declare(FlagSpecs specs) {
         UNSUPPORTED_FLAGS.forEach(flag -> flag.declare(specs));
         specs.value("--replicas", "COUNT", "Number of tasks; for a job, the number of completions. Default 1.")
-                .value("--max-concurrent", "COUNT", "Number of job tasks to run concurrently; 0 = all (default).");
+                .value("--max-concurrent", "COUNT", "Number of job tasks to run concurrently; 0 = all (default).")
+                .value("--job-timeout", "DURATION",
+                        "Stop a run of a job that takes longer, with all its tasks and retries, and fail it; 0 = no"
+                                + " limit (default).");
         ScheduleFlags.declare(specs);
         specs.group(UPDATES_GROUP)
                 .value("--max-unavailable", "N|P%",
@@ -74,6 +78,9 @@ public final class SpecFlags {
                 throw new CliUsageException("max-concurrent can only be used with replicated-job mode");
             }
             spec.getReplicatedJobBuilder().setMaxConcurrent(flags.count("--max-concurrent", MAX_REPLICAS));
+        }
+        if (flags.has("--job-timeout")) {
+            applyJobTimeout(flags, spec);
         }
         ScheduleFlags.apply(flags, spec);
         String unavailable = flags.value("--max-unavailable");
@@ -104,6 +111,17 @@ public final class SpecFlags {
         LogFlags.apply(flags, spec.getTaskBuilder());
         if (spec.getTask().getResources().getMemorySwappiness() < 0) {
             spec.getTaskBuilder().getResourcesBuilder().clearMemorySwappiness();
+        }
+    }
+
+    private static void applyJobTimeout(Flags flags, ServiceSpec.Builder spec) {
+        if (!spec.hasReplicatedJob() && !spec.hasGlobalJob()) {
+            throw new CliUsageException("job-timeout can only be used with replicated-job or global-job mode");
+        }
+        if (flags.duration("--job-timeout").isZero()) {
+            spec.clearJobTimeout();
+        } else {
+            spec.setJobTimeout(DockerText.of(flags.duration("--job-timeout")));
         }
     }
 

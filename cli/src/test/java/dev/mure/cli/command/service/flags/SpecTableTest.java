@@ -27,6 +27,7 @@ class SpecTableTest {
             Map.entry("name", "--name of create; it can't be changed"),
             Map.entry("replicated.replicas", "--replicas, which depends on the mode"),
             Map.entry("max_unavailable", "--max-unavailable, which has a word for none"),
+            Map.entry("job_timeout", "--job-timeout, which depends on the mode"),
             Map.entry("schedule.cron", "--schedule, which has a word for none"),
             Map.entry("schedule.time_zone", "--schedule-timezone, which needs a schedule"),
             Map.entry("replicated_job.total_completions", "--replicas"),

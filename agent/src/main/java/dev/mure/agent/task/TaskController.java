@@ -65,6 +65,7 @@ final class TaskController {
     private Optional<TaskFailure> permanentFailure = Optional.empty();
     private Optional<ContainerWatcher> watcher = Optional.empty();
     private PortProber.Result ports = PortProber.Result.NONE;
+    private String probeWarning = "";
     private Action currentAction = Action.WAIT;
     /** The reason why the last request to the image's registry failed; empty if it succeeded. */
     private String registryError = "";
@@ -255,16 +256,19 @@ final class TaskController {
         watchIfRunning();
         probeWhileRunning();
         PortProber.Result previousPorts = ports;
+        String previousWarning = probeWarning;
         if (container instanceof ContainerState.Running) {
             ports = portProber.result();
+            // Until its first probe passes, a restarted agent keeps what the previous one reported.
+            probeWarning = prober.warning().orElse(assignment.getContainer().getProbeWarning());
         }
         TaskAction step = TaskStateMachine.next(snapshot());
         Optional<TaskAction.Report> report = step.report();
-        if (report.isEmpty() && !ports.equals(previousPorts)) {
-            report = TaskStateMachine.portsChanged(snapshot(), ports.closed());
+        if (report.isEmpty() && !(ports.equals(previousPorts) && probeWarning.equals(previousWarning))) {
+            report = TaskStateMachine.probesChanged(snapshot(), ports.closed());
         }
         if (report.isPresent()) {
-            reporter.report(report.get(), container, existing, ports, hasVolume());
+            reporter.report(report.get(), container, existing, ports, probeWarning, hasVolume());
             observed = report.get().state();
         }
         terminated = TaskStateOrder.isTerminal(observed) && !mayBeRunning(container);
@@ -331,7 +335,7 @@ final class TaskController {
         if (changed && observed == TaskState.TASK_STATE_PREPARING) {
             reporter.report(
                     new TaskAction.Report(observed, step, reason, FailureKind.FAILURE_KIND_NONE, !reason.isEmpty()),
-                    container, existing, ports, hasVolume());
+                    container, existing, ports, probeWarning, hasVolume());
         }
     }
 

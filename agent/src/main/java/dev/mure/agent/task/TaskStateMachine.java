@@ -30,10 +30,10 @@ final class TaskStateMachine {
     }
 
     /**
-     * Returns the status that tells the managers what the probes of a task's ports have found; empty if the task is
+     * Returns the status that tells the managers what a task's probes have found; empty if the task is
      * not meant to serve.
      */
-    static Optional<Report> portsChanged(TaskSnapshot snapshot, List<Integer> closedPorts) {
+    static Optional<Report> probesChanged(TaskSnapshot snapshot, List<Integer> closedPorts) {
         if (TaskStateOrder.requiresStop(snapshot.desired()) || snapshot.isTerminal()) {
             return Optional.empty();
         }

@@ -61,14 +61,14 @@ final class TaskStatusReporter {
      * {@link #flushPendingFailure}.
      */
     void report(Report report, ContainerState state, Optional<ExistingContainer> container, PortProber.Result ports,
-            boolean hasVolume) {
+            String probeWarning, boolean hasVolume) {
         TaskStatus.Builder status = TaskStatus.newBuilder()
                 .setState(report.state())
                 .setMessage(report.message())
                 .setError(truncate(report.error()))
                 .setFailure(report.failure())
                 .setRegistryTrouble(report.registryUnavailable());
-        container.ifPresent(existing -> status.setContainer(describe(existing, state, ports)));
+        container.ifPresent(existing -> status.setContainer(describe(existing, state, ports, probeWarning)));
         TaskStatus current = status.build();
         lastStatus = Optional.of(current);
         if (report.state() == TaskState.TASK_STATE_FAILED && hasRun(state) && container.isPresent()) {
@@ -125,13 +125,15 @@ final class TaskStatusReporter {
         return container instanceof ContainerState.Exited || container instanceof ContainerState.Lost;
     }
 
-    private static ContainerStatus describe(ExistingContainer existing, ContainerState state, PortProber.Result ports) {
+    private static ContainerStatus describe(ExistingContainer existing, ContainerState state, PortProber.Result ports,
+            String probeWarning) {
         ContainerStatus.Builder status = ContainerStatus.newBuilder().setId(existing.container().id());
         existing.imageDigest().ifPresent(status::setImageDigest);
         status.addAllImageVolumes(existing.imageVolumes());
         switch (state) {
             case ContainerState.Running(long pid) -> status.setStarted(true).setPid(pid).addAllPorts(existing.ports())
-                    .addAllOpenPorts(ports.open()).addAllClosedPorts(ports.closed());
+                    .addAllOpenPorts(ports.open()).addAllClosedPorts(ports.closed())
+                    .setProbeWarning(truncate(probeWarning));
             case ContainerState.Exited(int code, _) -> status.setStarted(true).setExitCode(code);
             case ContainerState.Lost _ -> status.setStarted(true);
             case ContainerState.Unknown _,ContainerState.Absent _,ContainerState.Created _ -> {

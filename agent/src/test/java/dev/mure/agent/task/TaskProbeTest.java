@@ -62,6 +62,22 @@ class TaskProbeTest extends SupervisionTestBase {
     }
 
     @Test
+    void aRedirectIsReportedOnceAndWithdrawnWhenItEnds() throws Exception {
+        server.respondWith("HTTP/1.1 301 Moved Permanently\r\n\r\n");
+        assignProbed(TaskState.TASK_STATE_ASSIGNED, PROBE);
+        awaitState("a", TaskState.TASK_STATE_RUNNING);
+        await().atMost(TIMEOUT).until(() -> lastStatus("a").getContainer().getProbeWarning().contains("status 301"));
+        int reports = states("a").size();
+        awaitMoreProbes();
+        assertThat(states("a")).hasSize(reports);
+
+        server.respondWith(ScriptedServer.OK);
+
+        await().atMost(TIMEOUT).until(() -> lastStatus("a").getContainer().getProbeWarning().isEmpty());
+        assertThat(lastStatus("a").getState()).isEqualTo(TaskState.TASK_STATE_RUNNING);
+    }
+
+    @Test
     void anAdoptedTaskIsPastItsStartPeriod() throws Exception {
         runtime.addContainer(SCOPE, "a", new ContainerState.Running(42));
         assignProbed(TaskState.TASK_STATE_RUNNING, PROBE);

@@ -236,6 +236,15 @@ public final class Convergence {
         return new ConvergenceResult.Stopped(exitCode, messagePrefix + rollout.getMessage(), details);
     }
 
+    /** Returns the warnings that only running tasks can reveal, one line each. */
+    public List<String> warnings() {
+        return latest == null
+                ? List.of()
+                : latest.getTasksList().stream().filter(SlotLines::isActive)
+                        .map(view -> view.getTask().getStatus().getContainer().getProbeWarning())
+                        .filter(warning -> !warning.isEmpty()).limit(1).toList();
+    }
+
     /** Returns the progress to display; null before the first update from a manager. */
     public @Nullable ProgressSnapshot snapshot(long nowNanos) {
         if (latest == null) {

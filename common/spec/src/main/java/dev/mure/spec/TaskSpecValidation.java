@@ -42,6 +42,7 @@ final class TaskSpecValidation {
     /** Goes into the request line as it is. */
     private static final Pattern PROBE_PATH = Pattern.compile("/[\\p{Graph}&&[^#]]*");
     private static final Pattern HOSTNAME = Pattern.compile("[a-zA-Z0-9](?:[a-zA-Z0-9_.-]*[a-zA-Z0-9])?");
+    private static final Pattern PROBE_HOST = Pattern.compile("[\\w.-]{1,253}(?::[0-9]{1,5})?");
     private static final Pattern SIGNAL =
             Pattern.compile("(?:SIG)?(?:HUP|INT|QUIT|ILL|TRAP|ABRT|IOT|BUS|FPE|KILL|USR1|SEGV|USR2|PIPE"
                     + "|ALRM|TERM|STKFLT|CHLD|CLD|CONT|STOP|TSTP|TTIN|TTOU|URG|XCPU|XFSZ|VTALRM|PROF|WINCH|IO|POLL|PWR|SYS"
@@ -156,6 +157,14 @@ final class TaskSpecValidation {
         problems.field("probe.http_path", flag).require(path.isEmpty() || PROBE_PATH.matcher(path).matches(),
                 quote(path) + " is not a path such as /healthz: start with a slash, and percent-encode spaces, '#'"
                         + " and characters outside of ASCII");
+        String host = health.getProbe().getHttpHost();
+        if (!host.isEmpty()) {
+            ProblemCollector hostProblems = problems.field("probe.http_host", "health-host");
+            hostProblems.require(!path.isEmpty(),
+                    "only an HTTP probe sends a host: add " + problems.spelling("--health-http", "http_path"));
+            hostProblems.require(PROBE_HOST.matcher(host).matches(),
+                    quote(host) + " is not a host name such as shop.example.com: write it in ASCII, without a scheme or path");
+        }
     }
 
     private static void checkHealthDuration(Duration duration, ProblemCollector problems) {

@@ -121,6 +121,9 @@ class DomainSpecTest {
             | task { container { health { probe { port: 65536 } } } }   | the port 65536 is out of range
             | task { container { health { probe { http_path: 'up' } } } } | health-http: "up" is not a path
             | task { container { health { probe { http_path: '/a\\r\\nX: y' } } } } | is not a path
+            | task { container { health { probe { http_host: 'a.test' } } } } | health-host: only an HTTP probe sends a host
+            | task { container { health { probe { http_path: '/' http_host: 'a\\r\\nX: y' } } } } | is not a host name
+            | task { container { health { probe { http_path: '/' http_host: 'https://a.test' } } } } | is not a host name
             | task { container { health { probe {} } } networks { target: 'none' } } | cannot be probed
             """)
     void rejects(@Nullable String domains, @Nullable String fields, String message) throws IOException {

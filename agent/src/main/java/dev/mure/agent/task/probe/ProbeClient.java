@@ -15,6 +15,7 @@ import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -27,6 +28,10 @@ final class ProbeClient {
     private static final Pattern STATUS_LINE = Pattern.compile("HTTP/1\\.[01] ([1-9][0-9]{2})(?: .*)?", Pattern.DOTALL);
     private static final int MAX_BYTES = 64 << 10;
     private static final Duration DISCARD_TIMEOUT = Duration.ofMillis(250);
+    private static final Set<Integer> REDIRECTS = Set.of(301, 302, 303, 307, 308);
+    /** The statuses with which programs reject a host: Django 400, Rails 403, and 421 as HTTP defines it. */
+    private static final Set<Integer> HOST_REJECTIONS = Set.of(400, 403, 421);
+    private static final HealthCheckResult PASSED = new HealthCheckResult(true, "");
 
     private final Socket socket;
     private final InputStream in;
@@ -40,7 +45,8 @@ final class ProbeClient {
     }
 
     /**
-     * Probes the address. On a virtual thread, an interrupt ends the probe as a failure.
+     * Probes the address. On a virtual thread, an interrupt ends the probe as a failure. A probe that passes has
+     * output only if it got a redirect.
      *
      * @param timeout for the whole probe, however slowly the response arrives
      */
@@ -48,13 +54,7 @@ final class ProbeClient {
         Deadline deadline = Deadline.after(timeout);
         try (Socket socket = new Socket(Proxy.NO_PROXY)) {
             socket.connect(address, remainingMillis(deadline));
-            if (!probe.getHttpPath().isEmpty()) {
-                int status = new ProbeClient(socket, deadline).get(probe);
-                if (status >= 400) {
-                    return failure(probe, "status " + status);
-                }
-            }
-            return new HealthCheckResult(true, "");
+            return probe.getHttpPath().isEmpty() ? PASSED : result(probe, new ProbeClient(socket, deadline).get(probe));
         } catch (SocketTimeoutException e) {
             return failure(probe, "no response within " + GoDuration.format(timeout));
         } catch (IOException e) {
@@ -62,14 +62,39 @@ final class ProbeClient {
         }
     }
 
-    static HealthCheckResult failure(HealthProbe probe, String reason) {
-        return new HealthCheckResult(false, (probe.getHttpPath().isEmpty() ? "TCP" : "GET " + probe.getHttpPath())
-                + " on port " + probe.getPort() + ": " + reason);
+    private static HealthCheckResult result(HealthProbe probe, int status) {
+        boolean hasHost = !probe.getHttpHost().isEmpty();
+        String response = "status " + status + " for Host: " + host(probe)
+                + (hasHost ? " with X-Forwarded-Proto: https, as set by --health-host" : "");
+        if (REDIRECTS.contains(status)) {
+            return new HealthCheckResult(true, "the health probe gets a redirect, which passes even if the page is broken: "
+ + describe(probe, response
+                    + (hasHost ? "" : "; if the program forces HTTPS or its domain, set --health-host")));
+        }
+        if (HOST_REJECTIONS.contains(status)) {
+            return failure(probe, response + (hasHost ? "" : "; if the program checks the host, set --health-host"));
+        }
+        return status >= 400 ? failure(probe, "status " + status) : PASSED;
     }
 
-    /** Returns the final status. Sends the Host header that a command inside the container would. */
+    static HealthCheckResult failure(HealthProbe probe, String reason) {
+        return new HealthCheckResult(false, describe(probe, reason));
+    }
+
+    private static String describe(HealthProbe probe, String outcome) {
+        return (probe.getHttpPath().isEmpty() ? "TCP" : "GET " + probe.getHttpPath()) + " on port " + probe.getPort()
+                + ": " + outcome;
+    }
+
+    /** The default is the Host header that a command inside the container would send. */
+    private static String host(HealthProbe probe) {
+        return probe.getHttpHost().isEmpty() ? "localhost:" + probe.getPort() : probe.getHttpHost();
+    }
+
+    /** Returns the final status. */
     private int get(HealthProbe probe) throws IOException {
-        socket.getOutputStream().write(("GET " + probe.getHttpPath() + " HTTP/1.1\r\nHost: localhost:" + probe.getPort()
+        socket.getOutputStream().write(("GET " + probe.getHttpPath() + " HTTP/1.1\r\nHost: " + host(probe)
+                + (probe.getHttpHost().isEmpty() ? "" : "\r\nX-Forwarded-Proto: https")
                 + "\r\nUser-Agent: mure-probe\r\nAccept: */*\r\nConnection: close\r\n\r\n")
                 .getBytes(StandardCharsets.US_ASCII));
         int status = readStatus();

@@ -34,10 +34,11 @@ public final class TaskProber {
     private final Runnable onChange;
     private @Nullable Thread thread;
     private volatile ContainerHealth health = new ContainerHealth.Starting();
+    private volatile Optional<String> warning = Optional.empty();
 
     /**
      * @param retryDelay the delay after a probe that has no result, because the engine did not respond
-     * @param onChange called when the health has changed; must not block
+     * @param onChange called when the health or the warning has changed; must not block
      */
     public TaskProber(NodeScope scope, ContainerRuntime runtime, Duration retryDelay, Runnable onChange) {
         this.scope = scope;
@@ -57,6 +58,11 @@ public final class TaskProber {
 
     public ContainerHealth health() {
         return health;
+    }
+
+    /** Returns the output of the last probe that passed, which describes a redirect; empty before the first one. */
+    public Optional<String> warning() {
+        return warning;
     }
 
     /**
@@ -96,7 +102,8 @@ public final class TaskProber {
                 }
                 if (result.isPresent()) {
                     schedule = schedule.after(result.get(), began, System.nanoTime() - origin);
-                    publish(schedule.state().health());
+                    publish(schedule.state().health(),
+                            result.get().succeeded() ? Optional.of(result.get().output()) : warning);
                 } else {
                     Thread.sleep(retryDelay);
                 }
@@ -106,8 +113,9 @@ public final class TaskProber {
         }
     }
 
-    private void publish(ContainerHealth latest) {
-        if (!latest.equals(health)) {
+    private void publish(ContainerHealth latest, Optional<String> latestWarning) {
+        if (!latest.equals(health) || !latestWarning.equals(warning)) {
+            warning = latestWarning;
             health = latest;
             onChange.run();
         }

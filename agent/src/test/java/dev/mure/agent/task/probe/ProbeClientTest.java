@@ -27,10 +27,10 @@ class ProbeClientTest {
     @CsvSource(delimiter = '|', textBlock = """
             HTTP/1.1 200 OK~Content-Length: 2~~ok               |
             HTTP/1.0 204~~                                      |
-            HTTP/1.1 302 Found~Location: /login~~               |
+            HTTP/1.1 304 Not Modified~~                         |
             HTTP/1.1 103 Early Hints~Link: x~~HTTP/1.1 200 OK~~ |
             HTTP/1.1 100 Continue~~HTTP/1.1 500 Oops~~          | status 500
-            HTTP/1.1 400 Bad Request~~                          | status 400
+            HTTP/1.1 404 Not Found~~                            | status 404
             SSH-2.0-OpenSSH~                                    | the response is not HTTP/1.1
             HTTP/1.1 20                                         | the connection was closed without an HTTP response
             ''                                                  | the connection was closed without an HTTP response
@@ -42,6 +42,35 @@ class ProbeClientTest {
                     : new HealthCheckResult(false, "GET /up?full=1 on port 8080: " + failure));
             assertThat(server.requests()).containsExactly(List.of("GET /up?full=1 HTTP/1.1", "Host: localhost:8080",
                     "User-Agent: mure-probe", "Accept: */*", "Connection: close"));
+        }
+    }
+
+    @Test
+    void aProbeWithAHostLooksLikeARequestOverHttps() throws IOException {
+        try (ScriptedServer server = new ScriptedServer(ScriptedServer.OK)) {
+            assertThat(ProbeClient.probe(HTTP.toBuilder().setHttpHost("a.test").build(), server.address(), TIMEOUT))
+                    .isEqualTo(new HealthCheckResult(true, ""));
+            assertThat(server.requests()).containsExactly(List.of("GET /up?full=1 HTTP/1.1", "Host: a.test",
+                    "X-Forwarded-Proto: https", "User-Agent: mure-probe", "Accept: */*", "Connection: close"));
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            ''     | 400 | false | localhost:8080; if the program checks the host, set --health-host
+            ''     | 403 | false | localhost:8080; if the program checks the host, set --health-host
+            ''     | 301 | true  | localhost:8080; if the program forces HTTPS or its domain, set --health-host
+            a.test | 400 | false | a.test with X-Forwarded-Proto: https, as set by --health-host
+            a.test | 302 | true  | a.test with X-Forwarded-Proto: https, as set by --health-host
+            """)
+    void aRejectionOrARedirectNamesWhatWasSent(String host, int status, boolean passes, String sent)
+            throws IOException {
+        try (ScriptedServer server = new ScriptedServer("HTTP/1.1 " + status + "\r\n\r\n")) {
+            HealthCheckResult result =
+                    ProbeClient.probe(HTTP.toBuilder().setHttpHost(host).build(), server.address(), TIMEOUT);
+
+            assertThat(result.succeeded()).isEqualTo(passes);
+            assertThat(result.output()).endsWith("GET /up?full=1 on port 8080: status " + status + " for Host: " + sent);
         }
     }
 

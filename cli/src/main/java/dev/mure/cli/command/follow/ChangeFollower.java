@@ -49,7 +49,9 @@ public final class ChangeFollower {
         ProgressDisplay display = createDisplay(flags, environment);
         return DetachNotice.follow(environment, "mure service ps " + name, () -> {
             try (ProgressSource source = new ServiceWatchSource(invocation.client(), id, index)) {
-                new ServiceFollower(source, new Convergence(name, goal), display, environment.time()).follow();
+                Convergence convergence = new Convergence(name, goal);
+                new ServiceFollower(source, convergence, display, environment.time()).follow();
+                invocation.warn(convergence.warnings());
                 return ExitCode.OK;
             } catch (RolloutStoppedException e) {
                 return report(environment, e);

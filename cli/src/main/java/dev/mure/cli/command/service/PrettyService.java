@@ -321,7 +321,8 @@ final class PrettyService {
         if (health.hasProbe()) {
             HealthProbe probe = health.getProbe();
             text.append("\n  Probe =\t").append(probe.getHttpPath().isEmpty() ? "TCP" : "GET " + probe.getHttpPath())
-                    .append(" on port ").append(probe.getPort());
+                    .append(" on port ").append(probe.getPort())
+                    .append(probe.getHttpHost().isEmpty() ? "" : ", Host: " + probe.getHttpHost());
         }
         if (health.getTestCount() > 0) {
             text.append("\n  Tests:");

@@ -64,9 +64,10 @@ class DomainFlagsTest extends TestWithManager {
 
     @Test
     void createSetsTheFields() throws IOException {
-        assertThat(create("SHARES --update-no-judge --drain-period 0s --health-http /up:81"))
+        assertThat(create("SHARES --update-no-judge --drain-period 0s --health-http /up:81 --health-host h"))
                 .isEqualTo(SpecDefaults.complete(TextFormat.parse("""
-                        name: 'n' task { container { image: 'img:1' health { probe { port: 81 http_path: '/up' } } } }
+                        name: 'n' task { container { image: 'img:1' health { probe { port: 81 http_path: '/up'
+                                                                                     http_host: 'h' } } } }
                         endpoint { drain_period {} domains { name: 'a.test' target: 80 } }
                         update { shares { percent: 10 } canary_wait { seconds: 60 } no_judge: true }""",
                         ServiceSpec.class)));
@@ -90,6 +91,10 @@ class DomainFlagsTest extends TestWithManager {
             --health-cmd true --health-retries 5 | --health-tcp 81    | --health-tcp 81 --health-retries 5
             --health-http /up:81      | --health-tcp 82               | --health-tcp 82
             --health-http /up:81 -p 8080:82 | --health-http /a:b      | --health-http /a:b:82 -p 8080:82
+            --health-http /up:81      | --health-host a.test          | --health-http /up:81 --health-host a.test
+            --health-http /up --health-host a.test | --health-http /b | --health-http /b --health-host a.test
+            --health-http /up --health-host a.test | --health-host=   | --health-http /up
+            --health-http /up --health-host a.test | --health-tcp 82  | --health-tcp 82
             --health-http /up         | --health-cmd true             | --health-cmd true
             --health-http /up         | --health-retries 5            | --health-http /up:80 --health-retries 5
             --health-http /up         | --health-cmd=                 | ''
@@ -123,6 +128,7 @@ class DomainFlagsTest extends TestWithManager {
             --update-shares 10%,100%    | expected percentages from 1% to 99%
             --health-http healthz       | expected a path with an optional port
             --health-http /up:0         | expected a path with an optional port
+            --health-host a.test        | health-host can only be used with an HTTP probe: add --health-http
             --health-tcp http           | expected a port from 1 to 65535
             --health-tcp 80 --health-cmd true | --health-cmd conflicts with --health-tcp
             --health-tcp 80 --no-healthcheck  | --no-healthcheck conflicts

@@ -6,6 +6,7 @@ import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.RunTimers;
 import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.explain.ClosedPorts;
+import dev.mure.manager.planning.explain.HealthCheckCauses;
 import dev.mure.manager.planning.explain.RefusedDomains;
 import dev.mure.manager.planning.explain.RolloutViews;
 import dev.mure.manager.planning.explain.SlotName;
@@ -89,6 +90,7 @@ public final class ServiceViews {
         ServiceDomain.pendingFor(state, service).forEach(domain -> view.addPendingDomains(DomainText.address(domain)));
         state.rollout(service.getId()).ifPresent(view::setRollout);
         state.currentRevision(service).ifPresent(revision -> addWarnings(view, revision));
+        HealthCheckCauses.redirectWarning(state, service).ifPresent(view::addWarnings);
         return view.build();
     }
 

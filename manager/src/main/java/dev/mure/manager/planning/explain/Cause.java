@@ -190,6 +190,14 @@ sealed interface Cause {
         }
     }
 
+    /** A task's health probe gets a redirect, so it passes without checking anything. */
+    record ProbeRedirected(Service service, Task task) implements Cause {
+        @Override
+        public ProblemKind problem() {
+            return ProblemKind.PROBE_REDIRECTED;
+        }
+    }
+
     /** A task takes a long time to start. */
     record SlowStart(Task task) implements Cause {
         @Override

@@ -179,6 +179,8 @@ public final class Explanations {
         if (findings.isEmpty()) {
             nodeCauses.avoidedBy(service).forEach(avoided -> findings.add(nodeFinding(avoided.node(), avoided)));
         }
+        HealthCheckCauses.redirectedProbe(state, service).ifPresent(
+                cause -> findings.add(new Finding(Subject.SERVICE, service.getId(), service.getName(), cause)));
         return findings;
     }
 

@@ -114,7 +114,8 @@ final class FailureAdvice {
                             + " shows the killed process",
                     "journalctl -k | grep -i 'out of memory'");
             case IMAGE_MISSING, COMMAND_MISSING, EXEC_FORMAT_ERROR, UNHEALTHY, PROGRAM_ENDED ->
-                    rollbackAdvice(service, failed).orElseGet(() -> switch (problem) {
+                    rollbackAdvice(service, failed).or(() -> HealthCheckCauses.advice(service, failed))
+.orElseGet(() -> switch (problem) {
                         case IMAGE_MISSING -> new Advice("push that image, or specify one that the registry has",
                                 update + "--image IMAGE " + name)
                                 .withAction(Action.Kind.UPDATE_IMAGE, service);

@@ -117,6 +117,7 @@ final class FindingText {
                                     : task.getStatus().getError()
                             : TaskProblem.describeExit(task) + repeatSuffix(task, consecutiveRestarts);
             case Cause.NotRestarted(Task task) -> taskProblems.describe(task);
+            case Cause.ProbeRedirected redirected -> HealthCheckCauses.summary(redirected);
             case Cause.SlowStart(Task task) ->
                     startPhase(task) + " on " + nodeName(task.getNodeId()) + " for " + timeInState(task);
             case Cause.RolloutStopped stopped when stopped.problem() == ProblemKind.UPDATE_JUDGED_BAD ->
@@ -154,7 +155,7 @@ final class FindingText {
 
     private List<String> details(Cause cause) {
         return switch (cause) {
-            case Cause.FailingDomain _ -> List.of();
+            case Cause.FailingDomain _,Cause.ProbeRedirected _ -> List.of();
             case Cause.Leaderless _,Cause.UnreachableManager _,Cause.ConflictingRoute _,Cause.NoEligibleNodes _,Cause.DataUnavailable _,Cause.NodeDown _,Cause.SlowStart _ ->
                     List.of();
             case Cause.DataInUse(Task _, var blocker) -> List.of(describeRemaining(blocker.task()));

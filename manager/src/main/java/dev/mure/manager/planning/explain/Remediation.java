@@ -125,9 +125,12 @@ final class Remediation {
             case Cause.Failed(ProblemKind problem, Task task, int _, long _) ->
                     adviseOnJobOfStack(task).orElseGet(() -> failureAdvice.advise(problem, task));
             case Cause.NotRestarted(Task task) -> adviseOnJobOfStack(task)
+                    .or(() -> state.service(task.getServiceId())
+                            .flatMap(service -> HealthCheckCauses.advice(service, task)))
                     .orElseGet(() -> new Advice("fix the cause, then restart it",
                             "mure service update --force " + serviceName(task))
                             .withAction(Action.Kind.RESTART, task.getServiceId(), serviceName(task)));
+            case Cause.ProbeRedirected redirected -> HealthCheckCauses.advice(state, redirected);
             case Cause.SlowStart(Task task) ->
                     new Advice("wait; the agent's log on " + nodeName(state, task) + " shows its progress",
                             "journalctl -u mure-agent");

@@ -312,6 +312,12 @@ class InjectedProblemsTest {
                         ProblemKind.UNHEALTHY, "web.1",
                         "task: unhealthy container: connection refused", "",
                         SERVICE_UPDATE + "--health-start-period 1m web"),
+                new ProblemCase("the program rejects the probe's host",
+                        withFailedTask(TaskState.TASK_STATE_FAILED, FailureKind.FAILURE_KIND_APPLICATION,
+                                "task: unhealthy container: GET / on port 80: status 400 for Host: localhost:80; if the"
+                                        + " program checks the host, set --health-host"),
+                        ProblemKind.UNHEALTHY, "web.1", "status 400 for Host: localhost:80", "",
+                        SERVICE_UPDATE + "--health-host HOST web"),
                 new ProblemCase("killed for want of memory",
                         withFailedTask(TaskState.TASK_STATE_FAILED, FailureKind.FAILURE_KIND_APPLICATION,
                                 "task: non-zero exit (137): out of memory"),

@@ -27,6 +27,10 @@ final class HealthFlags {
                     "task.container.health.probe", HealthFlags::httpProbe),
             new FieldFlag("", "--health-tcp", "PORT", "Health check without a shell: the node connects to this port.",
                     "task.container.health.probe", HealthFlags::tcpProbe),
+            FieldFlag.of("--health-host", "HOST",
+                    "Host header for --health-http, which then also sends 'X-Forwarded-Proto: https'. Empty:"
+                            + " localhost:PORT (default).",
+                    "task.container.health.probe.http_host"),
             FieldFlag.of("--health-interval", "DURATION", "Time between two checks. Default 30s.",
                     "task.container.health.interval"),
             FieldFlag.of("--health-retries", "COUNT", "Consecutive failures that make a task unhealthy. Default 3.",
@@ -62,8 +66,15 @@ final class HealthFlags {
             return;
         }
         if (anyGiven) {
+            String host = container.getHealth().getProbe().getHttpHost();
             removeReplacedCheck(flags, container);
             FIELDS.forEach(flag -> flag.apply(flags, spec));
+            if (flags.has("--health-host") && container.getHealth().getProbe().getHttpPath().isEmpty()) {
+                throw new CliUsageException("health-host can only be used with an HTTP probe: add --health-http");
+            }
+            if (flags.has("--health-http") && !flags.has("--health-host")) {
+                container.getHealthBuilder().getProbeBuilder().setHttpHost(host);
+            }
         }
         boolean disabled =
                 container.getHealth().getTestCount() > 0 && container.getHealth().getTest(0).equals(NO_CHECK);

@@ -53,7 +53,8 @@ class SpecTableTest {
     void everyFieldHasAFlagOrAnExemption() {
         List<String> covered = new ArrayList<>(EXEMPT_FIELDS.keySet());
         Stream.of(SpecTable.FIELDS, HealthFlags.FIELDS, PolicyFlags.UPDATE.all(), PolicyFlags.ROLLBACK.all())
-                .flatMap(List::stream).map(FieldFlag::path).distinct().forEach(covered::add);
+                .flatMap(List::stream).map(FieldFlag::path)
+                .map(path -> path.replaceFirst("\\.probe\\..*", ".probe")).distinct().forEach(covered::add);
         SpecTable.LISTS.stream().map(ListFlags::accessor).map(ListFlags.Accessor::paths).forEach(covered::addAll);
 
         assertThat(covered).containsExactlyInAnyOrderElementsOf(leaves("", ServiceSpec.getDescriptor()));

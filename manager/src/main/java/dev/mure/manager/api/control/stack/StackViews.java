@@ -5,6 +5,7 @@ import dev.mure.manager.operations.service.ServiceViews;
 import dev.mure.manager.operations.stack.JobWarnings;
 import dev.mure.manager.operations.stack.StackMembers;
 import dev.mure.manager.planning.StackStates;
+import dev.mure.manager.planning.explain.HealthCheckCauses;
 import dev.mure.manager.planning.schedule.ScheduledRuns;
 import dev.mure.manager.planning.stack.JobWaits;
 import dev.mure.manager.planning.stack.ReadySteps;
@@ -83,6 +84,11 @@ public final class StackViews {
         ReadySteps readySteps = new ReadySteps(state, rollout, jobs);
         SortedSet<String> withoutStep = new TreeSet<>(services.getOrDefault(name, Collections.emptySortedSet()));
         for (StackStep step : rollout.getStepsList()) {
+            if (step.getProgress() == Progress.DONE) {
+                state.serviceByName(step.getServiceName())
+                        .flatMap(service -> HealthCheckCauses.redirectWarning(state, service))
+                        .ifPresent(warning -> view.addWarnings("service " + step.getServiceName() + ": " + warning));
+            }
             if (withoutStep.remove(step.getServiceName()) || ReadySteps.isUnfinished(step)) {
                 List<String> awaited =
                         step.getProgress() == Progress.WAITING ? readySteps.awaitedServices(step) : List.of();

@@ -15,6 +15,7 @@ import dev.mure.agent.task.probe.PortProber;
 import dev.mure.agent.task.probe.TaskProber;
 import dev.mure.node.RestartingLoop;
 import dev.mure.v1.Assignment;
+import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.ContainerStatus;
 import dev.mure.v1.DesiredState;
 import dev.mure.v1.FailureKind;
@@ -297,11 +298,24 @@ final class TaskController {
     private ContainerHealth health() {
         ContainerHealth checked = assignment.getSpec().getContainer().getHealth().hasProbe()
                 ? prober.health()
-                : existing.map(ExistingContainer::health).orElseGet(ContainerHealth.None::new);
+                : existing.map(ExistingContainer::health).map(this::namingInheritedCheck)
+                        .orElseGet(ContainerHealth.None::new);
         return checked instanceof ContainerHealth.Unhealthy
                 || ports.open().containsAll(assignment.getAwaitedPortsList())
                         ? checked
                         : new ContainerHealth.Starting();
+    }
+
+    /** The image's check may not fit a task's own command, and nothing in the spec shows that there is a check. */
+    private ContainerHealth namingInheritedCheck(ContainerHealth health) {
+        ContainerSpec spec = assignment.getSpec().getContainer();
+        boolean hasOwnCommand = spec.getCommandCount() > 0 || spec.getArgsCount() > 0;
+        if (health instanceof ContainerHealth.Unhealthy(String output) && hasOwnCommand
+                && spec.getHealth().getTestCount() == 0) {
+            return new ContainerHealth.Unhealthy("the image's HEALTHCHECK failed (--no-healthcheck turns it off)"
+                    + (output.isEmpty() ? "" : ": " + output));
+        }
+        return health;
     }
 
     private static boolean mayBeRunning(ContainerState container) {

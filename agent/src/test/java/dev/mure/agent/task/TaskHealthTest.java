@@ -3,12 +3,16 @@ package dev.mure.agent.task;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.google.protobuf.TextFormat;
 import dev.mure.agent.runtime.ContainerHealth;
 import dev.mure.agent.runtime.ContainerState;
+import dev.mure.v1.Assignment;
 import dev.mure.v1.FailureKind;
 import dev.mure.v1.TaskState;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests how a container's health affects the state of its task. */
 class TaskHealthTest extends SupervisionTestBase {
@@ -45,6 +49,24 @@ class TaskHealthTest extends SupervisionTestBase {
         assertThat(lastStatus("a").getFailure()).isEqualTo(FailureKind.FAILURE_KIND_APPLICATION);
         assertThat(lastStatus("a").getLastOutputList()).containsExactly("listening", "stuck");
         assertThat(runtime.calls()).containsExactly("prepare a", "start a", "stop a");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+            args: 'migrate'                                   | the image's HEALTHCHECK failed (--no-healthcheck turns it off): bad
+            command: 'migrate' health { retries: 1 }          | the image's HEALTHCHECK failed (--no-healthcheck turns it off): bad
+            args: 'migrate' health { test: ['CMD', 'check'] } | bad
+            """)
+    void aFailureNamesTheImagesCheckIfTheTaskHasItsOwnCommand(String container, String error) throws Exception {
+        registry.adopt("cluster");
+        runtime.setHealth("a", new ContainerHealth.Unhealthy("bad"));
+        Assignment.Builder assignment = assignment("a", TaskState.TASK_STATE_RUNNING).toBuilder();
+        TextFormat.merge(container, assignment.getSpecBuilder().getContainerBuilder());
+
+        registry.apply(changed(assignment.build()));
+
+        awaitState("a", TaskState.TASK_STATE_FAILED);
+        assertThat(lastStatus("a").getError()).isEqualTo("task: unhealthy container: " + error);
     }
 
     @Test

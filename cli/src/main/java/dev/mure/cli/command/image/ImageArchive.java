@@ -44,9 +44,11 @@ final class ImageArchive implements Closeable {
      *
      * @param digest the digest of the config, which is the same in every image store, unlike the engine's image id
      * @param volumes the paths of its VOLUME instructions, sorted
+     * @param healthCheck true if it has a HEALTHCHECK other than NONE
      * @param layers the lowest first; a layer may occur more than once
      */
-    record Image(String digest, ByteString config, ImagePlatform platform, List<String> volumes, List<Layer> layers) {}
+    record Image(String digest, ByteString config, ImagePlatform platform, List<String> volumes, boolean healthCheck,
+            List<Layer> layers) {}
 
     /**
      * A layer of an image.
@@ -175,7 +177,9 @@ final class ImageArchive implements Closeable {
         List<String> volumes = field(field(json, "config"), "Volumes") instanceof JsonObject paths
                 ? paths.keySet().stream().sorted().toList()
                 : List.of();
-        return Optional.of(new Image(digestOf(config), config, platform, volumes, layers));
+        List<JsonElement> test = list(field(field(field(json, "config"), "Healthcheck"), "Test"));
+        boolean healthCheck = !test.isEmpty() && !stringOrEmpty(test.getFirst()).equals("NONE");
+        return Optional.of(new Image(digestOf(config), config, platform, volumes, healthCheck, layers));
     }
 
     /** Follows symbolic links, by which the legacy layout stores a repeated layer once. */

@@ -33,6 +33,7 @@ class ImageArchiveTest {
 
             assertThat(image.digest()).isEqualTo(digest(config("linux/amd64", "base", "app", "base")));
             assertThat(image.volumes()).containsExactly("/data");
+            assertThat(image.healthCheck()).isTrue();
             assertThat(image.layers()).map(ImageArchive.Layer::diffId)
                     .containsExactly(digest("base"), digest("app"), digest("base"));
             assertThat(read(archive, image.layers().getLast()).toStringUtf8()).isEqualTo("base");

@@ -31,7 +31,8 @@ final class SampleArchive {
     static String config(String platform, String... layers) {
         String[] parts = platform.split("/", -1);
         return """
-                {"os": "%s", "architecture": "%s", "config": {"Volumes": {"/data": {}}},
+                {"os": "%s", "architecture": "%s",
+                 "config": {"Volumes": {"/data": {}}, "Healthcheck": {"Test": ["CMD", "/check"]}},
                  "rootfs": {"type": "layers", "diff_ids": %s}}"""
                 .formatted(parts[0], parts[1], array(Stream.of(layers).map(layer -> '"' + digest(layer) + '"')));
     }

@@ -89,6 +89,8 @@ public record CreateService(String id, ServiceSpec spec, RequestLogin login, Res
                         ImageOrigins.otherStackWarning(pending, TaskSpec.getDefaultInstance(), full).stream().toList())
                 .addAllWarnings(AnonymousVolumes.onCreate(spec,
                         image.details().orElse(ImageDetails.getDefaultInstance())))
+                .addAllWarnings(
+                        InheritedHealthCheck.warnings(spec, image.details().orElse(ImageDetails.getDefaultInstance())))
                 .addAllWarnings(SpecWarnings.of(pending, spec))
                 .addAllWarnings(PinnedNetworks.sharedAliases(pending, id, spec))
                 .build());

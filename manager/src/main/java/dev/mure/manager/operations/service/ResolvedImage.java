@@ -14,8 +14,7 @@ import java.util.stream.Stream;
  *
  * @param digest {@code sha256:…}; empty if the image is referenced by name only
  * @param warnings warnings for the user, one line each
- * @param details the platforms and volumes that the image declares; empty if they were not queried or no agent reported
- *     them
+ * @param details what the image declares; empty if that was not queried or no agent reported it
  */
 public record ResolvedImage(Optional<String> digest, List<String> warnings, Optional<ImageDetails> details) {
 
@@ -67,7 +66,8 @@ public record ResolvedImage(Optional<String> digest, List<String> warnings, Opti
     public static ImageDetails merge(ImageDetails first, ImageDetails second) {
         ImageDetails.Builder merged = ImageDetails.newBuilder().addAllVolumes(
                 Stream.concat(first.getVolumesList().stream(), second.getVolumesList().stream())
-                        .distinct().sorted().toList());
+                        .distinct().sorted().toList())
+                .setHealthCheck(first.getHealthCheck() || second.getHealthCheck());
         if (first.getPlatformsCount() > 0 && second.getPlatformsCount() > 0) {
             merged.addAllPlatforms(Stream.concat(first.getPlatformsList().stream(), second.getPlatformsList().stream())
                     .distinct().toList());

@@ -103,7 +103,8 @@ public final class ServiceViews {
     }
 
     private static void addWarnings(ServiceView.Builder view, Revision revision) {
-        view.clearWarnings().addAllWarnings(AnonymousVolumes.onUpdate(view.getSpec(), revision.getImageDetails()));
+        view.clearWarnings().addAllWarnings(AnonymousVolumes.onUpdate(view.getSpec(), revision.getImageDetails()))
+                .addAllWarnings(InheritedHealthCheck.warnings(view.getSpec(), revision.getImageDetails()));
     }
 
     /** Adds the fields that only the Docker API shows. */

@@ -297,6 +297,8 @@ public record UpdateService(UpdateServiceRequest request, ResolvedImage image,
                 .addAllWarnings(image.warnings())
                 .addAllWarnings(AnonymousVolumes.onUpdate(request.getSpec(),
                         imageDetails(pending, service, revision, mutations)))
+                .addAllWarnings(InheritedHealthCheck.warnings(request.getSpec(),
+                        imageDetails(pending, service, revision, mutations)))
                 .addAllWarnings(warnings)
                 .addAllWarnings(SpecWarnings.of(pending, request.getSpec()))
                 .addAllWarnings(PinnedNetworks.sharedAliases(pending, service.getId(), request.getSpec()))

@@ -47,7 +47,7 @@ public final class HealthCheckCauses {
                         "mure service update --health-http PATH:" + probe.getPort() + ' ' + service.getName());
     }
 
-    /** Returns advice for an unhealthy task if its agent's message names a setting; see {@code ProbeClient}. */
+    /** Returns advice for an unhealthy task if its agent's message names a flag. */
     static Optional<Advice> advice(Service service, Task failed) {
         String error = failed.getStatus().getError();
         if (FailureClassifier.classify(failed) != ProblemKind.UNHEALTHY) {
@@ -59,6 +59,11 @@ public final class HealthCheckCauses {
         if (error.contains("set by --health-host")) {
             return Optional.of(new Advice("make the program accept that host and path, or give the probe another host",
                     "mure service update --health-host HOST " + service.getName()));
+        }
+        if (service.hasJob() && error.contains("--no-healthcheck turns it off")) {
+            return Optional.of(new Advice("the check is meant for the image's own program: turn it off"
+                    + inComposeFile(service, "healthcheck: {disable: true}"),
+                    "mure service update --no-healthcheck " + service.getName()));
         }
         return Optional.empty();
     }

@@ -74,7 +74,8 @@ public final class PushedImages {
     }
 
     public static ImageDetails details(ImageContent content) {
-        ImageDetails.Builder details = ImageDetails.newBuilder().addAllVolumes(content.getVolumesList());
+        ImageDetails.Builder details = ImageDetails.newBuilder().addAllVolumes(content.getVolumesList())
+                .setHealthCheck(content.getHealthCheck());
         return (content.hasPlatform() ? details.addPlatforms(content.getPlatform()) : details).build();
     }
 }

@@ -2,20 +2,35 @@ package dev.mure.manager.operations.stack;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.TextFormat;
+import dev.mure.manager.operations.service.CreateService;
+import dev.mure.manager.operations.service.RequestLogin;
+import dev.mure.manager.operations.service.ResolvedImage;
 import dev.mure.manager.operations.service.ServiceViews;
 import dev.mure.manager.planning.explain.Explanations;
 import dev.mure.manager.planning.explain.ManagerObservations;
+import dev.mure.manager.planning.images.PushedImages;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.v1.Domain;
 import dev.mure.v1.Explanation;
+import dev.mure.v1.ImageContent;
+import dev.mure.v1.ImageDetails;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.ObserveTask;
+import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.Task;
+import dev.mure.v1.TaskState;
 import dev.mure.v1.TaskStatus;
 import dev.mure.v1.Urgency;
+import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests how users learn of a health check that does not fit its program. */
 class HealthCheckAdviceTest {
@@ -56,5 +71,43 @@ class HealthCheckAdviceTest {
         assertThat(explain("web")).filteredOn(explanation -> explanation.getCause().equals("probe-redirected"))
                 .singleElement().returns(Urgency.URGENCY_NOTE, Explanation::getUrgency)
                 .returns("mure service update --health-host shop.test shop_web", Explanation::getCommand);
+    }
+
+    private List<String> createMigration(String fields) throws IOException, RejectedException {
+        ServiceSpec.Builder spec = ServiceSpec.newBuilder().setName("shop_migrate");
+        TextFormat.merge(fields, spec);
+        spec.getTaskBuilder().getContainerBuilder().setImage("web:1");
+        ImageDetails image = PushedImages.details(ImageContent.newBuilder().setHealthCheck(true).build());
+        return stack.decide(new CreateService("id", spec.build(), new RequestLogin(Optional.empty()),
+                new ResolvedImage(Optional.empty(), List.of(), Optional.of(image)))).getWarningsList();
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+            replicated_job {} task { container { args: 'migrate' } }                         | use --no-healthcheck
+            global_job {} task { container { command: 'migrate' health { retries: 9 } } }    | use --no-healthcheck
+            replicated_job {} task { container { args: 'migrate' } } labels { key: 'com.docker.stack.namespace' value: 'shop' } | {disable: true}
+            replicated_job {} task { container { args: 'migrate' health { test: 'NONE' } } } |
+            replicated_job {}                                                                |
+            task { container { args: 'serve' } }                                             |
+            """)
+    void warnsOfAJobThatInheritsACheckForAnotherProgram(String fields, @Nullable String advice) throws Exception {
+        List<String> warnings = createMigration(fields);
+
+        assertThat(warnings).hasSize(advice == null ? 0 : 1).isEqualTo(warnings("migrate"))
+                .allSatisfy(warning -> assertThat(warning).contains("inherits the image's HEALTHCHECK", advice));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"NONE", "ON_FAILURE"})
+    void advisesTurningOffTheCheckThatStoppedAJob(String restart) throws Exception {
+        createMigration("replicated_job {} task { container { args: 'migrate' } restart { condition: " + restart + " } }");
+        stack.advance(10);
+
+        report("migrate", status -> status.setState(TaskState.TASK_STATE_FAILED)
+                .setError("task: unhealthy container: the image's HEALTHCHECK failed (--no-healthcheck turns it off)"));
+
+        assertThat(explain("migrate")).singleElement()
+                .returns("mure service update --no-healthcheck shop_migrate", Explanation::getCommand);
     }
 }

@@ -41,9 +41,11 @@ public final class ImageJson {
 
     /** Parses an image config, or the engine's inspect response for the image. */
     static ImageDetails details(JsonObject config) {
+        List<String> test = strings(object(object(config, "config"), "healthcheck"), "test");
         return ImageDetails.newBuilder()
                 .addAllPlatforms(platforms(Stream.of(config)))
                 .addAllVolumes(volumes(object(object(config, "config"), "volumes").keySet()))
+                .setHealthCheck(!test.isEmpty() && !test.getFirst().equals("NONE"))
                 .build();
     }
 

@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.time.Duration;
 import java.util.HexFormat;
@@ -26,6 +27,8 @@ import javax.net.ssl.HttpsURLConnection;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Covers two features of hosted registries that docker-registry lacks: bearer tokens, and blobs on another server. */
 class RegistryClientTest {
@@ -71,6 +74,19 @@ class RegistryClientTest {
     void getsATokenAndDoesNotSendItToTheBlobStorage() throws Exception {
         assertThat(fetchDetails(new StoredLogin("me", "secret", "")).getVolumesList()).containsExactly("/data");
         assertThat(lastRequests).containsEntry("/token", "Basic bWU6c2VjcmV0").containsEntry("/blob", "");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            {"Test":["CMD-SHELL","curl localhost"]} | true
+            {"Test":["NONE"]}                       | false
+            {"Interval":5}                          | false
+            null                                    | false
+            """)
+    void readsWhetherTheImageHasAHealthCheck(String check, boolean expected) throws Exception {
+        byte[] config = ("{\"config\":{\"Healthcheck\":" + check + "}}").getBytes(StandardCharsets.UTF_8);
+
+        assertThat(ImageJson.details(ImageJson.parse(config)).getHealthCheck()).isEqualTo(expected);
     }
 
     @Test

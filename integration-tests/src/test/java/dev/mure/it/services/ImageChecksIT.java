@@ -27,8 +27,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests the checks of images that are built for another architecture or declare volumes, both from a real registry and
- * loaded locally.
+ * Tests the checks of images that are built for another architecture or declare volumes or a health check, both from a
+ * real registry and loaded locally.
  */
 @Tag("long-4")
 class ImageChecksIT {
@@ -121,16 +121,37 @@ class ImageChecksIT {
         user().run("service", "rm", "local", "unchecked").succeeded();
     }
 
+    @Test
+    void aJobIsStoppedByAnInheritedCheckAndWithoutItOnlyByItsTimeout() throws IOException {
+        loadImage("server:1", NATIVE_ARCHITECTURE, """
+                "Healthcheck":{"Test":["CMD","/sleep","invalid"],"Interval":100000000,"Retries":1}""");
+
+        CliResult created = user().run("service", "create", "--name", "migrate", "--mode", "replicated-job",
+                "--restart-condition", "none", "--stop-grace-period", "1s", "server:1", "/sleep", "3000");
+        assertThat(created.err()).contains("inherits the image's HEALTHCHECK", "the image's HEALTHCHECK failed");
+        assertThat(user().run("explain", "migrate").out()).contains("mure service update --no-healthcheck migrate");
+
+        CliResult updated = user().run("service", "update", "--no-healthcheck", "--job-timeout", "2s", "migrate");
+        assertThat(updated.exitCode()).as(updated.toString()).isNotZero();
+        assertThat(updated.err()).contains("job failed: timed out after 2s").doesNotContain("HEALTHCHECK");
+        user().run("service", "rm", "migrate").succeeded();
+    }
+
     private static MureCli user() {
         return SHARED.get().cli().with("DOCKER_CONFIG", registry.dockerConfigDirectory())
                 .with("DOCKER_HOST", "unix://" + SHARED.get().awaitLeader().dataDir().resolve("mure.sock"));
     }
 
-    /**
-     * Loads an image with a sleeping busybox that declares the volume /data. For the foreign architecture, also patches
-     * the ELF header.
-     */
     private void loadImage(String name, String architecture) throws IOException {
+        loadImage(name, architecture, "\"Volumes\":{\"/data\":{}}");
+    }
+
+    /**
+     * Loads an image with a sleeping busybox. For the foreign architecture, also patches the ELF header.
+     *
+     * @param config further members of the image's config, in JSON
+     */
+    private void loadImage(String name, String architecture, String config) throws IOException {
         byte[] executable = Files.readAllBytes(Path.of("/bin/busybox"));
         if (architecture.equals(FOREIGN_ARCHITECTURE)) {
             executable[ELF_MACHINE_OFFSET] = (byte) 0xfe;
@@ -139,8 +160,8 @@ class ImageChecksIT {
         Files.writeString(directory.resolve("manifest.json"), """
                 [{"Config":"config.json","RepoTags":["%s"],"Layers":["layer.tar"]}]""".formatted(name));
         Files.writeString(directory.resolve("config.json"), """
-                {"architecture":"%s","os":"linux","config":{"Cmd":["/sleep","3600"],"Volumes":{"/data":{}}},
-                 "rootfs":{"type":"layers","diff_ids":["sha256:LAYER"]}}""".formatted(architecture));
+                {"architecture":"%s","os":"linux","config":{"Cmd":["/sleep","3600"],%s},
+                 "rootfs":{"type":"layers","diff_ids":["sha256:LAYER"]}}""".formatted(architecture, config));
         SHARED.get().cli().with("DOCKER_HOST", "unix://" + ENGINE.get().socket()).type("""
                 set -e; cd '%s'; chmod +x sleep
                 tar -chf layer.tar sleep $(ldd /bin/busybox | grep -o '/[^ ]*')

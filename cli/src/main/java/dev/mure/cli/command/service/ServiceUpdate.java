@@ -65,7 +65,7 @@ final class ServiceUpdate implements Command {
         String message = MessageFlag.value(flags);
         // Parse the flags once before sending anything, so that usage errors are reported even if no manager is
         // reachable.
-        SpecFlags.forUpdate(flags, ServiceSpec.getDefaultInstance(), invocation.environment());
+        SpecFlags.checkUpdate(flags, invocation.environment());
         ServiceUpdater.Change change = new ServiceUpdater.Change() {
             @Override
             public ServiceSpec apply(ServiceSpec current) {

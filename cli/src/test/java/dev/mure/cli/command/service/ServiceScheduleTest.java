@@ -89,6 +89,18 @@ class ServiceScheduleTest extends ServiceUpdateFixture {
     }
 
     @Test
+    void anUpdateCanChangeOnlyTheTimeZoneOrTheConcurrency() throws IOException {
+        stubUpdate(JOB, Effect.SPEC_CHANGED);
+
+        CliRun run = mure("service", "update", "-d", "--schedule-timezone", "UTC", "--max-concurrent", "2", "redis");
+
+        assertThat(run.err()).isEmpty();
+        ServiceSpec sent = UpdateServiceRequest.parseFrom(manager.bodies("UpdateService").getFirst()).getSpec();
+        assertThat(sent.getSchedule()).isEqualTo(NIGHTLY.toBuilder().setTimeZone("UTC").build());
+        assertThat(sent.getReplicatedJob().getMaxConcurrent()).isEqualTo(2);
+    }
+
+    @Test
     void aTimeoutNeedsAJobAndZeroRemovesIt() throws IOException {
         ServiceSpec limited = JOB.toBuilder().setJobTimeout(Duration.newBuilder().setSeconds(60)).build();
         stubUpdate(limited, Effect.SPEC_CHANGED);

@@ -19,6 +19,7 @@ import dev.mure.v1.EndpointSpec;
 import dev.mure.v1.GlobalJobMode;
 import dev.mure.v1.GlobalMode;
 import dev.mure.v1.ReplicatedJobMode;
+import dev.mure.v1.Schedule;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.Share;
 import dev.mure.v1.TaskSpec;
@@ -175,6 +176,16 @@ public final class SpecFlags {
                 && endpoint.getDrainPeriod().equals(Duration.getDefaultInstance()) && !endpoint.hasShutdownDelay()
                         ? spec.clearEndpoint().build()
                         : spec.build();
+    }
+
+    /** Rejects the flags of {@code update} that are wrong for any service, by applying them to one that fits them. */
+    public static void checkUpdate(Flags flags, CliEnvironment environment) {
+        ServiceSpec.Builder fitting = ServiceSpec.newBuilder().setSchedule(Schedule.getDefaultInstance());
+        if (flags.has("--max-concurrent") || flags.has("--job-timeout")) {
+            fitting.setReplicatedJob(ReplicatedJobMode.getDefaultInstance());
+        }
+        fitting.getTaskBuilder().getContainerBuilder().getHealthBuilder().getProbeBuilder().setHttpPath("/");
+        forUpdate(flags, fitting.build(), environment);
     }
 
     /** Builds the new spec for {@code update}. */

@@ -163,7 +163,8 @@ final class TaskSpecValidation {
             hostProblems.require(!path.isEmpty(),
                     "only an HTTP probe sends a host: add " + problems.spelling("--health-http", "http_path"));
             hostProblems.require(PROBE_HOST.matcher(host).matches(),
-                    quote(host) + " is not a host name such as shop.example.com: write it in ASCII, without a scheme or path");
+                    quote(host)
+                            + " is not a host name such as shop.example.com: write it in ASCII, without a scheme or path");
         }
     }
 

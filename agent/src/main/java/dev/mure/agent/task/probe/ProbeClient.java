@@ -67,9 +67,12 @@ final class ProbeClient {
         String response = "status " + status + " for Host: " + host(probe)
                 + (hasHost ? " with X-Forwarded-Proto: https, as set by --health-host" : "");
         if (REDIRECTS.contains(status)) {
-            return new HealthCheckResult(true, "the health probe gets a redirect, which passes even if the page is broken: "
- + describe(probe, response
-                    + (hasHost ? "" : "; if the program forces HTTPS or its domain, set --health-host")));
+            return new HealthCheckResult(true,
+                    "the health probe gets a redirect, which passes even if the page is broken: "
+                            + describe(probe, response
+                                    + (hasHost
+                                            ? ""
+                                            : "; if the program forces HTTPS or its domain, set --health-host")));
         }
         if (HOST_REJECTIONS.contains(status)) {
             return failure(probe, response + (hasHost ? "" : "; if the program checks the host, set --health-host"));

@@ -70,7 +70,8 @@ class ProbeClientTest {
                     ProbeClient.probe(HTTP.toBuilder().setHttpHost(host).build(), server.address(), TIMEOUT);
 
             assertThat(result.succeeded()).isEqualTo(passes);
-            assertThat(result.output()).endsWith("GET /up?full=1 on port 8080: status " + status + " for Host: " + sent);
+            assertThat(result.output())
+                    .endsWith("GET /up?full=1 on port 8080: status " + status + " for Host: " + sent);
         }
     }
 

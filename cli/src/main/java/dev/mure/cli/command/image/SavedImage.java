@@ -40,7 +40,8 @@ final class SavedImage implements AutoCloseable {
                     + ByteSize.format(ImageLimits.MAX_IMAGE_BYTES) + ": make it smaller, or use a registry");
         }
         description = start.setContent(ImageContent.newBuilder().setDigest(image.digest()).setSizeBytes(size)
-                .setPlatform(image.platform()).addAllVolumes(image.volumes()).setHealthCheck(image.healthCheck())).build();
+                .setPlatform(image.platform()).addAllVolumes(image.volumes()).setHealthCheck(image.healthCheck()))
+                .build();
     }
 
     /**

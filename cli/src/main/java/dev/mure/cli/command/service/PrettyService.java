@@ -71,7 +71,7 @@ final class PrettyService {
                     .append(schedule.nextRun(service.getScheduleStatus()));
         }
         if (spec.hasJobTimeout()) {
-            text.append("\n Job timeout:\t").append(GoDuration.format(DockerText.of(spec.getJobTimeout())));
+            text.append("\n Job timeout:\t").append(GoDuration.format(ProtoTime.toDuration(spec.getJobTimeout())));
         }
         if (spec.hasMaxUnavailable()) {
             text.append("\n Max unavailable:\t").append(ShareText.format(spec.getMaxUnavailable()));

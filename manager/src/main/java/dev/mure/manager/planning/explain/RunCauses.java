@@ -7,7 +7,7 @@ import dev.mure.manager.planning.explain.Remediation.Advice;
 import dev.mure.manager.planning.schedule.ScheduledRuns;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.template.GoDuration;
-import dev.mure.spec.schedule.ScheduleText;
+import dev.mure.spec.ScheduleText;
 import dev.mure.v1.Action;
 import dev.mure.v1.ScheduleStatus;
 import dev.mure.v1.Service;

@@ -58,7 +58,8 @@ final class JobTimeoutPlanner implements Planner {
         // If all tasks have terminated, the run may be over; otherwise its next task follows in this round.
         if (nowMillis >= deadline && !desired.stream().allMatch(TaskStates::isTerminal)) {
             // The error comes first: a leader that finds only the stops would take the run for finished.
-            plan.setRunTimer(job.getId(), timer.toBuilder().setError(error(state, job, current)).build());
+            plan.setRunTimer(job.getId(), timer.toBuilder().setError(error(state, job, current))
+                    .setSlots(Slot.existingOf(state, job.getId()).size()).build());
             stop(desired, plan);
             return;
         }
@@ -70,11 +71,11 @@ final class JobTimeoutPlanner implements Planner {
         }
     }
 
-    /** True if the run has done all its work after all: a task completed before its stop, or slots were removed. */
+    /** True if the run has done all its work after all: a task completed before its stop, or it was scaled down. */
     private static boolean isFinished(ClusterState state, Service job, CurrentSpec current) {
-        List<Slot> slots = Slot.existingOf(state, job.getId());
-        return slots.size() >= job.getReplicated().getReplicas()
-                && slots.stream().allMatch(slot -> JobPlanner.isDone(state, slot, current));
+        long done = Slot.existingOf(state, job.getId()).stream()
+                .filter(slot -> JobPlanner.isDone(state, slot, current)).count();
+        return done >= (job.hasGlobal() ? job.getRunTimer().getSlots() : job.getReplicated().getReplicas());
     }
 
     /** A job may get its timeout in the middle of a run, so the timer starts with the oldest task in progress. */

@@ -2,6 +2,7 @@ package dev.mure.manager.planning.stack;
 
 import dev.mure.manager.planning.CurrentSpec;
 import dev.mure.manager.planning.EffectiveTaskState;
+import dev.mure.manager.planning.RunTimers;
 import dev.mure.manager.planning.Slot;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
@@ -19,7 +20,7 @@ public final class JobRuns {
     /** True if all of a job's work is done. */
     public static boolean isFinished(ClusterState state, Service job) {
         List<Slot> slots = Slot.existingOf(state, job.getId());
-        return slots.size() >= job.getReplicated().getReplicas()
+        return slots.size() >= job.getReplicated().getReplicas() && !RunTimers.hasTimedOut(state, job)
                 && slots.stream().allMatch(slot -> isFinished(state, job, slot));
     }
 

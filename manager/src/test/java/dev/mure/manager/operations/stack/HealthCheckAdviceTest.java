@@ -101,7 +101,8 @@ class HealthCheckAdviceTest {
     @ParameterizedTest
     @ValueSource(strings = {"NONE", "ON_FAILURE"})
     void advisesTurningOffTheCheckThatStoppedAJob(String restart) throws Exception {
-        createMigration("replicated_job {} task { container { args: 'migrate' } restart { condition: " + restart + " } }");
+        createMigration(
+                "replicated_job {} task { container { args: 'migrate' } restart { condition: " + restart + " } }");
         stack.advance(10);
 
         report("migrate", status -> status.setState(TaskState.TASK_STATE_FAILED)

@@ -161,6 +161,19 @@ class JobTimeoutTest {
     }
 
     @Test
+    void aGlobalJobWhoseTasksFitOnNoNodeStaysTimedOut() throws RejectedException {
+        create("sync:1", spec -> {
+            spec.getTaskBuilder().getResourcesBuilder().getReservationsBuilder().setMemoryBytes(1L << 50);
+            return limited(global(spec));
+        });
+
+        pass(11);
+
+        assertThat(view().getTimeoutError()).startsWith(TIMED_OUT + "; last error: no suitable node");
+        assertThat(tasks()).isEmpty();
+    }
+
+    @Test
     void aCompletionThatIsReportedLateStillCounts() throws RejectedException {
         create("sync:1", spec -> limited(hourly(spec)));
         pass(1);
@@ -222,7 +235,8 @@ class JobTimeoutTest {
 
         pass(61);
 
-        assertThat(results()).containsExactly("FAILED " + TIMED_OUT + "; last error: the node is down on n1", "RUNNING");
+        assertThat(results()).containsExactly("FAILED " + TIMED_OUT + "; last error: the node is down on n1",
+                "RUNNING");
         assertThat(tasks()).extracting(Task::getScheduledRun).containsOnly(1L);
     }
 
@@ -258,7 +272,8 @@ class JobTimeoutTest {
     @Test
     void failsItsDeploymentKeepsItsLogAndRunsAgainWithTheNextOne() throws RejectedException {
         stack.service("web", "web:1").deploySuccessfully();
-        stack.service("sync", "sync:1", spec -> StackScenario.job().apply(spec).setJobTimeout(Durations.fromSeconds(30)))
+        stack.service("sync", "sync:1",
+                spec -> StackScenario.job().apply(spec).setJobTimeout(Durations.fromSeconds(30)))
                 .service("web", "web:2", "sync").deploy();
 
         assertThat(stack.runToEnd()).isEqualTo(RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED);

@@ -9,9 +9,9 @@ import dev.mure.cli.command.UnsupportedFlag;
 import dev.mure.cli.command.policy.PolicyFlags;
 import dev.mure.cli.process.CliEnvironment;
 import dev.mure.cli.process.CliUsageException;
-import dev.mure.docker.DockerText;
 import dev.mure.docker.text.ShareText;
 import dev.mure.docker.text.ShellWords;
+import dev.mure.features.ProtoTime;
 import dev.mure.spec.SharedMemory;
 import dev.mure.spec.domain.DomainLabels;
 import dev.mure.v1.ContainerSpec;
@@ -122,7 +122,7 @@ public final class SpecFlags {
         if (flags.duration("--job-timeout").isZero()) {
             spec.clearJobTimeout();
         } else {
-            spec.setJobTimeout(DockerText.of(flags.duration("--job-timeout")));
+            spec.setJobTimeout(ProtoTime.toProto(flags.duration("--job-timeout")));
         }
     }
 

@@ -164,7 +164,7 @@ final class TaskSpecValidation {
                     "only an HTTP probe sends a host: add " + problems.spelling("--health-http", "http_path"));
             hostProblems.require(PROBE_HOST.matcher(host).matches(),
                     quote(host)
-                            + " is not a host name such as shop.example.com: write it in ASCII, without a scheme or path");
+                            + " is not a host name such as shop.example.com: use ASCII, and no scheme or path");
         }
     }
 

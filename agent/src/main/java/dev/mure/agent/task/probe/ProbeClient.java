@@ -63,21 +63,22 @@ final class ProbeClient {
     }
 
     private static HealthCheckResult result(HealthProbe probe, int status) {
-        boolean hasHost = !probe.getHttpHost().isEmpty();
-        String response = "status " + status + " for Host: " + host(probe)
-                + (hasHost ? " with X-Forwarded-Proto: https, as set by --health-host" : "");
         if (REDIRECTS.contains(status)) {
-            return new HealthCheckResult(true,
-                    "the health probe gets a redirect, which passes even if the page is broken: "
-                            + describe(probe, response
-                                    + (hasHost
-                                            ? ""
-                                            : "; if the program forces HTTPS or its domain, set --health-host")));
+            return new HealthCheckResult(true, "the health probe gets a redirect, which passes even if the page is"
+                    + " broken: " + describe(probe, withRequest(probe, status, "forces HTTPS or its domain")));
         }
         if (HOST_REJECTIONS.contains(status)) {
-            return failure(probe, response + (hasHost ? "" : "; if the program checks the host, set --health-host"));
+            return failure(probe, withRequest(probe, status, "checks the host"));
         }
         return status >= 400 ? failure(probe, "status " + status) : PASSED;
+    }
+
+    /** Names the headers that may have caused a status. The managers choose their advice by the words on the flag. */
+    private static String withRequest(HealthProbe probe, int status, String suspicion) {
+        String response = "status " + status + " for Host: " + host(probe);
+        return probe.getHttpHost().isEmpty()
+                ? response + "; if the program " + suspicion + ", set --health-host"
+                : response + " with X-Forwarded-Proto: https, as set by --health-host";
     }
 
     static HealthCheckResult failure(HealthProbe probe, String reason) {

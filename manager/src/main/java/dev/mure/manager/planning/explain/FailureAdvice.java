@@ -114,38 +114,37 @@ final class FailureAdvice {
                             + " shows the killed process",
                     "journalctl -k | grep -i 'out of memory'");
             case IMAGE_MISSING, COMMAND_MISSING, EXEC_FORMAT_ERROR, UNHEALTHY, PROGRAM_ENDED ->
-                    rollbackAdvice(service, failed).or(() -> HealthCheckCauses.advice(service, failed))
-                            .orElseGet(() -> switch (problem) {
-                                case IMAGE_MISSING ->
-                                        new Advice("push that image, or specify one that the registry has",
-                                                update + "--image IMAGE " + name)
-                                                .withAction(Action.Kind.UPDATE_IMAGE, service);
-                                case COMMAND_MISSING ->
-                                        new Advice("specify a command that exists in the image",
-                                                update + "--entrypoint COMMAND " + name);
-                                case EXEC_FORMAT_ERROR -> new Advice("build the image and its programs for "
-                                        + state.node(failed.getNodeId())
-                                                .map(node -> Platforms.formatNodePlatforms(List.of(node)))
-                                                .orElse("the node's platform")
-                                        + " ('docker build --platform'), and start its scripts with #!",
+                    rollbackAdvice(service, failed).orElseGet(() -> switch (problem) {
+                        case IMAGE_MISSING -> new Advice("push that image, or specify one that the registry has",
+                                update + "--image IMAGE " + name)
+                                .withAction(Action.Kind.UPDATE_IMAGE, service);
+                        case COMMAND_MISSING ->
+                                new Advice("specify a command that exists in the image",
+                                        update + "--entrypoint COMMAND " + name);
+                        case EXEC_FORMAT_ERROR -> new Advice("build the image and its programs for "
+                                + state.node(failed.getNodeId())
+                                        .map(node -> Platforms.formatNodePlatforms(List.of(node)))
+                                        .orElse("the node's platform")
+                                + " ('docker build --platform'), and start its scripts with #!",
+                                update + "--image IMAGE " + name)
+                                .withAction(Action.Kind.UPDATE_IMAGE, service);
+                        case UNHEALTHY -> healthAdvice(service, spec, failed);
+                        default -> failed.getStatus().getState() == TaskState.TASK_STATE_COMPLETE
+                                ? new Advice(
+                                        "if it is meant to exit, change the restart condition; otherwise fix what makes it exit",
+                                        update + "--restart-condition on-failure " + name)
+                                : new Advice("fix the error in its last output, in the image or the service's options",
                                         update + "--image IMAGE " + name)
                                         .withAction(Action.Kind.UPDATE_IMAGE, service);
-                                case UNHEALTHY -> new Advice(
-                                        peerHint(service, spec)
-                                                + "fix the cause of the failed health check; if the program is just slow to start,"
-                                                + " give it more time",
-                                        update + "--health-start-period 1m " + name);
-                                default -> failed.getStatus().getState() == TaskState.TASK_STATE_COMPLETE
-                                        ? new Advice(
-                                                "if it is meant to exit, change the restart condition; otherwise fix what makes it exit",
-                                                update + "--restart-condition on-failure " + name)
-                                        : new Advice(
-                                                "fix the error in its last output, in the image or the service's options",
-                                                update + "--image IMAGE " + name)
-                                                .withAction(Action.Kind.UPDATE_IMAGE, service);
-                            });
+                    });
             default -> null;
         });
+    }
+
+    private static Advice healthAdvice(Service service, TaskSpec spec, Task failed) {
+        return HealthCheckCauses.advice(service, failed).orElseGet(() -> new Advice(peerHint(service, spec)
+                + "fix the cause of the failed health check; if the program is just slow to start, give it more time",
+                "mure service update --health-start-period 1m " + service.getName()));
     }
 
     /**

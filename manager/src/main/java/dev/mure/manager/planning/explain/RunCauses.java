@@ -40,7 +40,7 @@ final class RunCauses {
     static Advice advice(Cause.RunOverdue overdue) {
         Service job = overdue.job();
         if (!job.getJob().hasTimeout()) {
-            return new Advice("if it hangs, limit the duration of runs; that also stops this one",
+            return new Advice("if it hangs, limit the duration of runs, including this one",
                     "mure service update --job-timeout DURATION " + job.getName());
         }
         return new Advice("wait until it ends or reaches its timeout of "

@@ -30,8 +30,8 @@ public final class ScheduledRuns {
     }
 
     /**
-     * True unless the service is an idle job, a job whose run has timed out, or a scheduled job with a task of an earlier
-     * run that may still run.
+     * True unless the service is an idle job, a job whose run has timed out, or a scheduled job with a task of an
+     * earlier run that may still run.
      */
     public static boolean mayCreateTasks(ClusterState state, Service service) {
         if (RunTimers.hasTimedOut(state, service)) {

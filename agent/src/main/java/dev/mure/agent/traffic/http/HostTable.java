@@ -44,6 +44,10 @@ final class HostTable {
             return !sites.getFirst().domain().getPath().isEmpty();
         }
 
+        boolean offersHttp2() {
+            return sites.stream().noneMatch(site -> site.domain().getHttp1Only());
+        }
+
         boolean hasPasswords() {
             return sites.stream().anyMatch(site -> site.passwords().isPresent());
         }

@@ -6,21 +6,27 @@ import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.DecoderException;
 import io.netty.handler.codec.http.HttpContent;
+import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpResponse;
 import io.netty.handler.codec.http2.DefaultHttp2ResetFrame;
 import io.netty.handler.codec.http2.Http2CodecUtil;
 import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Exception;
+import io.netty.handler.codec.http2.Http2FrameCodec;
 import io.netty.handler.codec.http2.Http2StreamChannel;
 import io.netty.handler.codec.http2.Http2StreamChannelOption;
 import io.netty.handler.codec.http2.Http2StreamFrameToHttpObjectCodec;
 import io.netty.util.ReferenceCountUtil;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** Serves the request of one HTTP/2 stream. */
 final class Http2Downstream extends Downstream {
     static final ChannelHandler CODEC = new Http2StreamFrameToHttpObjectCodec(true);
+    private static final Pattern DEBIAN_12_GIT = Pattern.compile("git/2\\.39\\.[0-9]+");
+    /** The window that libcurl announces up to version 8.0. */
+    private static final int OLD_LIBCURL_WINDOW_BYTES = 32 << 20;
 
     private @Nullable ProxyExchange exchange;
     private boolean responded;
@@ -35,10 +41,12 @@ final class Http2Downstream extends Downstream {
         if (message instanceof HttpRequest request && exchange == null) {
             exchange = new ProxyExchange(this, request);
             ReferenceCountUtil.release(message);
-            if (exchange.isAdmitted()) {
-                exchange.start();
-            } else {
+            if (!exchange.isAdmitted()) {
                 refuse();
+            } else if (startsUnreliableGitPush(request)) {
+                reset(Http2Error.HTTP_1_1_REQUIRED);
+            } else {
+                exchange.start();
             }
         } else if (message instanceof HttpContent content && !(message instanceof HttpRequest) && exchange != null) {
             exchange.onRequestContent(content);
@@ -48,6 +56,18 @@ final class Http2Downstream extends Downstream {
                 reset(Http2Error.PROTOCOL_ERROR);
             }
         }
+    }
+
+    /**
+     * The libcurl 7.88 of Debian 12's git cannot upload reliably over HTTP/2, with any server. If its socket is full,
+     * it may send data twice; a window small enough to prevent that makes it hang at the end (curl#12363). Told so at
+     * the first request of a push, it continues on a connection with HTTP/1.1.
+     */
+    private boolean startsUnreliableGitPush(HttpRequest request) {
+        return request.uri().endsWith("/info/refs?service=git-receive-pack")
+                && DEBIAN_12_GIT.matcher(request.headers().get(HttpHeaderNames.USER_AGENT, "")).matches()
+                && connection.channel.pipeline().get(Http2FrameCodec.class).encoder().flowController()
+                        .initialWindowSize() == OLD_LIBCURL_WINDOW_BYTES;
     }
 
     @Override

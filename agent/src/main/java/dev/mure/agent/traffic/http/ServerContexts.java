@@ -17,6 +17,7 @@ import io.netty.handler.ssl.SslProvider;
 import io.netty.handler.ssl.SupportedCipherSuiteFilter;
 import java.security.SecureRandom;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
@@ -30,13 +31,15 @@ import org.slf4j.LoggerFactory;
 final class ServerContexts {
     private static final Logger log = LoggerFactory.getLogger(ServerContexts.class);
     private static final String FALLBACK_NAME = "mure.invalid";
-    private static final ApplicationProtocolConfig ALPN = new ApplicationProtocolConfig(
-            ApplicationProtocolConfig.Protocol.ALPN, ApplicationProtocolConfig.SelectorFailureBehavior.NO_ADVERTISE,
-            ApplicationProtocolConfig.SelectedListenerFailureBehavior.ACCEPT, ApplicationProtocolNames.HTTP_2,
-            ApplicationProtocolNames.HTTP_1_1);
 
-    /** By the certificate's PEM. Empty for one that is unusable, so that it is reported once. */
-    private final Map<ByteString, Optional<SslContext>> contexts = new ConcurrentHashMap<>();
+    private record Key(ByteString pem, boolean http2) {
+        static Key of(VirtualHost host) {
+            return new Key(host.route().getCertificate(), host.offersHttp2());
+        }
+    }
+
+    /** Empty for a certificate that is unusable, so that it is reported once. */
+    private final Map<Key, Optional<SslContext>> contexts = new ConcurrentHashMap<>();
     private @Nullable Fallback fallback;
 
     private record Fallback(Optional<SslContext> context, Instant notAfter) {}
@@ -50,10 +53,10 @@ final class ServerContexts {
 
     /** Returns empty while the host has no certificate. */
     Optional<SslContext> of(VirtualHost host) {
-        ByteString pem = host.route().getCertificate();
-        return pem.isEmpty()
+        Key key = Key.of(host);
+        return key.pem().isEmpty()
                 ? Optional.empty()
-                : contexts.computeIfAbsent(pem, _ -> build(host.toString(), pem.toByteArray()));
+                : contexts.computeIfAbsent(key, _ -> build(host.toString(), key.pem().toByteArray(), key.http2()));
     }
 
     /**
@@ -66,7 +69,7 @@ final class ServerContexts {
             SecureRandom random = new SecureRandom();
             ServerCredentials credentials = CertificateAuthority.createForDomains(FALLBACK_NAME, random, now)
                     .issueForDomain(FALLBACK_NAME, random, now);
-            fallback = new Fallback(build(FALLBACK_NAME, credentials.toPem()),
+            fallback = new Fallback(build(FALLBACK_NAME, credentials.toPem(), true),
                     credentials.chain().getFirst().getNotAfter().toInstant());
         }
         return fallback.context();
@@ -74,19 +77,23 @@ final class ServerContexts {
 
     /** Forgets the certificates that are no longer in use. Established connections are unaffected. */
     void retain(HostTable table) {
-        contexts.keySet()
-                .retainAll(
-                        table.hosts().stream().map(host -> host.route().getCertificate()).collect(Collectors.toSet()));
+        contexts.keySet().retainAll(table.hosts().stream().map(Key::of).collect(Collectors.toSet()));
     }
 
-    private static Optional<SslContext> build(String name, byte[] pem) {
+    private static Optional<SslContext> build(String name, byte[] pem, boolean http2) {
+        ApplicationProtocolConfig alpn = new ApplicationProtocolConfig(ApplicationProtocolConfig.Protocol.ALPN,
+                ApplicationProtocolConfig.SelectorFailureBehavior.NO_ADVERTISE,
+                ApplicationProtocolConfig.SelectedListenerFailureBehavior.ACCEPT,
+                http2
+                        ? List.of(ApplicationProtocolNames.HTTP_2, ApplicationProtocolNames.HTTP_1_1)
+                        : List.of(ApplicationProtocolNames.HTTP_1_1));
         try {
             ServerCredentials credentials = ServerCredentials.parse(pem);
             SslContext context = SslContextBuilder.forServer(credentials.key(), credentials.chain())
                     .sslProvider(GrpcTls.PROVIDER)
                     .protocols("TLSv1.3", "TLSv1.2")
                     .ciphers(Http2SecurityUtil.CIPHERS, SupportedCipherSuiteFilter.INSTANCE)
-                    .applicationProtocolConfig(ALPN)
+                    .applicationProtocolConfig(alpn)
                     // Never consulted, but without it every context would load the system's roots.
                     .trustManager(credentials.chain())
                     .build();

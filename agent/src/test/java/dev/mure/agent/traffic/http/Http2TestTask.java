@@ -11,6 +11,7 @@ import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.channel.nio.NioIoHandler;
+import io.netty.channel.socket.DuplexChannel;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.handler.codec.http.DefaultFullHttpResponse;
 import io.netty.handler.codec.http.DefaultHttpResponse;
@@ -101,7 +102,8 @@ final class Http2TestTask implements AutoCloseable {
                 Http2Error.NO_ERROR.code(), Unpooled.EMPTY_BUFFER, codec.newPromise());
         codec.flush();
         return written.addListener(_ -> {
-            var _ = codec.close();
+            // Closing with unread input would send a reset, which can overtake the frame.
+            var _ = ((DuplexChannel) connection).shutdownOutput();
         });
     }
 

@@ -22,8 +22,8 @@ public final class DomainText {
             + " target=PORT or redirect=NAME";
 
     private static final String EXPECTED_KEYS = "only the keys name, target, path, tls, certificate, protocol,"
-            + " redirect, basic-auth, allow-preflight, sticky, timeout and access-log";
-    private static final Set<String> BOOLEAN_KEYS = Set.of("allow-preflight", "sticky", "access-log");
+            + " redirect, basic-auth, allow-preflight, http1-only, sticky, timeout and access-log";
+    private static final Set<String> BOOLEAN_KEYS = Set.of("allow-preflight", "http1-only", "sticky", "access-log");
     private static final Pattern PORT = Pattern.compile("[1-9][0-9]{0,4}");
     private static final int MAX_PORT = 65_535;
 
@@ -92,6 +92,7 @@ public final class DomainText {
             // An unset shell variable must not silently remove the protection.
             case "basic-auth" -> domain.setBasicAuth(nonEmpty(value, "basic-auth=SECRET"));
             case "allow-preflight" -> domain.setAllowPreflight(parseBoolean(key, value));
+            case "http1-only" -> domain.setHttp1Only(parseBoolean(key, value));
             case "sticky" -> domain.setSticky(parseBoolean(key, value));
             case "timeout" -> domain.setTimeout(parseTimeout(value));
             case "access-log" -> domain.setAccessLog(parseBoolean(key, value));
@@ -156,6 +157,7 @@ public final class DomainText {
         text.append(domain.getProtocol() == Domain.Protocol.H2C ? ",protocol=h2c" : "");
         appendUnlessEmpty(text, "basic-auth", domain.getBasicAuth());
         text.append(domain.getAllowPreflight() ? ",allow-preflight" : "");
+        text.append(domain.getHttp1Only() ? ",http1-only" : "");
         text.append(domain.getSticky() ? ",sticky" : "");
         if (domain.hasTimeout()) {
             text.append(",timeout=").append(GoDuration.formatMillis(Durations.toMillis(domain.getTimeout())));

@@ -14,11 +14,11 @@ class DomainTextTest {
     @Test
     void setsEveryField() throws TextFormat.ParseException {
         Domain domain = DomainText.parse("name=a.test,path=/api,target=80,tls=off,certificate=pem,protocol=h2c,"
-                + "redirect=b.test,basic-auth=users,allow-preflight,sticky,timeout=1m30s,access-log");
+                + "redirect=b.test,basic-auth=users,allow-preflight,http1-only,sticky,timeout=1m30s,access-log");
 
         assertThat(domain).isEqualTo(TextFormat.parse("""
                 name: 'a.test' path: '/api' target: 80 tls: OFF certificate: 'pem' protocol: H2C redirect: 'b.test'
-                basic_auth: 'users' allow_preflight: true sticky: true
+                basic_auth: 'users' allow_preflight: true http1_only: true sticky: true
                 timeout { seconds: 90 } access_log: true""", Domain.class));
         assertThat(domain.getAllFields()).hasSameSizeAs(Domain.getDescriptor().getFields());
         assertThat(DomainText.parse(DomainText.format(domain))).isEqualTo(domain);

@@ -89,6 +89,7 @@ class DomainSpecTest {
             a.test:80,tls=off,certificate=pem | | leave out tls or certificate
             a.test:80,certificate=./a.pem | | "./a.pem" is not the name of a secret
             a.test:80,basic-auth=ada:pw | | is not the name of a secret
+            a.test:80,allow-preflight   | | leave out allow-preflight
             a.test:80,timeout=0         | | the timeout is too short
             a.test/x:80 A.test/x/:81    | | domain "A.test/x/": is given twice
             a.test:80 a.test/x:80,tls=off | | another path has tls=auto

@@ -52,7 +52,8 @@ final class Http1Downstream extends Downstream {
     private boolean starting;
     private boolean raw;
     private boolean halfClosed;
-    /** The last time at which input arrived, or at which reading resumed. */
+    private boolean hasNewInput;
+    /** The last time at which input had been handled, or at which reading resumed. */
     private long inputNanos;
 
     private Http1Downstream(InboundConnection connection) {
@@ -77,7 +78,7 @@ final class Http1Downstream extends Downstream {
 
     @Override
     public void channelRead(ChannelHandlerContext context, Object message) {
-        inputNanos = System.nanoTime();
+        hasNewInput = true;
         if (message instanceof HttpRequest request) {
             onRequest(request);
             ReferenceCountUtil.release(message);
@@ -134,6 +135,10 @@ final class Http1Downstream extends Downstream {
         } else if (!closing && !awaitingRestOfHead && decoder.hasPartialInput()) {
             awaitingRestOfHead = true;
             timer.restart(HttpLimits.HEAD_TIMEOUT);
+        }
+        if (hasNewInput) {
+            hasNewInput = false;
+            inputNanos = System.nanoTime();
         }
     }
 

@@ -334,8 +334,12 @@ final class ProxyExchange {
     }
 
     private void switchProtocols(FullHttpResponse response, String protocol) {
-        if (upgrade.isEmpty() || !ProxyHeaders.isAllowedUpgrade(protocol) || !requestComplete || !body.isEmpty()) {
+        if (upgrade.isEmpty() || !ProxyHeaders.isAllowedUpgrade(protocol)) {
             onBrokenResponse();
+            return;
+        }
+        if (!requestComplete || !body.isEmpty()) {
+            fail(HttpResponseStatus.BAD_GATEWAY); // No error of the task: any client can withhold its body.
             return;
         }
         begin(State.UPGRADED, response);

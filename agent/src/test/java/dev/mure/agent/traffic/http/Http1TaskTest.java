@@ -140,6 +140,18 @@ class Http1TaskTest extends ProxyFixture {
     }
 
     @Test
+    void aBodyThatIsMissingAtTheSwitchIsNoErrorOfTheTask() throws Exception {
+        shop.serve(upgradingTask(0));
+
+        try (Socket socket = shop.connect()) {
+            write(socket, upgradeRequest("POST", "tcp", "withheld").replace("withheld", ""));
+
+            assertThat(readHead(socket)).startsWith("HTTP/1.1 502");
+        }
+        assertThat(revisions()).allMatch(revision -> revision.getTotal().getErrors() == 0);
+    }
+
+    @Test
     void refusesASwitchToHttp2ThatWasNotRequested() throws Exception {
         shop.serve(rawTask("a", socket -> write(socket, "HTTP/1.1 101 OK\r\nUpgrade: h2c\r\n\r\n")));
 

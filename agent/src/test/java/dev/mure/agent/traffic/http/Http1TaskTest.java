@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests HTTP/1 tasks that bend the protocol, or leave it for another. */
-class Http1TaskTest extends ProxyFixture {
+class Http1TaskTest extends HttpProxyFixture {
     private static final String OK = "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok";
     private static final String NEXT_POST = "POST / HTTP/1.0\r\nHost: localhost\r\n\r\n";
 

@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests tasks with {@code protocol=h2c} that limit their streams or end their connections. */
-class Http2TaskTest extends ProxyFixture {
+class Http2TaskTest extends HttpProxyFixture {
 
     private Http2TestTask serve(int maxStreams, Action... script) {
         Http2TestTask task = new Http2TestTask(maxStreams);

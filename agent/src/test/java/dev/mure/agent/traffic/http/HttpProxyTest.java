@@ -52,7 +52,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests requests to a domain over real sockets, with the task on another node. */
-class HttpProxyTest extends ProxyFixture {
+class HttpProxyTest extends HttpProxyFixture {
 
     @ParameterizedTest
     @EnumSource

@@ -31,7 +31,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests what load balancers and monitors in front of a node do differently from browsers. */
-class LoadBalancerClientTest extends ProxyFixture {
+class LoadBalancerClientTest extends HttpProxyFixture {
     private static final String HEALTH = "/.well-known/mure/health";
     private static final String REQUEST = "GET / HTTP/1.0\r\nHost: localhost\r\n\r\n";
     private static final String V2_SIGNATURE = "0d0a0d0a000d0a515549540a";

@@ -38,7 +38,7 @@ import org.junit.jupiter.api.Timeout;
 
 /** Two nodes, of which {@link #local} serves the domain {@link #shop}, and tasks to put behind it. */
 @Timeout(180)
-abstract class ProxyFixture {
+abstract class HttpProxyFixture {
     final TestNodes cluster = new TestNodes();
     final List<AutoCloseable> resources = new ArrayList<>();
     TestNode local;

@@ -88,6 +88,18 @@ class ConvergenceTest {
     }
 
     @Test
+    void warnsOnceOfProbesThatGetARedirect() {
+        ServiceProgress.Builder progress =
+                progress(1, SampleViews.running(1, 1), SampleViews.running(2, 1)).toBuilder();
+        progress.getTasksBuilderList().forEach(
+                view -> view.getTaskBuilder().getStatusBuilder().getContainerBuilder().setProbeWarning("status 301"));
+
+        convergence.observe(progress.build(), 0);
+
+        assertThat(convergence.warnings()).containsExactly("status 301");
+    }
+
+    @Test
     void stopsFollowingAJobThatHasTimedOut() {
         ServiceProgress.Builder job = jobOfTwo().toBuilder();
         job.getServiceBuilder().setTimeoutError("timed out after 5s");

@@ -77,18 +77,19 @@ class RoundTripTest {
     }
 
     @Test
-    void keepsTheScheduleOfAJob() throws InvalidFieldException {
+    void keepsTheScheduleAndTheTimeoutOfAJob() throws InvalidFieldException {
         ServiceSpec job = spec("""
                 name: 'report' replicated_job { total_completions: 1 } task { container { image: 'report:1' } }
-                schedule { cron: '17 3 * * *' time_zone: 'Europe/Berlin' }""");
+                schedule { cron: '17 3 * * *' time_zone: 'Europe/Berlin' } job_timeout { seconds: 60 }""");
         ServiceSpec shown = RoundTrip.toDocker(job, 1);
         String json = JsonTreeWriter.compact(ServiceDocument.spec(shown));
 
         ServiceSpec sent =
                 SpecReader.readService(JsonParser.parseString(json.replace(":1\"", ":2\"")).getAsJsonObject()).spec();
 
-        assertThat(json).doesNotContain("Schedule");
+        assertThat(json).doesNotContain("Schedule", "JobTimeout");
         assertThat(RoundTrip.fromDocker(job, shown, sent).getSchedule()).isEqualTo(job.getSchedule());
+        assertThat(RoundTrip.fromDocker(job, shown, sent).getJobTimeout().getSeconds()).isEqualTo(60);
     }
 
     @Test

@@ -155,9 +155,11 @@ final class NodeServices {
         }
     }
 
+    /** The file is private, because users add passwords to it. systemd reads it as root. */
     private void writeSettings(String name, String variable, List<String> options) throws IOException {
+        // Other users must still see that the file exists, for areConfigured.
         Files.createDirectories(root.resolve(SETTINGS_DIR));
-        Files.writeString(root.resolve(SETTINGS_DIR).resolve(name + ".env"),
+        PrivateFile.write(root.resolve(SETTINGS_DIR).resolve(name + ".env"),
                 variable + "=" + String.join(" ", options) + "\n");
     }
 

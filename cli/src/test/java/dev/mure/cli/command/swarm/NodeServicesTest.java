@@ -7,6 +7,7 @@ import dev.mure.node.CommandResult;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
@@ -62,6 +63,19 @@ class NodeServicesTest {
         assertThat(root.resolve("run/mure-first")).doesNotExist();
         assertThat(root.resolve("etc/mure/agent.env")).hasContent("MURE_AGENT_ARGS=--runtime docker");
         assertThat(host().areConfigured()).isTrue();
+    }
+
+    @Test
+    void onlyTheOwnerCanReadTheSettings() throws IOException {
+        Files.createDirectories(root.resolve("etc/mure"));
+        Files.setPosixFilePermissions(Files.createFile(root.resolve("etc/mure/agent.env")),
+                PosixFilePermissions.fromString("rw-r--r--"));
+        host().start(List.of(), List.of(), "", List.of());
+
+        for (String file : List.of("etc/mure/manager.env", "etc/mure/agent.env")) {
+            assertThat(Files.getPosixFilePermissions(root.resolve(file)))
+                    .isEqualTo(PosixFilePermissions.fromString("rw-------"));
+        }
     }
 
     @Test

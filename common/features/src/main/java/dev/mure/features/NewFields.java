@@ -5,6 +5,7 @@ import com.google.protobuf.Descriptors.EnumValueDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import dev.mure.v1.ConfigReference;
+import dev.mure.v1.Domain;
 import dev.mure.v1.FeatureOptions;
 import dev.mure.v1.FileTarget;
 import dev.mure.v1.Mount;
@@ -170,6 +171,7 @@ public record NewFields(int level, Set<String> names) {
         private static final Value PLUGIN_VOLUME_NAME = new Value("plugin volume name", 11);
         private static final Value LARGE_OWNER = new Value("large owner id", 11);
         private static final Value CRON_SHORTHAND = new Value("cron shorthand", 14);
+        private static final Value PRIVATE_ACME_NAME = new Value("private name with automatic TLS", 14);
 
         private static final Pattern TEN_DIGITS = Pattern.compile("[0-9]{10}");
 
@@ -180,6 +182,7 @@ public record NewFields(int level, Set<String> names) {
                 case SecretReference secret when hasLargeOwner(secret.getFile()) -> Optional.of(LARGE_OWNER);
                 case ConfigReference config when hasLargeOwner(config.getFile()) -> Optional.of(LARGE_OWNER);
                 case Schedule schedule when hasShorthand(schedule) -> Optional.of(CRON_SHORTHAND);
+                case Domain domain when hasPrivateAcmeName(domain) -> Optional.of(PRIVATE_ACME_NAME);
                 default -> Optional.empty();
             };
         }
@@ -190,6 +193,11 @@ public record NewFields(int level, Set<String> names) {
 
         private static boolean hasShorthand(Schedule schedule) {
             return !CronShorthands.expand(schedule.getCron()).equals(schedule.getCron());
+        }
+
+        private static boolean hasPrivateAcmeName(Domain domain) {
+            boolean automatic = domain.getTls() == Domain.Tls.AUTO || domain.getTls() == Domain.Tls.TLS_UNSPECIFIED;
+            return automatic && domain.getCertificate().isEmpty() && DomainNames.isPrivate(domain.getName());
         }
 
         private static boolean hasLargeOwner(FileTarget file) {

@@ -6,6 +6,7 @@ import com.google.protobuf.TextFormat;
 import com.google.protobuf.UnknownFieldSet;
 import dev.mure.v1.Batch;
 import dev.mure.v1.ContainerSpec;
+import dev.mure.v1.EndpointSpec;
 import dev.mure.v1.IngressPort;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.NetworkAttachment;
@@ -108,6 +109,21 @@ class NewFieldsTest {
         Service job = Service.newBuilder().setSchedule(Schedule.newBuilder().setCron(cron)).build();
 
         assertThat(NewFields.of(Mutation.newBuilder().setPutService(job).build()).level()).isEqualTo(level);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
+            ""                                                | 12
+            name: 'shop.example.com' tls: AUTO                | 12
+            name: 'nas.internal' tls: INTERNAL                | 12
+            name: 'nas.internal' tls: OFF                     | 12
+            name: 'nas.internal' tls: AUTO certificate: 'own' | 12
+            name: 'nas.internal' tls: AUTO                    | 14
+            name: 'nas'                                       | 14
+            """)
+    void aPrivateNameWithAutomaticTlsNeedsANewerLevel(String domain, int level) throws Exception {
+        assertThat(NewFields.of(TextFormat.parse("domains { " + domain + " }", EndpointSpec.class)).level())
+                .isEqualTo(level);
     }
 
     @Test

@@ -19,19 +19,10 @@ public final class DomainSyntax {
     /** The unreserved characters of RFC 3986, which need no percent-encoding. */
     private static final Pattern PATH = Pattern.compile("[A-Za-z0-9._~/-]*");
 
-    /** Omits {@code .test} and {@code .example}, which the ACME authorities of test setups accept. */
-    private static final List<String> PRIVATE_SUFFIXES =
-            List.of(".localhost", ".local", ".internal", ".lan", ".home.arpa");
-
     private DomainSyntax() {}
 
     public static boolean isWildcard(String name) {
         return name.startsWith(WILDCARD);
-    }
-
-    /** True if no public authority issues certificates for the name. */
-    public static boolean isPrivate(String name) {
-        return !name.contains(".") || PRIVATE_SUFFIXES.stream().anyMatch(('.' + name)::endsWith);
     }
 
     public static Optional<String> findNameError(String name) {

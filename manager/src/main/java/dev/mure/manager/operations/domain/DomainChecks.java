@@ -1,6 +1,7 @@
 package dev.mure.manager.operations.domain;
 
 import dev.mure.docker.StackLabel;
+import dev.mure.features.DomainNames;
 import dev.mure.manager.planning.certificates.CertificateSource;
 import dev.mure.manager.planning.traffic.DomainHandover;
 import dev.mure.manager.replication.leader.RejectedException;
@@ -74,7 +75,7 @@ public final class DomainChecks {
 
     /** Any authority but Let's Encrypt may be a private one, and so decides for itself. */
     private static void requireOrderable(ClusterState state, Domain domain) throws RejectedException {
-        if (usesAcme(domain) && DomainSyntax.isPrivate(domain.getName()) && CertificateSource.usesLetsEncrypt(state)) {
+        if (usesAcme(domain) && DomainNames.isPrivate(domain.getName()) && CertificateSource.usesLetsEncrypt(state)) {
             throw invalid("domain " + domain.getName() + ": no public authority issues a certificate for this name:"
                     + " add tls=internal or certificate=SECRET, or choose a private authority with"
                     + " 'mure swarm update --acme-directory URL'");

@@ -12,6 +12,7 @@ import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.AcmeAccount;
 import dev.mure.v1.DomainSettings;
 import dev.mure.v1.EncodedKeyPair;
+import dev.mure.v1.ExternalAccountKey;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -27,7 +28,7 @@ final class AcmeAccounts {
 
     private static final Logger log = LoggerFactory.getLogger(AcmeAccounts.class);
 
-    private static final Duration CONTACT_RETRY_DELAY = Duration.ofHours(1);
+    private static final Duration UPDATE_RETRY_DELAY = Duration.ofHours(1);
 
     private final CertificateStore store;
     private final Function<DomainSettings, AcmeEndpoint> endpoints;
@@ -74,26 +75,55 @@ final class AcmeAccounts {
             throws StepAbortedException, InterruptedException {
         Predicate<AcmeAccount> isAffected = stored -> stored.getUrl().equals(failure.account());
         if (failure.isAccountDeactivated()) {
-            changeIf(settings, isAffected, stored -> stored.clearUrl().clearKey());
+            // A leader of an older release can't use an account without a key.
+            EncodedKeyPair key = AcmeKeys.generate();
+            changeIf(settings, isAffected, stored -> stored.clearUrl().setKey(key));
         } else if (failure.isAccountUnknown()) {
             changeIf(settings, isAffected, AcmeAccount.Builder::clearUrl);
         }
     }
 
-    /** Sends the configured contact address. A failure affects no certificate. */
-    void updateContact(ClusterState state) throws StepAbortedException, InterruptedException {
+    /** Sends a new external account key or contact address. A failure affects no certificate. */
+    void update(ClusterState state) throws StepAbortedException, InterruptedException {
         DomainSettings settings = CertificateSource.settings(state);
-        Predicate<AcmeAccount> isSame = stored -> stored.getUrl().equals(account(state, settings).getUrl());
-        try (AcmeClient client = logIn(state)) {
-            client.updateContact(settings.getAcmeEmail());
-            changeIf(settings, isSame, stored -> stored.setEmail(settings.getAcmeEmail()).clearNextContactUpdate());
+        AcmeAccount account = account(state, settings);
+        Predicate<AcmeAccount> isSame = stored -> stored.getUrl().equals(account.getUrl())
+                && stored.getNextExternalKey().equals(account.getNextExternalKey());
+        try {
+            if (account.hasNextExternalKey()) {
+                replace(settings, account.getNextExternalKey());
+                return;
+            }
+            try (AcmeClient client = logIn(state)) {
+                client.updateContact(settings.getAcmeEmail());
+            }
+            changeIf(settings, isSame, stored -> stored.setEmail(settings.getAcmeEmail()).clearNextUpdate());
             log.info("ACME contact address updated");
         } catch (AcmeFailure e) {
-            Instant retryAt = store.now().plus(CONTACT_RETRY_DELAY);
-            changeIf(settings, isSame, stored -> stored.setNextContactUpdate(ProtoTime.toTimestamp(retryAt)));
+            Instant retryAt = store.now().plus(UPDATE_RETRY_DELAY);
+            changeIf(settings, isSame, stored -> stored.setNextUpdate(ProtoTime.toTimestamp(retryAt)));
             discardIfUnusable(settings, e);
-            log.warn("ACME contact address not updated; will retry: {}", e.reason().replaceAll("\\p{Cc}", " "));
+            log.warn("ACME {}; will retry: {}",
+                    account.hasNextExternalKey() ? "account not replaced" : "contact address not updated",
+                    e.reason().replaceAll("\\p{Cc}", " "));
         }
+    }
+
+    /** Keeps the old account until the new one is registered, because the external key may be wrong or used up. */
+    private void replace(DomainSettings settings, ExternalAccountKey externalKey)
+            throws AcmeFailure, StepAbortedException, InterruptedException {
+        Predicate<AcmeAccount> isWanted = stored -> stored.getNextExternalKey().equals(externalKey);
+        EncodedKeyPair key = AcmeKeys.generate();
+        AcmeAccount old =
+                changeIf(settings, isWanted.and(stored -> !stored.hasNextKey()), stored -> stored.setNextKey(key));
+        if (!isWanted.test(old)) {
+            return;
+        }
+        AcmeAccount registered = AcmeClient.register(endpoints.apply(settings),
+                AcmeAccount.newBuilder().setKey(old.getNextKey()).setExternalKey(externalKey).build(),
+                settings.getAcmeEmail());
+        changeIf(settings, isWanted, stored -> stored.clear().mergeFrom(registered));
+        log.info("ACME account replaced: {}", registered.getUrl());
     }
 
     /**

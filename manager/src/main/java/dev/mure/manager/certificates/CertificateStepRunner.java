@@ -33,7 +33,7 @@ record CertificateStepRunner(CertificateStore store, LocalSteps local, AcmeSteps
             case ORDER -> acme.order(latest, name, source.orElseThrow());
             case CONTINUE_ORDER -> acme.continueOrder(latest, name, source.orElseThrow());
             case CHECK_RENEWAL -> acme.checkRenewal(latest, name);
-            case UPDATE_CONTACT -> acme.accounts().updateContact(latest);
+            case UPDATE_ACCOUNT -> acme.accounts().update(latest);
         }
     }
 }

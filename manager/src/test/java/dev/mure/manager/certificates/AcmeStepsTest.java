@@ -10,6 +10,7 @@ import dev.mure.manager.operations.domain.RenewDomain;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.spec.ServiceDomain;
 import dev.mure.trust.ServerCredentials;
+import dev.mure.v1.AcmeAccount;
 import dev.mure.v1.DomainProblem;
 import dev.mure.v1.DomainProblem.Kind;
 import java.io.IOException;
@@ -308,6 +309,57 @@ class AcmeStepsTest {
         assertThat(authority.orders).hasSize(2);
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"", "{'status': 'pending', 'authorizations': ['URL/authorization']}",
+        "{'status': 'invalid', 'authorizations': [], 'error': {}}"})
+    void anEmptyErrorFailsTheOrder(String order) throws Exception {
+        authority.pollRetryAfter = "86400";
+        authority.validationError = BoulderModel.NO_TYPE;
+        cluster.runFor(Duration.ZERO);
+        authority.orderResponse = order;
+        cluster.runFor(Duration.ofMinutes(2));
+        assertThat(cluster.view().getProblem().getMessage()).endsWith("the authority gives no reason");
+
+        authority.orderResponse = "";
+        renew();
+        assertThat(authority.orders).hasSize(2);
+    }
+
+    @Test
+    void theRetryAfterOfAMalformedOrderDelaysNothing() throws Exception {
+        authority.pollRetryAfter = "86400";
+        authority.orderResponse = "{}";
+        cluster.runFor(Duration.ZERO);
+        assertThat(cluster.view().hasProblem()).isTrue();
+
+        authority.orderResponse = "";
+        cluster.runFor(Duration.ofMinutes(3));
+        assertThat(cluster.view().hasCertificate()).isTrue();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"2160,24,false", "24,3,false", "24,3,true"})
+    void abandonsAStuckOrder(int lifetimeHours, int limitHours, boolean pollsFail) throws Exception {
+        authority.lifetime = Duration.ofHours(lifetimeHours);
+        cluster.runFor(MINUTE);
+        authority.issuanceTime = Duration.ofDays(90);
+        renew();
+        authority.issuanceTime = Duration.ZERO;
+        if (pollsFail) {
+            authority.refusals.put("/order", new Refusal("serverInternal", Instant.EPOCH));
+        }
+        cluster.advance(Duration.ofHours(limitHours).minusMinutes(10));
+        cluster.runFor(MINUTE);
+        assertThat(cluster.record().hasOrder()).isTrue();
+        assertThat(authority.orders).hasSize(2);
+
+        cluster.runFor(Duration.ofMinutes(15));
+        authority.refusals.clear();
+        cluster.runFor(Duration.ofMinutes(10));
+        assertThat(authority.orders).hasSize(3);
+        assertThat(cluster.events()).containsExactly("issued", "failed", "issued none");
+    }
+
     @Test
     void countsNoIssuanceForARefusedFinalization() throws Exception {
         authority.refusals.put("/finalize", new Refusal("caa", Instant.EPOCH));
@@ -378,6 +430,18 @@ class AcmeStepsTest {
     }
 
     @Test
+    void aDeactivatedAccountGetsAnotherKeyAtOnce() throws Exception {
+        cluster.runFor(MINUTE);
+        AcmeAccount deactivated = cluster.account();
+        authority.deactivateAccounts();
+        renew();
+
+        assertThat(cluster.account().getUrl()).isEmpty();
+        assertThat(cluster.account().hasKey()).isTrue();
+        assertThat(cluster.account().getKey()).isNotEqualTo(deactivated.getKey());
+    }
+
+    @Test
     void keepsTheAccountIfOnlyAnOrderIsUnauthorized() throws Exception {
         authority.refusals.put("/new-order", new Refusal("unauthorized", Instant.EPOCH));
         cluster.runFor(Duration.ofMinutes(20));
@@ -404,6 +468,7 @@ class AcmeStepsTest {
 
     @Test
     void anotherExternalKeyReplacesTheAccountAndItsOrder() throws Exception {
+        cluster.useAuthority(authority.directory());
         authority.validationTime = Duration.ofSeconds(30);
         cluster.runFor(Duration.ofSeconds(5));
         for (int i = 0; i < 2; i++) {
@@ -414,6 +479,40 @@ class AcmeStepsTest {
         assertThat(authority.accountCount()).isEqualTo(2);
         assertThat(authority.orders).hasSize(2);
         assertThat(cluster.events()).containsExactly("issued");
+    }
+
+    @Test
+    void keepsTheAccountWhileAnotherExternalKeyIsRefused() throws Exception {
+        cluster.useAuthority(authority.directory());
+        cluster.runFor(MINUTE);
+        String url = cluster.account().getUrl();
+        authority.refusals.put("/account", new Refusal("unauthorized", Instant.EPOCH));
+        cluster.updateSettings("acme_eab { id: 'kid' key: 'secret' }");
+        renew();
+        assertThat(cluster.events()).containsExactly("issued", "issued");
+        assertThat(cluster.account().getUrl()).isEqualTo(url);
+
+        authority.refusals.clear();
+        cluster.runFor(Duration.ofHours(1));
+        assertThat(cluster.account().getUrl()).isNotEqualTo(url);
+        assertThat(authority.paths).filteredOn("/account"::equals).hasSize(3);
+        assertThat(authority.accountCount()).as("the retry has the same key").isEqualTo(2);
+    }
+
+    @Test
+    void returningToTheAccountsExternalKeyRegistersNothing() throws Exception {
+        cluster.useAuthority(authority.directory());
+        cluster.updateSettings("acme_eab { id: 'kid' key: 'secret' }");
+        cluster.runFor(MINUTE);
+        AcmeAccount working = cluster.account();
+        authority.refusals.put("/account", new Refusal("unauthorized", Instant.EPOCH));
+        for (String key : List.of("typo", "secret")) {
+            cluster.updateSettings("acme_eab { id: 'kid' key: '" + key + "' }");
+            cluster.runFor(MINUTE);
+        }
+
+        assertThat(cluster.account()).isEqualTo(working);
+        assertThat(authority.paths).filteredOn("/account"::equals).hasSize(2);
     }
 
     @ParameterizedTest

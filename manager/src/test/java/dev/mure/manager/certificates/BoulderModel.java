@@ -55,6 +55,9 @@ final class BoulderModel implements AutoCloseable {
     /** An error response; the epoch stands for no Retry-After. */
     record Refusal(String type, Instant retryAfter) {}
 
+    /** Stands for the empty error that ZeroSSL sends. */
+    static final String NO_TYPE = "none";
+
     private static final String TOKEN = "dG9rZW4";
     private static final Map<String, Integer> STATUS_CODES = Map.of("unauthorized", 403, "conflict", 409,
             "alreadyReplaced", 409, "rateLimited", 429, "serverInternal", 500);
@@ -78,6 +81,8 @@ final class BoulderModel implements AutoCloseable {
     /** Called with the path of a request that has taken effect, before the response is sent. */
     volatile Consumer<String> beforeResponse = _ -> {};
     volatile boolean alreadyReplaced;
+    /** Replaces the response to a poll of the order, unless it is empty. */
+    volatile String orderResponse = "";
     /** The start of the renewal window, which lasts for an hour; empty if the authority has no such service. */
     volatile Optional<Instant> window = Optional.empty();
 
@@ -136,7 +141,7 @@ final class BoulderModel implements AutoCloseable {
                     problem(refusal.type()));
             return;
         }
-        String response = respond(path, payload);
+        String response = path.equals("/order") && !orderResponse.isEmpty() ? orderResponse : respond(path, payload);
         if (!pollRetryAfter.isEmpty()) {
             exchange.getResponseHeaders().add("Retry-After", pollRetryAfter);
         }
@@ -237,6 +242,9 @@ final class BoulderModel implements AutoCloseable {
     }
 
     private static String problem(String type) {
+        if (type.equals(NO_TYPE)) {
+            return "{}";
+        }
         return "{'type': 'urn:ietf:params:acme:error:" + type + "', 'detail': 'refused as\\n" + type + "'}";
     }
 

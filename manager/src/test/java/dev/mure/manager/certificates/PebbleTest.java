@@ -80,6 +80,18 @@ class PebbleTest extends AuthorityContract {
     }
 
     @Test
+    void aWrongExternalAccountKeyKeepsTheAccount() throws Exception {
+        runUntilIssued();
+        String url = cluster.account().getUrl();
+        useKey(KEY.replace('0', 'x'));
+        cluster.runFor(Duration.ZERO);
+
+        assertThat(cluster.account().hasNextUpdate()).as("refused").isTrue();
+        assertThat(cluster.account().getUrl()).isEqualTo(url);
+        assertThat(remoteAccount().contacts()).isNotEmpty();
+    }
+
+    @Test
     void removesTheContactAddress() throws Exception {
         runUntilIssued();
         cluster.updateSettings("acme_email: ''");

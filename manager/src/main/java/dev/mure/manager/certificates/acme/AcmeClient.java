@@ -42,6 +42,7 @@ import org.shredzone.acme4j.toolbox.JSONBuilder;
 public final class AcmeClient implements AutoCloseable {
 
     private static final String ERROR_NAMESPACE = "urn:ietf:params:acme:error:";
+    private static final String NO_REASON = "the order has failed, and the authority gives no reason";
 
     /** The status of an order that has not failed, by the party that has to act. */
     public enum OrderStatus {
@@ -179,7 +180,7 @@ public final class AcmeClient implements AutoCloseable {
 
     private OrderStatus statusOf(Challenge challenge) throws AcmeFailure {
         if (challenge.getStatus() == Status.PENDING) {
-            return challenge.getError().isPresent() ? OrderStatus.AWAITS_RETRY : OrderStatus.NOT_VALIDATED;
+            return errorOf(challenge).isPresent() ? OrderStatus.AWAITS_RETRY : OrderStatus.NOT_VALIDATED;
         }
         requireNoError(challenge);
         return OrderStatus.IN_PROGRESS;
@@ -187,31 +188,42 @@ public final class AcmeClient implements AutoCloseable {
 
     /** step-ca leaves the order pending until it expires, so only the challenge shows a failure. */
     private void requireNoError(Challenge challenge) throws AcmeFailure {
-        Optional<Problem> error = challenge.getError();
+        Optional<Problem> error = errorOf(challenge);
         if (challenge.getStatus() == Status.INVALID) {
             throw error.map(problem -> failureOf(problem, Subject.VALIDATION))
-                    .orElseGet(() -> unusable("the validation has failed, and the authority gives no reason"));
+                    .orElseGet(() -> unusable(NO_REASON));
         }
         if (challenge.getStatus() != Status.VALID && error.isPresent()) {
             throw failureOf(error.get(), Subject.VALIDATION_ATTEMPT);
         }
     }
 
+    private static Optional<Problem> errorOf(Challenge challenge) {
+        return challenge.getError().filter(AcmeClient::hasType);
+    }
+
+    /** ZeroSSL sends an empty object as the error. */
+    private static boolean hasType(Problem problem) {
+        return problem.asJSON().get("type").isPresent();
+    }
+
     /** Prefers the error of the challenge, because that of the order only says that an authorization failed. */
     private AcmeFailure failureOf(Order order) {
-        Optional<Problem> ofChallenge;
+        List<Challenge> challenges;
         try {
-            ofChallenge = order.getAuthorizations().stream().flatMap(each -> each.getChallenges().stream())
-                    .flatMap(challenge -> challenge.getError().stream()).findFirst();
+            challenges = order.getAuthorizations().stream().flatMap(each -> each.getChallenges().stream()).toList();
         } catch (AcmeLazyLoadingException e) {
             // The authorizations of an expired order may be gone.
-            ofChallenge = Optional.empty();
+            challenges = List.of();
         }
+        Optional<Problem> ofChallenge = challenges.stream().flatMap(each -> errorOf(each).stream()).findFirst();
         if (ofChallenge.isPresent()) {
             return failureOf(ofChallenge.get(), Subject.VALIDATION);
         }
-        return order.getError().map(problem -> failureOf(problem, Subject.ORDER))
-                .orElseGet(() -> unusable("the order has expired"));
+        boolean failed = order.getError().isPresent()
+                || challenges.stream().anyMatch(challenge -> challenge.getStatus() == Status.INVALID);
+        return order.getError().filter(AcmeClient::hasType).map(problem -> failureOf(problem, Subject.ORDER))
+                .orElseGet(() -> unusable(failed ? NO_REASON : "the order has expired"));
     }
 
     /**
@@ -304,7 +316,7 @@ public final class AcmeClient implements AutoCloseable {
             String route = transport.proxy().map(proxy -> " through the proxy " + proxy).orElse("");
             throw new AcmeFailure(AcmeFailure.NO_RESPONSE,
                     "the request to " + directory + route + " failed: " + describe(failure), Subject.REQUEST,
-                    account.getUrl(), retryAfter());
+                    account.getUrl(), transport.errorRetryAfter());
         }
     }
 
@@ -336,15 +348,13 @@ public final class AcmeClient implements AutoCloseable {
         };
     }
 
-    /** Retry-After delays a name only as part of an error response; on an order it is a hint for polling. */
     private AcmeFailure failureOf(Problem problem, Subject subject) {
         String type = problem.getType().toString().replace(ERROR_NAMESPACE, "");
         String reason = type.equals("externalAccountRequired")
                 ? "the authority requires an external account: set its key with"
                         + " 'mure swarm update --acme-eab-key-id ID --acme-eab-key-file FILE'"
                 : "the authority reports: " + problem;
-        return new AcmeFailure(type, reason, subject, account.getUrl(),
-                subject == Subject.REQUEST ? retryAfter() : Instant.EPOCH);
+        return new AcmeFailure(type, reason, subject, account.getUrl(), transport.errorRetryAfter());
     }
 
     private AcmeFailure unusable(String reason) {

@@ -2,6 +2,7 @@ package dev.mure.manager.certificates.acme;
 
 import dev.mure.trust.Certificates;
 import java.io.IOException;
+import java.net.HttpURLConnection;
 import java.net.InetSocketAddress;
 import java.net.ProxySelector;
 import java.net.URI;
@@ -13,6 +14,7 @@ import java.security.KeyStore;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -47,6 +49,7 @@ final class AcmeTransport extends GenericAcmeProvider implements AutoCloseable {
     private final Optional<HttpsProxy> proxy;
     private final CompletableFuture<Boolean> closed = new CompletableFuture<>();
     private Instant retryAfter = Instant.EPOCH;
+    private int statusCode;
 
     AcmeTransport(AcmeEndpoint endpoint) throws AcmeFailure {
         proxy = HttpsProxy.select(endpoint.environment(), URI.create(endpoint.directory()));
@@ -91,6 +94,7 @@ final class AcmeTransport extends GenericAcmeProvider implements AutoCloseable {
                 retryAfter = Instant.EPOCH;
                 super.sendRequest(session, url, request.andThen(AcmeTransport.this::configure));
                 retryAfter = getRetryAfter().orElse(Instant.EPOCH);
+                statusCode = Objects.requireNonNull(lastResponse).statusCode();
             }
 
             @Override
@@ -118,6 +122,11 @@ final class AcmeTransport extends GenericAcmeProvider implements AutoCloseable {
     /** Returns the time of the last response's Retry-After header; the epoch if it has none. */
     Instant retryAfter() {
         return retryAfter;
+    }
+
+    /** As {@link #retryAfter}, but only of an error response. In any other, the header is a hint for polling. */
+    Instant errorRetryAfter() {
+        return statusCode >= HttpURLConnection.HTTP_BAD_REQUEST ? retryAfter : Instant.EPOCH;
     }
 
     @Override

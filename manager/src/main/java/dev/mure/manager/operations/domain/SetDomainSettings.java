@@ -57,8 +57,10 @@ public record SetDomainSettings(DomainSettingsUpdate update) implements Decision
         DomainSettings.Builder settings = applyTo(before);
         String directory = CertificateSource.directory(settings.build());
         AcmeAccount stored = CertificateObjects.account(pending, directory).orElseGet(AcmeAccount::getDefaultInstance);
-        AcmeAccount account = applyTo(stored);
-        DomainSettings after = settings.setAcmeEabKeyId(account.getExternalKey().getId()).build();
+        AcmeAccount account = applyTo(stored, directory);
+        ExternalAccountKey newest =
+                account.hasNextExternalKey() ? account.getNextExternalKey() : account.getExternalKey();
+        DomainSettings after = settings.setAcmeEabKeyId(newest.getId()).build();
         if (after.equals(before) && account.equals(stored)) {
             return DecisionResult.unchanged(false);
         }
@@ -100,24 +102,39 @@ public record SetDomainSettings(DomainSettingsUpdate update) implements Decision
         return settings;
     }
 
-    private AcmeAccount applyTo(AcmeAccount before) throws RejectedException {
+    private AcmeAccount applyTo(AcmeAccount before, String directory) throws RejectedException {
         AcmeAccount.Builder account = before.toBuilder();
-        if (update.hasAcmeEmail()) {
-            account.clearNextContactUpdate();
+        if (update.hasAcmeEmail() || update.hasAcmeEab()) {
+            account.clearNextUpdate();
+        }
+        if (!update.hasAcmeEab()) {
+            return account.build();
         }
         ExternalAccountKey key = update.getAcmeEab();
-        if (!update.hasAcmeEab() || key.equals(before.getExternalKey())) {
-            return account.build();
+        if (!key.equals(before.getNextExternalKey())) {
+            account.clearNextExternalKey().clearNextKey();
         }
         if (key.equals(ExternalAccountKey.getDefaultInstance())) {
             return account.clearExternalKey().build();
         }
+        checkExternalKey(key, directory);
+        if (key.equals(before.getExternalKey())) {
+            return account.build();
+        }
+        // An authority binds an account only when it creates it.
+        return before.getUrl().isEmpty() && !account.hasNextKey()
+                ? AcmeAccount.newBuilder().setExternalKey(key).build()
+                : account.setNextExternalKey(key).build();
+    }
+
+    private static void checkExternalKey(ExternalAccountKey key, String directory) throws RejectedException {
         RequestChecks.require(KEY_ID.matcher(key.getId()).matches(),
                 "acme-eab-key-id: expected 1 to 254 ASCII characters without spaces");
         RequestChecks.require(!key.getKey().isEmpty() && key.getKey().size() <= MAX_KEY_BYTES,
                 "acme-eab-key-file: expected a key of 1 to " + MAX_KEY_BYTES + " bytes");
-        // An authority binds an account only when it creates it.
-        return AcmeAccount.newBuilder().setExternalKey(key).build();
+        RequestChecks.require(!CertificateSource.isLetsEncrypt(directory),
+                "acme-eab-key-id: Let's Encrypt has no external accounts: add --acme-directory with the URL of the"
+                        + " key's authority");
     }
 
     private static DomainSettings withoutProxies(DomainSettings settings) {

@@ -29,14 +29,19 @@ public record CertificateProgress(DomainCertificate record, Instant now) {
     private static final Duration MIN_RENEWAL_DELAY = Duration.ofMinutes(1);
     private static final Duration MIN_POLL_INTERVAL = Duration.ofSeconds(1);
     private static final Duration SLOW_ORDER = Duration.ofMinutes(10);
+    /** ZeroSSL may leave an order in progress until it expires, after 90 days. */
+    private static final Duration MAX_ORDER_AGE = Duration.ofDays(1);
     /** The longest window of a known rate limit. Keeps a faulty Retry-After from blocking a name for good. */
     private static final Duration MAX_RETRY_AFTER = Duration.ofDays(7);
     private static final Duration RENEWAL_CHECK_INTERVAL = Duration.ofHours(12);
     private static final Duration SHORT_LIFETIME = Duration.ofDays(10);
     private static final int MAX_MESSAGE_LENGTH = 500;
 
-    /** Records a probe or request that failed without costing an order. */
+    /** Records a probe or request that failed. That costs an order only if the order is overdue. */
     public DomainCertificate attemptFailed(DomainProblem.Kind kind, String message) {
+        if (isOrderOverdue()) {
+            return orderFailed(kind, message);
+        }
         return withProblem(kind, message).toBuilder()
                 .setFailedAttempts(record.getFailedAttempts() + 1)
                 .setNextAttempt(retryAt(ATTEMPT_BACKOFF, record.getFailedAttempts()))
@@ -109,7 +114,8 @@ public record CertificateProgress(DomainCertificate record, Instant now) {
     }
 
     /**
-     * Schedules the next poll of an order that the authority is working on. Older orders are polled less often.
+     * Schedules the next poll of an order that the authority is working on. Older orders are polled less often, and
+     * an overdue one fails.
      *
      * @param advanced true if the step has requested the validation or the finalization, whose result may come soon
      * @param retryAfter the time that the authority suggests
@@ -117,6 +123,9 @@ public record CertificateProgress(DomainCertificate record, Instant now) {
     public DomainCertificate orderPending(boolean advanced, Instant retryAfter) {
         if (!record.hasOrder()) {
             return record;
+        }
+        if (isOrderOverdue() && !advanced) {
+            return orderFailed(DomainProblem.Kind.FAILED, "the authority has not finished the order in time");
         }
         Duration waited = advanced ? Duration.ZERO : orderAge();
         Instant byAge = Instants.min(now.plus(ATTEMPT_BACKOFF.max()),
@@ -140,6 +149,19 @@ public record CertificateProgress(DomainCertificate record, Instant now) {
 
     private boolean isOrderSlow() {
         return orderAge().compareTo(SLOW_ORDER) >= 0;
+    }
+
+    /** An eighth of the current certificate's lifetime leaves time for further orders before it expires. */
+    private boolean isOrderOverdue() {
+        ServerCertificate current = record.getCurrent();
+        boolean endangersRenewal =
+                current.hasNotAfter() && isOrderSlow() && orderAge().compareTo(lifetime(current).dividedBy(8)) >= 0;
+        return endangersRenewal || orderAge().compareTo(MAX_ORDER_AGE) >= 0;
+    }
+
+    private static Duration lifetime(ServerCertificate certificate) {
+        return Duration.between(ProtoTime.toInstant(certificate.getNotBefore()),
+                ProtoTime.toInstant(certificate.getNotAfter()));
     }
 
     /**
@@ -222,7 +244,7 @@ public record CertificateProgress(DomainCertificate record, Instant now) {
         ServerCertificate.Builder current = certificate.toBuilder();
         if (!certificate.getPem().isEmpty()) {
             Instant notBefore = ProtoTime.toInstant(certificate.getNotBefore());
-            Duration lifetime = Duration.between(notBefore, ProtoTime.toInstant(certificate.getNotAfter()));
+            Duration lifetime = lifetime(certificate);
             Instant renewAt = notBefore.plus(lifetime.compareTo(SHORT_LIFETIME) < 0
                     ? lifetime.dividedBy(2)
                     : lifetime.multipliedBy(2).dividedBy(3));

@@ -57,7 +57,7 @@ public final class CertificateSchedule {
     /** Returns the next step of a name; empty if only a change of the state can lead to one. */
     public Optional<CertificateStep> next(String name) {
         if (name.equals(directory)) {
-            return contactUpdate();
+            return accountUpdate();
         }
         DomainCertificate record = CertificateObjects.record(state, name);
         if (!reconciled(name).equals(record)) {
@@ -105,12 +105,13 @@ public final class CertificateSchedule {
                         Instants.max(Instants.max(neededAt, retryAt), limits.allowedAt(record)));
     }
 
-    private Optional<CertificateStep> contactUpdate() {
+    private Optional<CertificateStep> accountUpdate() {
         String email = CertificateSource.settings(state).getAcmeEmail();
         return CertificateObjects.account(state, directory)
-                .filter(account -> termsAgreed && !account.getUrl().isEmpty() && !account.getEmail().equals(email))
-                .map(account -> new CertificateStep(directory, Action.UPDATE_CONTACT,
-                        ProtoTime.toInstant(account.getNextContactUpdate())));
+                .filter(account -> termsAgreed && (account.hasNextExternalKey()
+                        || (!account.getUrl().isEmpty() && !account.getEmail().equals(email))))
+                .map(account -> new CertificateStep(directory, Action.UPDATE_ACCOUNT,
+                        ProtoTime.toInstant(account.getNextUpdate())));
     }
 
     /** Returns a name's record, adjusted to the time and to the current domains and settings. */

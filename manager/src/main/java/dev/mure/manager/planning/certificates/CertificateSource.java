@@ -69,7 +69,12 @@ public record CertificateSource(Kind kind, String id) {
 
     /** True if the authority is Let's Encrypt, other than its staging server, which has far higher limits. */
     public static boolean usesLetsEncrypt(ClusterState state) {
-        return LETS_ENCRYPT.matcher(directory(settings(state))).matches();
+        return isLetsEncrypt(directory(settings(state)));
+    }
+
+    /** As {@link #usesLetsEncrypt}, for the URL of a directory. */
+    public static boolean isLetsEncrypt(String directory) {
+        return LETS_ENCRYPT.matcher(directory).matches();
     }
 
     /** Returns the content of the secret that a source id refers to; empty for other sources, or if it is removed. */

@@ -5,7 +5,7 @@ import java.time.Instant;
 /**
  * The next step for the certificate of a name.
  *
- * @param name a domain name; the URL of the directory for {@link Action#UPDATE_CONTACT}
+ * @param name a domain name; the URL of the directory for {@link Action#UPDATE_ACCOUNT}
  * @param at the wall time from which the step is due
  */
 public record CertificateStep(String name, Action action, Instant at) {
@@ -24,12 +24,12 @@ public record CertificateStep(String name, Action action, Instant at) {
         CONTINUE_ORDER,
         /** Queries the authority for the certificate's renewal window. */
         CHECK_RENEWAL,
-        /** Sends a changed contact address to the authority. */
-        UPDATE_CONTACT;
+        /** Sends a changed contact address or external account key to the authority. */
+        UPDATE_ACCOUNT;
 
         /** True if the step waits for other hosts. */
         public boolean isRemote() {
-            return this == ORDER || this == CONTINUE_ORDER || this == CHECK_RENEWAL || this == UPDATE_CONTACT;
+            return this == ORDER || this == CONTINUE_ORDER || this == CHECK_RENEWAL || this == UPDATE_ACCOUNT;
         }
     }
 

@@ -56,19 +56,20 @@ class HttpsProxyTest {
     @Test
     void connectsThroughTheProxyAndReportsItsRefusal() throws Exception {
         try (ServerSocket proxy = new ServerSocket(0, 0, InetAddress.ofLiteral("127.0.0.1"))) {
-            FutureTask<String> requestLine = new FutureTask<>(() -> refuse(proxy));
-            Thread.ofVirtual().start(requestLine);
+            FutureTask<List<String>> head = new FutureTask<>(() -> refuse(proxy));
+            Thread.ofVirtual().start(head);
             String address = "127.0.0.1:" + proxy.getLocalPort();
             AcmeEndpoint endpoint =
                     new AcmeEndpoint(DIRECTORY.toString(), "", Map.of("HTTPS_PROXY", "http://ann:hunter2@" + address));
 
             assertThatThrownBy(() -> AcmeClient.logIn(endpoint, AcmeAccount.getDefaultInstance()).close())
                     .hasMessage("the request to " + DIRECTORY + " through the proxy " + address + " failed: HTTP 407");
-            assertThat(requestLine.get()).isEqualTo("CONNECT ca.test:443 HTTP/1.1");
+            assertThat(head.get()).startsWith("CONNECT ca.test:443 HTTP/1.1")
+                    .contains("Proxy-Authorization: Basic YW5uOmh1bnRlcjI=");
         }
     }
 
-    private static String refuse(ServerSocket proxy) throws IOException {
+    private static List<String> refuse(ServerSocket proxy) throws IOException {
         try (Socket client = proxy.accept()) {
             List<String> head = new BufferedReader(new InputStreamReader(client.getInputStream(), US_ASCII)).lines()
                     .takeWhile(line -> !line.isEmpty()).toList();
@@ -78,7 +79,7 @@ class HttpsProxyTest {
                     Content-Length: 0\r
                     \r
                     """.getBytes(US_ASCII));
-            return head.getFirst();
+            return head;
         }
     }
 

@@ -74,6 +74,15 @@ class SetDomainSettingsTest {
     }
 
     @Test
+    void letsEncryptTakesNoExternalKey() throws Exception {
+        String key = "acme_eab { id: 'kid' key: 'secret' }";
+        assertThatThrownBy(() -> update(key)).hasMessageContaining("add --acme-directory");
+
+        update("acme_directory: 'https://a.test/dir' " + key);
+        assertThatThrownBy(() -> update("acme_directory: '' " + key)).hasMessageContaining("add --acme-directory");
+    }
+
+    @Test
     void neverStoresAKeyAmongTheRoots() throws Exception {
         String pem = cluster.certificateFor("ca.test").toStringUtf8().replace("\n", "\\n");
 

@@ -16,6 +16,10 @@
   <dependencies>
     <dependency>
       <groupId>dev.mure</groupId>
+      <artifactId>mure-features</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.mure</groupId>
       <artifactId>mure-node</artifactId>
     </dependency>
     <dependency>

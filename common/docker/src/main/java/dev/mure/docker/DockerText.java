@@ -1,6 +1,7 @@
 package dev.mure.docker;
 
 import com.google.protobuf.Timestamp;
+import dev.mure.features.ProtoTime;
 import dev.mure.v1.FailureKind;
 import dev.mure.v1.Node;
 import dev.mure.v1.NodeState;
@@ -150,15 +151,6 @@ public final class DockerText {
         return at < 0 ? image : image.substring(0, at);
     }
 
-    static Duration of(com.google.protobuf.Duration duration) {
-        return Duration.ofSeconds(duration.getSeconds(), duration.getNanos());
-    }
-
-    static com.google.protobuf.Duration of(Duration duration) {
-        return com.google.protobuf.Duration.newBuilder().setSeconds(duration.getSeconds()).setNanos(duration.getNano())
-                .build();
-    }
-
     /** Converts a number to the form that Go prints: without an exponent or trailing zeros. */
     public static BigDecimal decimal(float value) {
         BigDecimal decimal = new BigDecimal(Float.toString(value)).stripTrailingZeros();
@@ -167,7 +159,7 @@ public final class DockerText {
 
     /** Returns the time elapsed between the timestamp and {@code now}. */
     public static Duration since(Timestamp time, Instant now) {
-        return Duration.between(Instant.ofEpochSecond(time.getSeconds(), time.getNanos()), now);
+        return Duration.between(ProtoTime.toInstant(time), now);
     }
 
     /** Formats a timestamp in Docker's human-readable form: {@code 2026-11-23 02:07:10.5 +0000 utc}. */

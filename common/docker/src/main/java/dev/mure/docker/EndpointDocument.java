@@ -1,5 +1,6 @@
 package dev.mure.docker;
 
+import dev.mure.features.ProtoTime;
 import dev.mure.node.template.TemplateObject;
 import dev.mure.v1.EndpointSpec;
 import dev.mure.v1.NetworkView;
@@ -43,10 +44,10 @@ public final class EndpointDocument {
         TemplateObject document = new TemplateObject().put("Mode", mode(spec));
         putUnlessEmpty(document, "Ports", ports(spec));
         if (spec.getEndpoint().hasShutdownDelay()) {
-            document.put("ShutdownDelay", DockerText.of(spec.getEndpoint().getShutdownDelay()).toNanos());
+            document.put("ShutdownDelay", ProtoTime.toNanos(spec.getEndpoint().getShutdownDelay()));
         }
         if (spec.getEndpoint().hasDrainPeriod()) {
-            document.put("DrainPeriod", DockerText.of(spec.getEndpoint().getDrainPeriod()).toNanos());
+            document.put("DrainPeriod", ProtoTime.toNanos(spec.getEndpoint().getDrainPeriod()));
         }
         putUnlessEmpty(document, "Domains",
                 spec.getEndpoint().getDomainsList().stream().<Object>map(SpecDocument::of).toList());

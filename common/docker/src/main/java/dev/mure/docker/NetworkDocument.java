@@ -1,6 +1,7 @@
 package dev.mure.docker;
 
 import com.google.protobuf.Timestamp;
+import dev.mure.features.ProtoTime;
 import dev.mure.node.docker.OverlayDescription;
 import dev.mure.node.docker.OverlayDescription.Pool;
 import dev.mure.node.template.TemplateObject;
@@ -10,7 +11,6 @@ import dev.mure.v1.NetworkService;
 import dev.mure.v1.NetworkTask;
 import dev.mure.v1.NetworkView;
 import dev.mure.v1.SentAddressing;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -42,7 +42,7 @@ public final class NetworkDocument {
         Pool pool = new Pool(network.getSubnet(), sent.getIpRange(), sent.getGateway(),
                 LabelJson.toMap(sent.getAuxiliaryAddressesList()));
         TemplateObject document = new OverlayDescription(object.getId(), object.getName(),
-                Instant.ofEpochSecond(created.getSeconds(), created.getNanos()), pool, network.getInternal(),
+                ProtoTime.toInstant(created), pool, network.getInternal(),
                 network.getAttachable(), LabelJson.toMap(network.getOptionsList()),
                 LabelJson.toMap(object.getLabelsList()))
                 .toDocument();

@@ -6,6 +6,7 @@ import com.google.protobuf.Descriptors.OneofDescriptor;
 import com.google.protobuf.Duration;
 import com.google.protobuf.Message;
 import dev.mure.docker.text.ShareText;
+import dev.mure.features.ProtoTime;
 import dev.mure.node.template.TemplateObject;
 import dev.mure.v1.DockerOptions;
 import dev.mure.v1.Label;
@@ -109,7 +110,7 @@ public final class SpecDocument {
 
     private static @Nullable Object value(Object value) {
         return switch (value) {
-            case Duration duration -> DockerText.of(duration);
+            case Duration duration -> ProtoTime.toDuration(duration);
             case Share share -> shareValue(share);
             case Message source -> of(source);
             case EnumValueDescriptor constant -> enumName(constant);

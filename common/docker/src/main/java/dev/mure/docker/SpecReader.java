@@ -10,6 +10,7 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Descriptors.OneofDescriptor;
 import com.google.protobuf.Duration;
 import com.google.protobuf.Message;
+import dev.mure.features.ProtoTime;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.EndpointSpec;
 import dev.mure.v1.IngressPort;
@@ -252,8 +253,8 @@ public final class SpecReader {
 
     private Message readMessage(Message.Builder builder, JsonElement json, String path) throws InvalidFieldException {
         if (builder instanceof Duration.Builder) {
-            return DockerText
-                    .of(java.time.Duration.ofNanos(JsonValues.number(json, path, Long.MIN_VALUE, Long.MAX_VALUE)));
+            return ProtoTime
+                    .toProto(java.time.Duration.ofNanos(JsonValues.number(json, path, Long.MIN_VALUE, Long.MAX_VALUE)));
         }
         if (builder instanceof Share.Builder) {
             return Share.newBuilder().setCount((int) JsonValues.number(json, path, 0, MAX_UNSIGNED_INT)).build();

@@ -38,13 +38,15 @@ final class ProxyHeaders {
             ExtensionHeaderNames.PATH.text());
     /** A Connection header that removed one of these would change where the message ends or goes. */
     private static final Set<String> FRAMING = Set.of("content-length", "transfer-encoding", "host");
-    /**
-     * Also matches underscores, which CGI and its descendants do not distinguish from hyphens. Some PHP frameworks take
-     * the path from the last two fields.
-     */
+    /** Also matches underscores, which CGI and its descendants do not distinguish from hyphens. */
     private static final Pattern FORWARDING =
             Pattern.compile("(?i)forwarded|x[-_](forwarded[-_].*|real[-_]ip|(original|rewrite)[-_]url)");
-    private static final Pattern REAL_IP_SPELLINGS = Pattern.compile("(?i)x[-_]real[-_]ip");
+    /**
+     * The fields that load balancers pass on from their clients unchecked. Some PHP frameworks take the path from the
+     * last two, which would bypass its password.
+     */
+    private static final Pattern NEVER_TRUSTED =
+            Pattern.compile("(?i)x[-_](real[-_]ip|(original|rewrite)[-_]url)");
     /** Protocols that carry further HTTP requests, with which a client could bypass the routes and their passwords. */
     private static final Pattern CARRIES_HTTP = Pattern.compile("(?i)(?<![\\w-])(h2c?(-[0-9]+)?|http|tls)(?![\\w-])");
     /** The statuses that blame the server: UNKNOWN, DEADLINE_EXCEEDED, UNIMPLEMENTED to DATA_LOSS. */
@@ -122,7 +124,7 @@ final class ProxyHeaders {
             if (headers.contains(FORWARDED_PROTO)) {
                 secure = isForwardedFromTls(headers);
             }
-            removeMatching(headers, REAL_IP_SPELLINGS);
+            removeMatching(headers, NEVER_TRUSTED);
         } else {
             removeForwarding(headers);
         }

@@ -192,6 +192,8 @@ class RequestRouterTest {
             X-Forwarded-For   | 203.0.113.9, unknown                 | X-Real-Ip         | 10.1.2.3
             X-Real-Ip         | 203.0.113.9                          | X-Real-Ip         | 10.1.2.3
             X_Real_Ip         | 203.0.113.9                          | X_Real_Ip         |
+            X-Original-URL    | /admin                               | X-Original-URL    |
+            X_Rewrite_Url     | /admin                               | X_Rewrite_Url     |
             X-Forwarded-Proto | wss                                  | X-Forwarded-Proto | https
             X-Forwarded-Proto | https, https                         | X-Forwarded-Proto | https
             X-Forwarded-Proto | ws                                   | X-Forwarded-Proto | http

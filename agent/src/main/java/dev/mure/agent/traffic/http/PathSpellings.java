@@ -31,45 +31,76 @@ final class PathSpellings {
      * and the delimiters that appear when a decoded path is parsed again.
      */
     private static final String DELIMITERS = ".:;?#";
+    private static final int ASCII_END = 0x80;
+    /** Limits the work that a request causes before it is authenticated. Real paths stay far below both. */
+    private static final int MAX_NON_ASCII = 1_024;
+    private static final int MAX_SCRIPTS = 8;
 
-    /** Each reading is a list of segments in lower case. */
-    private final Set<List<String>> readings = new LinkedHashSet<>();
-    private final List<String> routed;
+    /**
+     * One way to read the path.
+     *
+     * @param segments in lower case
+     * @param withoutDirectory true if it omits everything up to a PHP script
+     */
+    private record Reading(List<String> segments, boolean withoutDirectory) {}
+
+    private final Set<Reading> readings = new LinkedHashSet<>();
+    private final Site routed;
+    private boolean ambiguous;
 
     /**
      * @param path as it was sent
      * @param routed the site that the request goes to
      */
     PathSpellings(String path, Site routed) {
-        this.routed = routed.segments();
+        this.routed = routed;
         // The URL parsers of Node and PHP take the first segment after two slashes for a host.
         boolean startsWithHost = path.replace('\\', '/').startsWith("//");
-        String text = path;
-        for (int decoded = 0; decoded < DECODINGS; decoded++) {
-            String reading = PARAMETERS.matcher(text).replaceAll("");
-            for (int i = decoded; i < DECODINGS; i++) {
-                reading = decode(reading);
+        for (String text : decodings(path)) {
+            if (text.codePoints().filter(c -> c >= ASCII_END).count() > MAX_NON_ASCII) {
+                ambiguous = true;
+                return;
             }
-            List<String> segments = segments(reading);
+            List<String> segments = segments(text);
+            ambiguous |= segments.contains(".") || segments.contains("..");
             add(segments);
             if (startsWithHost && !segments.isEmpty()) {
                 add(segments.subList(1, segments.size()));
             }
-            text = decode(text);
         }
     }
 
-    /** Also adds the readings of PHP, where {@code /index.php/admin} is {@code /admin}. */
+    /** Returns the decoded path, with its parameters removed before each of the decodings in turn. */
+    private static Set<String> decodings(String path) {
+        Set<String> results = new LinkedHashSet<>();
+        String text = path;
+        for (int decoded = 0; decoded < DECODINGS; decoded++) {
+            String bytes = PARAMETERS.matcher(text).replaceAll("");
+            for (int i = decoded; i < DECODINGS; i++) {
+                bytes = decode(bytes);
+            }
+            results.add(new String(bytes.getBytes(ISO_8859_1), UTF_8));
+            text = decode(text);
+        }
+        return results;
+    }
+
+    /** Also adds the readings of PHP, where {@code /index.php/admin} is {@code /admin}, even below a directory. */
     private void add(List<String> segments) {
-        readings.add(segments);
-        for (int script = routed.size(); script < segments.size() - 1; script++) {
-            if (segments.get(script).endsWith(".php")) {
-                List<String> withoutScript = new ArrayList<>(segments);
-                withoutScript.remove(script);
-                readings.add(withoutScript);
-                readings.add(segments.subList(script + 1, segments.size()));
+        readings.add(new Reading(segments, false));
+        int scripts = 0;
+        for (int i = routed.segments().size(); i < segments.size() - 1; i++) {
+            if (!segments.get(i).endsWith(".php")) {
+                continue;
+            }
+            if (++scripts > MAX_SCRIPTS) {
+                ambiguous = true;
                 return;
             }
+            List<String> withoutScript = new ArrayList<>(segments);
+            withoutScript.remove(i);
+            readings.add(new Reading(withoutScript, false));
+            readings.add(new Reading(segments.subList(i + 1, segments.size()), true));
         }
     }
 
@@ -80,12 +111,24 @@ final class PathSpellings {
         return RequestTarget.percentDecode(unescaped).replace('\\', '/');
     }
 
-    private static List<String> segments(String bytes) {
-        String text = Normalizer.normalize(new String(bytes.getBytes(ISO_8859_1), UTF_8), Normalizer.Form.NFKC);
-        // By way of upper case, which maps the dotless i to ASCII too.
-        String folded = text.replace('\u0130', 'i').toUpperCase(Locale.ROOT).toLowerCase(Locale.ROOT);
+    /** Works on single code points, because the JDK takes quadratic time for some runs of them. */
+    private static String fold(String text) {
+        StringBuilder folded = new StringBuilder(text.length());
+        text.codePoints().forEach(c -> {
+            if (c < ASCII_END) {
+                folded.append(Character.toLowerCase((char) c));
+            } else {
+                // By way of upper case, which maps the dotless i to ASCII too.
+                folded.append(Normalizer.normalize(Character.toString(c), Normalizer.Form.NFKC).replace('\u0130', 'i')
+                        .toUpperCase(Locale.ROOT).toLowerCase(Locale.ROOT));
+            }
+        });
+        return folded.toString();
+    }
+
+    private static List<String> segments(String text) {
         List<String> segments = new ArrayList<>();
-        for (String segment : folded.split("/")) {
+        for (String segment : fold(text).split("/")) {
             String name = trim(segment);
             if (!name.isEmpty() && !SESSION.matcher(name).matches()) {
                 segments.add(name);
@@ -111,9 +154,9 @@ final class PathSpellings {
         return Character.isISOControl(c) || Character.isSpaceChar(c) || c == '\uFEFF' || c == '\uFFFD';
     }
 
-    /** True if a reading has a dot segment, with which it could lead anywhere. */
-    boolean hasDotSegment() {
-        return readings.stream().anyMatch(segments -> segments.contains(".") || segments.contains(".."));
+    /** True if the path could lead anywhere: it has a dot segment, or is too costly to read in every way. */
+    boolean isAmbiguous() {
+        return ambiguous;
     }
 
     /**
@@ -123,12 +166,12 @@ final class PathSpellings {
      */
     List<Site> protectedSites(List<Site> sites) {
         List<Site> meant = new ArrayList<>();
-        for (List<String> reading : readings) {
+        for (Reading reading : readings) {
             // The entry that the path matches exactly wins over those that are no more specific.
-            int minSegments = startsWith(reading, routed) ? routed.size() + 1 : 0;
+            int minSegments = startsWith(reading.segments(), routed.segments()) ? routed.segments().size() + 1 : 0;
             for (Site site : sites) {
                 if (site.passwords().isPresent() && site.segments().size() >= minSegments
-                        && startsWith(reading, site.segments())) {
+                        && startsWith(reading.segments(), site.segments()) && mayReach(reading, site)) {
                     if (!meant.contains(site)) {
                         meant.add(site);
                     }
@@ -137,6 +180,15 @@ final class PathSpellings {
             }
         }
         return meant;
+    }
+
+    /**
+     * Another service's password counts too, because the routed one may run the same program or be a proxy for it. The
+     * exception is a script of a service that has its own directory: {@code /wiki/index.php/Main_Page} is its page.
+     */
+    private boolean mayReach(Reading reading, Site site) {
+        return !reading.withoutDirectory() || routed.segments().isEmpty()
+                || site.route().getServiceId().equals(routed.route().getServiceId());
     }
 
     private static boolean startsWith(List<String> reading, List<String> prefix) {

@@ -127,7 +127,7 @@ final class RequestRouter {
         List<Site> guards = new ArrayList<>(0);
         if (host.hasPaths() && host.hasPasswords()) {
             PathSpellings spellings = new PathSpellings(target.path(), site);
-            if (spellings.hasDotSegment()) {
+            if (spellings.isAmbiguous()) {
                 return respond(HttpResponseStatus.BAD_REQUEST);
             }
             guards.addAll(spellings.protectedSites(host.sites()));

@@ -39,7 +39,10 @@ class RequestRouterTest {
                     domain("site.test", "/admin/public"), domain("site.test", "/admin.css"),
                     locked("site.test", "/Blog/edit"), domain("site.test", "/blog/Edit"),
                     locked("staging.test", ""), locked("site.test", "/api").setAllowPreflight(true),
-                    domain("staging.test", "/hooks"), locked("staging.test", "/admin")),
+                    domain("staging.test", "/hooks"), locked("staging.test", "/admin"),
+                    domain("staging.test", "/hooks/api.php")),
+            "wiki", route("wiki", domain("staging.test", "/wiki"), locked("staging.test", "/wiki/private"),
+                    locked("site.test", "/ops")),
             "v2", route("v2", domain("shop.test", "/api/v2")),
             "host", Route.newBuilder().setHost(HostRoute.newBuilder().setName("shop.test")
                     .addChallenges(HttpChallenge.newBuilder().setToken("token").setResponse("proof"))
@@ -112,7 +115,7 @@ class RequestRouterTest {
         // Tomcat's path parameters.
         "/Admin;a=b", "/;a%2Fb/admin", "/;a%5Cb/admin", "/%3Ba%252Fb/Admin", "/;a\\Admin",
         // PHP's front controllers.
-        "/index.php/admin", "/x/index.php/admin/users",
+        "/index.php/admin", "/x/index.php/admin/users", "/a.php/index.php/admin",
         // A path that is decoded or parsed twice, as behind nginx.
         "/%2561dmin", "/admin%252Fusers", "/admin%3Fx", "/admin%23x", "//host/admin", "/\\host/admin"})
     void otherSpellingsOfAPathNeedItsPasswordButKeepTheirRoute(String uri) {
@@ -144,11 +147,36 @@ class RequestRouterTest {
             staging.test | /hooks/index.php/users    | staging.test
             staging.test | /;%2Fhooks/users          | staging.test
             staging.test | //hooks/users             | staging.test
+            staging.test | /hooks/api.php/users      | ''
+            staging.test | /wiki/index.php/Main_Page | ''
+            staging.test | /wiki/index.php/admin     | ''
+            staging.test | /wiki/index.php/private   | staging.test/wiki/private
+            staging.test | //wiki/users              | staging.test
+            site.test    | /Ops                      | site.test/ops
+            site.test    | /x/index.php/ops          | site.test/ops
             staging.test | /admin                    | staging.test/admin
             staging.test | /Admin                    | staging.test/admin staging.test
             """)
     void anExactEntryWinsOverOtherSpellings(String host, String uri, String expected) {
         assertThat(guards(request(host, uri))).isEqualTo(expected);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            /       | 15000 | Admin             | site.test/admin
+            %20     | 5000  | Admin             | site.test/admin
+            (S(a))/ | 2000  | Admin             | site.test/admin
+            x       | 15000 | /index.php/admin  | site.test/admin
+            %C2%A0  | 1024  | Admin             | site.test/admin
+            %C2%A0  | 1025  | Admin             | 400
+            %CE%A3  | 1024  | /page             | ''
+            %CE%A3  | 2500  | /page             | 400
+            %CC%81  | 2500  | /page             | 400
+            a.php/  | 8     | admin             | site.test/admin
+            a.php/  | 9     | admin             | 400
+            """)
+    void aPaddedPathNeedsThePasswordOrIsRefused(String padding, int count, String rest, String expected) {
+        assertThat(guards(request("site.test", "/" + padding.repeat(count) + rest))).isEqualTo(expected);
     }
 
     private String guards(HttpRequest request) {

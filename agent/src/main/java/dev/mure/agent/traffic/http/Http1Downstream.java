@@ -120,6 +120,9 @@ final class Http1Downstream extends Downstream {
             current = queued.remove();
             clientKeepsAlive = HttpUtil.isKeepAlive(current.request());
             resumeReading();
+            if (halfClosed) {
+                current.onClientHalfClosed();
+            }
             current.start();
         }
         starting = false;

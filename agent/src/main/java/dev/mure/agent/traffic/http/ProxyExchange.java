@@ -69,6 +69,7 @@ final class ProxyExchange {
     private boolean connecting;
     private boolean requestComplete;
     private boolean clientHalfClosed;
+    private long halfClosedNanos;
     /** The protocols to which the client asks to switch. */
     private Optional<String> upgrade = Optional.empty();
     /** True while registered with {@link OpenStreams}. */
@@ -179,12 +180,17 @@ final class ProxyExchange {
         UpstreamPool pool = proxy.pool(client.channel);
         connecting = true;
         ConnectRetry.start(client.channel.eventLoop(), client.connection.port, proxy.loadBalancer,
-                tried -> state == State.CONNECTING
+                tried -> state == State.CONNECTING && !mayBeAbandoned()
                         ? proxy.loadBalancer.select(site.domain(), tried, revisions)
                         : new Selection.Unavailable(),
                 (target, port) -> pool.acquire(target, port, protocol(), reuse)
                         .whenComplete((_, failure) -> countIfRefused(target, failure)),
                 this::onConnected);
+    }
+
+    /** A client that has half-closed may have left and sent the request again, so it must not wait for a task. */
+    private boolean mayBeAbandoned() {
+        return clientHalfClosed && System.nanoTime() - halfClosedNanos >= HttpLimits.HALF_CLOSE_WINDOW.toNanos();
     }
 
     private void countIfRefused(RouteTarget target, @Nullable Throwable failure) {
@@ -213,9 +219,6 @@ final class ProxyExchange {
         taskId = selection.target().getTaskId();
         attempt = new RequestAttempt(proxy.counters.of(selection.target()), visitor,
                 () -> proxy.pool(client.channel).isNodeReachable(selection.target(), selection.port()));
-        if (clientHalfClosed) {
-            attempt.countAbandoned();
-        }
         newConnections += task.isReused() ? 0 : 1;
         task.attach(this);
         client.timer.restart(site().timeout());
@@ -251,16 +254,12 @@ final class ProxyExchange {
         }
     }
 
-    /**
-     * Continues although the client has finished sending. It may also have left, which looks the same, so the outcome
-     * is not judged.
-     */
+    /** Continues although the client has finished sending. The task's response is judged like any other. */
     void onClientHalfClosed() {
         clientHalfClosed = true;
+        halfClosedNanos = System.nanoTime();
         if (state == State.UPGRADED) {
             Objects.requireNonNull(upstream).endOutput();
-        } else if (attempt != null) {
-            attempt.countAbandoned();
         }
     }
 

@@ -267,6 +267,7 @@ class HttpProxyTest extends HttpProxyFixture {
         try (Socket impatient = shop.connect()) {
             write(impatient, "GET / HTTP/1.1\r\nHost: localhost\r\n\r\n");
             awaitPending();
+            impatient.setSoLinger(true, 0); // An early FIN would be a half-close.
         }
         assertThat(awaitSettled().getJudged()).isEqualTo(RequestCounts.getDefaultInstance());
         assertThat(counted().getRequests()).isEqualTo(1);

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.mure.v1.Domain;
+import dev.mure.v1.RequestCounts;
 import dev.mure.v1.Route;
 import dev.mure.v1.RouteTarget;
 import dev.mure.v1.Routes;
@@ -179,6 +180,35 @@ class LoadBalancerClientTest extends HttpProxyFixture {
 
             assertThat(readAll(socket)).containsSubsequence("200 OK", "!", "200 OK", "?").endsWith("0\r\n\r\n");
         }
+    }
+
+    @Test
+    void aHalfClosedRequestDoesNotWaitForATask() throws Exception {
+        shop.route.setTasksExpected(true);
+        shop.serve();
+
+        try (Socket socket = shop.connect()) {
+            write(socket, "POST / HTTP/1.1\r\nHost: localhost\r\nContent-Length: 1\r\n\r\n!");
+            socket.shutdownOutput();
+            socket.setSoTimeout(20_000); // Other requests wait for 30 s.
+
+            assertThat(readAll(socket)).startsWith("HTTP/1.1 503");
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"200, 0", "500, 1"})
+    void judgesTheResponseToAClientThatHalfCloses(int status, long errors) throws Exception {
+        shop.serve(rawTask("a", socket -> write(socket, "HTTP/1.0 " + status + " Status\r\n\r\n")));
+
+        try (Socket socket = shop.connect()) {
+            write(socket, REQUEST);
+            socket.shutdownOutput();
+            assertThat(readAll(socket)).startsWith("HTTP/1.1 " + status);
+        }
+
+        assertThat(awaitSettled().getJudged()).extracting(RequestCounts::getRequests, RequestCounts::getErrors)
+                .containsExactly(1L, errors);
     }
 
     @Test

@@ -20,6 +20,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /** An immutable snapshot of all domains, by host name. */
 final class HostTable {
@@ -31,7 +32,10 @@ final class HostTable {
      * @param sites ordered by path, the longest first
      */
     record VirtualHost(HostRoute route, List<Site> sites, List<IpSubnetFilterRule> trustedProxies) {
-        boolean trusts(InetAddress address) {
+        boolean trusts(@Nullable InetAddress address) {
+            if (address == null) {
+                return false;
+            }
             for (IpSubnetFilterRule proxy : trustedProxies) {
                 if (proxy.matches(new InetSocketAddress(address, 0))) {
                     return true;
@@ -133,7 +137,7 @@ final class HostTable {
     }
 
     /** The settings belong to the cluster, so any name has them. */
-    boolean acceptsProxyProtocol(InetAddress peer) {
+    boolean acceptsProxyProtocol(@Nullable InetAddress peer) {
         Iterator<VirtualHost> all = hosts.values().iterator();
         if (!all.hasNext()) {
             return false;

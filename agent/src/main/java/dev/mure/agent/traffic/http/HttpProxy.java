@@ -67,7 +67,7 @@ public final class HttpProxy implements AutoCloseable {
                         InboundConnection connection = new InboundConnection(context, channel, binding.port(), tls);
                         channel.pipeline().addLast(TcpKeepAlive.INSTANCE, connection);
                         if (context.hosts().acceptsProxyProtocol(connection.peer())) {
-                            channel.pipeline().addLast(new ProxyProtocolDecoder(connection));
+                            channel.pipeline().addLast(new ProxyProtocolDetector(connection));
                         }
                         if (tls) {
                             channel.pipeline().addLast(new TlsAcceptor(connection));

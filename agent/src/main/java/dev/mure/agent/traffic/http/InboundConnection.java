@@ -13,6 +13,7 @@ import io.netty.util.ReferenceCountUtil;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -30,7 +31,7 @@ final class InboundConnection extends ChannelInboundHandlerAdapter {
     final Channel channel;
     final PublishedPort port;
     final boolean tls;
-    private InetAddress peer;
+    private @Nullable InetAddress peer;
     /** Cached, because every request needs it. */
     private String peerText;
     private long charged;
@@ -44,7 +45,11 @@ final class InboundConnection extends ChannelInboundHandlerAdapter {
         peerText = NetUtil.toAddressString(peer);
     }
 
-    /** Returns the address of the other side, or the one that it has named by the PROXY protocol. */
+    /**
+     * Returns the address of the other side, or the one that it has named by the PROXY protocol; null if its header
+     * names none, so that anybody may be the sender.
+     */
+    @Nullable
     InetAddress peer() {
         return peer;
     }
@@ -53,9 +58,12 @@ final class InboundConnection extends ChannelInboundHandlerAdapter {
         return peerText;
     }
 
-    void setPeer(InetAddress address) {
+    /** Without an address, tasks and the log get that of the proxy. */
+    void setPeer(@Nullable InetAddress address) {
         peer = address;
-        peerText = NetUtil.toAddressString(address);
+        if (address != null) {
+            peerText = NetUtil.toAddressString(address);
+        }
     }
 
     @Override

@@ -15,6 +15,7 @@ import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /** Decides whether a request is proxied, or answered by the node itself. Pure. */
 final class RequestRouter {
@@ -46,7 +47,7 @@ final class RequestRouter {
     }
 
     /** Routes by the request's own host, not by the TLS handshake: clients reuse a connection for other names. */
-    Routing route(HttpRequest request, HostTable hosts, InetAddress peer, boolean tls) {
+    Routing route(HttpRequest request, HostTable hosts, @Nullable InetAddress peer, boolean tls) {
         Optional<HttpResponseStatus> refusal = refusal(request);
         if (refusal.isPresent()) {
             return respond(refusal.get());

@@ -13,7 +13,6 @@ import dev.mure.v1.Routes;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
-import java.net.SocketException;
 import java.net.SocketTimeoutException;
 import java.net.http.HttpClient;
 import java.net.http.HttpClient.Version;
@@ -140,6 +139,10 @@ class LoadBalancerClientTest extends HttpProxyFixture {
 
         assertThat(shop.exchange(claim)).endsWith("203.0.113.9");
         assertThat(shop.exchange(header("PROXY TCP4 192.0.2.7 10.0.0.1 4711 80") + claim)).endsWith("192.0.2.7");
+        for (String withoutClient : List.of("PROXY UNKNOWN", "20 00 0000", "21 00 0000",
+                "21 12 000c c0000207 0a000001 1267 0050", "21 31 00d8" + "00".repeat(216))) {
+            assertThat(shop.exchange(header(withoutClient) + claim)).as(withoutClient).endsWith("127.0.0.1");
+        }
         assertThat(curl("--haproxy-protocol", "--http2-prior-knowledge", "-H", "Host: localhost", http("/")))
                 .isEqualTo("127.0.0.1");
     }
@@ -147,10 +150,10 @@ class LoadBalancerClientTest extends HttpProxyFixture {
     @ParameterizedTest
     @ValueSource(strings = {"PROXY TCP4 proxy.test 10.0.0.1 4711 80", "PROXY TCP4 192.0.2.7", "21 11 0004 c0000207",
         "31 11 000c c0000207 0a000001 1267 0050"})
-    void resetsAConnectionWithAMalformedHeader(String header) throws Exception {
+    void closesAConnectionWithAMalformedHeader(String header) throws Exception {
         acceptProxyProtocolFrom("127.0.0.1");
 
-        assertThatThrownBy(() -> shop.exchange(header(header) + REQUEST)).isInstanceOf(SocketException.class);
+        assertThat(shop.exchange(header(header) + REQUEST)).isEmpty();
     }
 
     @ParameterizedTest

@@ -15,6 +15,7 @@ import dev.mure.it.traffic.RequestLoad;
 import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
 import dev.mure.lab.SystemCommand;
+import dev.mure.trust.Certificates;
 import io.grpc.CallOptions;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusException;
@@ -29,8 +30,16 @@ import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.KeyStore;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -41,6 +50,10 @@ import java.util.SortedSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.zip.CRC32;
+import javax.net.ssl.SNIHostName;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLParameters;
+import javax.net.ssl.TrustManagerFactory;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -105,7 +118,7 @@ class HttpsIT {
     }
 
     @Test
-    void curlTransfersBodiesThatAreLargerThanTheAgentsHeap() throws IOException {
+    void transfersBodiesThatAreLargerThanTheAgentsHeap() throws Exception {
         Path file = directory.resolve("large");
         Path copy = directory.resolve("copy");
         CRC32 checksum = new CRC32();
@@ -118,11 +131,33 @@ class HttpsIT {
                 out.write(megabyte);
             }
         }
+        String expected = Files.size(file) + " " + checksum.getValue();
+        assertThat(curl("--http1.1", "--upload-file", file.toString(), url + "/upload")).isEqualTo(expected);
+        assertThat(uploadOverHttp2(file)).isEqualTo(expected);
         for (String version : List.of("--http1.1", "--http2")) {
-            assertThat(curl(version, "--upload-file", file.toString(), url + "/upload"))
-                    .isEqualTo(Files.size(file) + " " + checksum.getValue());
             curl(version, "--output", copy.toString(), url + "/download?" + file);
             assertThat(Files.mismatch(file, copy)).isEqualTo(-1);
+        }
+    }
+
+    /** Avoids curl, whose versions 7.84 to 8.4 can corrupt such an upload, or hang. */
+    private String uploadOverHttp2(Path file) throws Exception {
+        KeyStore roots = KeyStore.getInstance(KeyStore.getDefaultType());
+        roots.load(null, null);
+        roots.setCertificateEntry("root", Certificates.parseAll(Files.readString(root())).getFirst());
+        TrustManagerFactory trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
+        trust.init(roots);
+        SSLContext tls = SSLContext.getInstance("TLS");
+        tls.init(null, trust.getTrustManagers(), null);
+        // The JDK sends no server name without a dot by itself.
+        SSLParameters parameters = tls.getDefaultSSLParameters();
+        parameters.setServerNames(List.of(new SNIHostName("localhost")));
+        try (HttpClient client = HttpClient.newBuilder().sslContext(tls).sslParameters(parameters).build()) {
+            HttpResponse<String> response = client.send(HttpRequest.newBuilder(URI.create(url + "/upload"))
+                    .timeout(Duration.ofMinutes(5)).PUT(BodyPublishers.ofFile(file)).build(), BodyHandlers.ofString());
+            assertThat(response.version()).isEqualTo(HttpClient.Version.HTTP_2);
+            assertThat(response.statusCode()).isEqualTo(200);
+            return response.body();
         }
     }
 

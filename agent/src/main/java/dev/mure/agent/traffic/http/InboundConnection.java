@@ -49,8 +49,7 @@ final class InboundConnection extends ChannelInboundHandlerAdapter {
      * Returns the address of the other side, or the one that it has named by the PROXY protocol; null if its header
      * names none, so that anybody may be the sender.
      */
-    @Nullable
-    InetAddress peer() {
+    @Nullable InetAddress peer() {
         return peer;
     }
 

@@ -2,6 +2,7 @@ package dev.mure.manager.operations.domain;
 
 import dev.mure.docker.StackLabel;
 import dev.mure.features.DomainNames;
+import dev.mure.features.NewFields;
 import dev.mure.manager.planning.certificates.CertificateSource;
 import dev.mure.manager.planning.traffic.DomainHandover;
 import dev.mure.manager.replication.leader.RejectedException;
@@ -9,12 +10,14 @@ import dev.mure.manager.state.spec.DomainPorts;
 import dev.mure.manager.state.spec.ServiceDomain;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.HostPort;
+import dev.mure.manager.state.store.TaskStates;
 import dev.mure.spec.domain.DomainClaims;
 import dev.mure.spec.domain.DomainSyntax;
 import dev.mure.spec.domain.DomainText;
 import dev.mure.spec.domain.RedirectLoops;
 import dev.mure.v1.Domain;
 import dev.mure.v1.EndpointSpec;
+import dev.mure.v1.Node;
 import dev.mure.v1.Revision;
 import dev.mure.v1.Service;
 import dev.mure.v1.ServiceSpec;
@@ -62,6 +65,10 @@ public final class DomainChecks {
                             : stack.isEmpty() || !StackLabel.belongsTo(other.service().getLabelsList(), stack.get())));
             DomainSecrets.check(state, domain);
             requireOrderable(state, domain);
+            if (domain.getAllowPreflight() || domain.getHttp1Only()) {
+                requireAgents(state, NewFields.of(domain).level(), "domain " + DomainText.address(domain) + ": "
+                        + (domain.getAllowPreflight() ? "allow-preflight" : "http1-only"));
+            }
         }
         Stream<Domain> all = Stream.concat(after.getEndpoint().getDomainsList().stream(),
                 others(state, serviceId)
@@ -71,6 +78,18 @@ public final class DomainChecks {
         // In a stack, another service's step may yet serve a path, or a name that a wildcard covers.
         requireNoLoop(added, all.filter(domain -> stack.isEmpty()
                 || (domain.getPath().isEmpty() && !DomainSyntax.isWildcard(domain.getName()))));
+    }
+
+    /** Rejects an option that an older agent would ignore while it serves domains. */
+    static void requireAgents(ClusterState state, int level, String option) throws RejectedException {
+        List<String> older = state.nodes().stream()
+                .filter(node -> TaskStates.isProxying(node) && DomainPorts.canServe(node)
+                        && node.getDescription().getFeatureLevel() < level)
+                .map(Node::getName).sorted().toList();
+        if (!older.isEmpty()) {
+            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION,
+                    option + ": needs a newer agent on " + String.join(", ", older) + ": upgrade Mure there first");
+        }
     }
 
     /** Any authority but Let's Encrypt may be a private one, and so decides for itself. */

@@ -1,6 +1,5 @@
 package dev.mure.manager.planning.explain;
 
-import dev.mure.docker.StackLabel;
 import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.explain.Remediation.Advice;
 import dev.mure.manager.state.store.ClusterState;
@@ -62,7 +61,7 @@ public final class HealthCheckCauses {
         }
         if (service.hasJob() && error.contains("--no-healthcheck turns it off")) {
             return Optional.of(new Advice("the check is meant for the image's own program: turn it off"
-                    + inComposeFile(service, "healthcheck: {disable: true}"),
+                    + Remediation.inComposeFile(service, "healthcheck: {disable: true}"),
                     "mure service update --no-healthcheck " + service.getName()));
         }
         return Optional.empty();
@@ -73,12 +72,8 @@ public final class HealthCheckCauses {
                 .filter(domain -> domain.getRedirect().isEmpty() && !domain.getName().startsWith("*"))
                 .map(Domain::getName).findFirst().orElse("HOST");
         return new Advice(condition + "give the probe the host that visitors use"
-                + inComposeFile(service, "http_host of the probe"),
+                + Remediation.inComposeFile(service, "http_host of the probe"),
                 "mure service update --health-host " + host + ' ' + service.getName());
-    }
-
-    private static String inComposeFile(Service service, String key) {
-        return StackLabel.stackOf(service.getLabelsList()).isPresent() ? " (in the compose file: " + key + ")" : "";
     }
 
     private static HealthProbe probe(ClusterState state, Service service) {

@@ -1,5 +1,6 @@
 package dev.mure.manager.planning.explain;
 
+import dev.mure.docker.StackLabel;
 import dev.mure.manager.planning.NodeUnavailability;
 import dev.mure.manager.planning.PlacementFailure;
 import dev.mure.manager.planning.judging.Deployments;
@@ -352,6 +353,11 @@ final class Remediation {
                 .orElseGet(() -> new Advice("update to a fixed image" + otherwise,
                         "mure service update --image IMAGE " + service.getName())
                         .withAction(Action.Kind.UPDATE_IMAGE, service));
+    }
+
+    /** Names the key of a setting for a service of a stack, whose next deployment undoes what a command changes. */
+    static String inComposeFile(Service service, String key) {
+        return StackLabel.stackOf(service.getLabelsList()).isPresent() ? " (in the compose file: " + key + ")" : "";
     }
 
     /** A job that its stack's rollback left unfinished would otherwise be run against the previous release. */

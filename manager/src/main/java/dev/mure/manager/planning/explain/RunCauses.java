@@ -40,7 +40,7 @@ final class RunCauses {
     static Advice advice(Cause.RunOverdue overdue) {
         Service job = overdue.job();
         if (!job.getJob().hasTimeout()) {
-            return new Advice("if it hangs, limit the duration of runs, including this one",
+            return new Advice("if it hangs, limit the duration of runs, including this one" + composeKey(job),
                     "mure service update --job-timeout DURATION " + job.getName());
         }
         return new Advice("wait until it ends or reaches its timeout of "
@@ -49,8 +49,13 @@ final class RunCauses {
     }
 
     static Advice advice(Cause.RunTimedOut timedOut) {
-        return new Advice("fix what makes it slow or raise its --job-timeout, then run it again",
+        return new Advice("fix what makes it slow or raise its --job-timeout" + composeKey(timedOut.job())
+                + ", then run it again",
                 "mure service update --force " + timedOut.job().getName())
                 .withAction(Action.Kind.RESTART, timedOut.job());
+    }
+
+    private static String composeKey(Service job) {
+        return Remediation.inComposeFile(job, "x-mure.job_timeout");
     }
 }

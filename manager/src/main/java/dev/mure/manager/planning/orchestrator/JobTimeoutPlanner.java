@@ -55,11 +55,11 @@ final class JobTimeoutPlanner implements Planner {
         RunTimer timer = RunTimers.ofCurrentRun(state, job).filter(running -> running.getError().isEmpty())
                 .orElseGet(() -> newTimer(current, desired));
         long deadline = timer.getStartedClockMillis() + StateTime.millis(job.getJob().getTimeout());
-        // If all tasks have terminated, the run may be over; otherwise its next task follows in this round.
-        if (nowMillis >= deadline && !desired.stream().allMatch(TaskStates::isTerminal)) {
+        if (nowMillis >= deadline && awaitsTask(state, job, current)) {
+            List<Slot> slots = ScheduledRuns.awaitedSlots(state, job);
             // The error comes first: a leader that finds only the stops would take the run for finished.
-            plan.setRunTimer(job.getId(), timer.toBuilder().setError(error(state, job, current))
-                    .setSlots(Slot.existingOf(state, job.getId()).size()).build());
+            plan.setRunTimer(job.getId(),
+                    timer.toBuilder().setError(error(state, job, current, slots)).setSlots(slots.size()).build());
             stop(desired, plan);
             return;
         }
@@ -69,6 +69,12 @@ final class JobTimeoutPlanner implements Planner {
         if (nowMillis < deadline) {
             plan.wakeAt(TimerKey.service(job.getId()), deadline);
         }
+    }
+
+    /** False if all awaited tasks have terminated: the run is then over, or its next task follows in this round. */
+    private static boolean awaitsTask(ClusterState state, Service job, CurrentSpec current) {
+        return ScheduledRuns.awaitedSlots(state, job).stream().flatMap(slot -> slot.desiredTasks().stream())
+                .anyMatch(task -> current.isInCurrentRun(task) && !TaskStates.isTerminal(task));
     }
 
     /** True if the run has done all its work after all: a task completed before its stop, or it was scaled down. */
@@ -95,8 +101,8 @@ final class JobTimeoutPlanner implements Planner {
     }
 
     /** Names the newest error too, because the run may have spent its time on retries or waiting for a node. */
-    private static String error(ClusterState state, Service job, CurrentSpec current) {
-        Optional<String> lastError = Slot.existingOf(state, job.getId()).stream()
+    private static String error(ClusterState state, Service job, CurrentSpec current, List<Slot> slots) {
+        Optional<String> lastError = slots.stream()
                 .filter(slot -> !JobPlanner.isDone(state, slot, current))
                 .flatMap(slot -> slot.tasks().stream())
                 .filter(task -> current.isInCurrentRun(task) && !ScheduledRuns.errorOf(state, task).isEmpty())

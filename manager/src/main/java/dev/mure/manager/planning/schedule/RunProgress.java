@@ -31,6 +31,10 @@ final class RunProgress {
         this.slots = Slot.existingOf(state, job.getId()).stream().filter(slot -> !isSkipped(slot)).toList();
     }
 
+    List<Slot> slots() {
+        return slots;
+    }
+
     /** A global job does not wait for a node that was unavailable before the job could start there. */
     private boolean isSkipped(Slot slot) {
         return job.hasGlobal() && isOnUnavailableNode(slot) && tasksOfRun(slot)

@@ -9,6 +9,8 @@ import dev.mure.v1.ScheduleStatus;
 import dev.mure.v1.ScheduledRun;
 import dev.mure.v1.Service;
 import dev.mure.v1.Task;
+import dev.mure.manager.planning.Slot;
+import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -59,6 +61,12 @@ public final class ScheduledRuns {
         return isRunning(job.getScheduleStatus())
                 ? tasksOfEarlierRuns(state, job).filter(task -> blocksNextRun(state, task)).findFirst()
                 : Optional.empty();
+    }
+
+    /** Returns the slots that the job's current run waits for. A scheduled run skips nodes that are unavailable. */
+    public static List<Slot> awaitedSlots(ClusterState state, Service job) {
+        List<Slot> available = job.hasScheduleStatus() ? new RunProgress(state, job).slots() : List.of();
+        return available.isEmpty() ? Slot.existingOf(state, job.getId()) : available;
     }
 
     /** Describes a {@link #blockingTask}. */

@@ -187,6 +187,63 @@ class JobTimeoutTest {
     }
 
     @Test
+    void aLateCompletionCountsAlthoughTheRunSkippedANodeThatIsDown() throws RejectedException {
+        create("sync:1", spec -> limited(hourly(global(spec))));
+        pass(1);
+        stack.completeJob("sync");
+        cluster.nodeDown("n1");
+        pass(60);
+
+        cluster.advance(600_000);
+        assertThat(tasks()).noneMatch(TaskStates::isDesired);
+        stack.completeJob("sync");
+
+        assertThat(results()).containsExactly("SUCCEEDED", "SUCCEEDED");
+        assertThat(job().hasRunTimer()).isFalse();
+    }
+
+    @Test
+    void aSkippedNodeDoesNotFailARunWhoseCompletionArrivesWithItsDeadline() throws RejectedException {
+        create("sync:1", spec -> limited(hourly(global(spec))));
+        pass(1);
+        stack.completeJob("sync");
+        cluster.nodeDown("n1");
+        pass(60);
+
+        cluster.advanceWithoutLeader(600_000);
+        stack.completeJob("sync");
+
+        assertThat(results()).containsExactly("SUCCEEDED", "SUCCEEDED");
+    }
+
+    @Test
+    void blamesANodeThatIsDownOnlyIfTheRunHadNoOther() throws RejectedException {
+        create("sync:1", spec -> limited(hourly(global(spec))));
+        pass(1);
+        stack.completeJob("sync");
+        cluster.nodeDown("n1");
+        pass(70);
+        assertThat(results()).containsExactly("SUCCEEDED", "FAILED " + TIMED_OUT);
+
+        cluster.nodeDown("n2");
+        pass(60);
+
+        assertThat(results()).hasSize(3).last().asString()
+                .startsWith("FAILED " + TIMED_OUT + "; last error: no suitable node");
+    }
+
+    @Test
+    void adviceForAJobOfAStackNamesTheKeyThatOutlastsTheNextDeployment() throws RejectedException {
+        stack.service("sync", "sync:1", spec -> hourly(StackScenario.job().apply(spec))).deploySuccessfully();
+        pass(61);
+        assertThat(explanations()).singleElement().asString().contains("run-overdue", "x-mure.job_timeout");
+
+        stack.service("sync", "sync:1", spec -> limited(hourly(StackScenario.job().apply(spec)))).deploy();
+        pass(11);
+        assertThat(explanations()).singleElement().asString().contains("run-timed-out", "x-mure.job_timeout");
+    }
+
+    @Test
     void aNodeThatJoinsAFinishedGlobalJobGetsTheWholeTimeout() throws RejectedException {
         create("sync:1", spec -> limited(global(spec)));
         stack.completeJob("sync");

@@ -72,6 +72,7 @@ import dev.mure.manager.lifecycle.cluster.ReachableLeader;
 import dev.mure.manager.lifecycle.cluster.SwarmView;
 import dev.mure.manager.lifecycle.join.ManagerRenewal;
 import dev.mure.manager.lifecycle.join.NewCluster;
+import dev.mure.manager.lifecycle.start.CloneCheck;
 import dev.mure.manager.lifecycle.start.ManagerOptions;
 import dev.mure.manager.lifecycle.unlock.Autolock;
 import dev.mure.manager.planning.IdSource;
@@ -134,6 +135,7 @@ final class ManagerServer {
     private final LeaderTasks leaderTasks;
     private final Autolock autolock;
     private final ManagerRenewal renewal;
+    private final Thread cloneCheck;
     private final GrpcServer grpc;
     private final InProcessChannel inProcess;
     private final HttpApiServer http;
@@ -159,6 +161,7 @@ final class ManagerServer {
                 new ProposalMetrics(metrics, cluster.leadership, System::nanoTime)::instrument, keys,
                 cluster.leaderChanges, agents.routeAcks, agents.traffic::count, random);
         autolock = new Autolock(member.feed(), keys);
+        cloneCheck = CloneCheck.watch(options, member, channels);
         EnrolmentService enrolment = new EnrolmentService(cluster.decisions, random, InstantSource.system());
         renewal = new ManagerRenewal(directory, tls, cluster.state, cluster.leadership::isLeader, enrolment,
                 () -> channels.to(options.grpcAddress()), otherManagers, random);
@@ -298,6 +301,7 @@ final class ManagerServer {
         http.start();
         renewal.start();
         autolock.start();
+        cloneCheck.start();
     }
 
     /**
@@ -315,6 +319,7 @@ final class ManagerServer {
         transferLeadership();
         renewal.close();
         autolock.close();
+        cloneCheck.interrupt();
         cluster.serviceWatches.close();
         cluster.eventWatches.close();
         cluster.clusterWatches.close();

@@ -7,6 +7,9 @@ import dev.mure.it.SharedCluster;
 import dev.mure.it.Specs;
 import dev.mure.lab.ClusterHarness;
 import dev.mure.lab.ClusterShape;
+import dev.mure.lab.ManagerNode;
+import dev.mure.lab.MureProcess;
+import dev.mure.lab.NodeSnapshot;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -38,6 +41,25 @@ class CopiedNodesIT {
         web.awaitTask("a new task runs", task -> ObservedService.isRunning(task) && !before.contains(task.getId()));
         assertThat(web.tasks().getFirst().getStatus().getError()).contains("the machine was restarted");
         ObservedService.assertProcessesMatchState(cluster);
+    }
+
+    @Test
+    void aClonedManagerExitsAsSoonAsItFindsTheOriginal() {
+        ManagerNode original = cluster.follower();
+        NodeSnapshot snapshot = cluster.snapshot(original.name());
+
+        MureProcess early = cluster.cloneNode(snapshot);
+        assertThat(early.awaitExit()).isEqualTo(77);
+        assertThat(early.log().lines()).as("nothing else has happened").singleElement().asString()
+                .contains("this machine is a clone", original.address());
+
+        original.kill();
+        MureProcess late = cluster.cloneNode(snapshot);
+        await().atMost(ClusterHarness.CONVERGENCE_TIMEOUT).until(() -> late.log().contains("is ready"));
+        original.process().start();
+        assertThat(late.awaitExit()).isEqualTo(77);
+        cluster.awaitReady();
+        assertThat(original.process().log()).doesNotContain("clone");
     }
 
     private ObservedService startService() {

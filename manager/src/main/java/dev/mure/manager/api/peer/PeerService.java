@@ -44,6 +44,7 @@ import io.grpc.stub.StreamObserver;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.function.Supplier;
 
 /**
@@ -51,6 +52,9 @@ import java.util.function.Supplier;
  * only on the leader.
  */
 public final class PeerService extends PeerGrpc.PeerImplBase {
+
+    /** Distinguishes this process from a manager that runs on a copy of its data directory. */
+    public static final String PROCESS_ID = UUID.randomUUID().toString();
 
     private final Decisions decisions;
     private final AppliedState state;
@@ -163,6 +167,7 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
         UnaryHandler.respond(out, () -> GetTermResponse.newBuilder()
                 .setTerm(membership.term())
                 .setRaftPeerId(membership.peerId())
+                .setProcess(PROCESS_ID)
                 .setFeatureLevel(FeatureLevel.CURRENT)
                 .build());
     }

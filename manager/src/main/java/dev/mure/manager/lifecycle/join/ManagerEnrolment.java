@@ -2,6 +2,7 @@ package dev.mure.manager.lifecycle.join;
 
 import dev.mure.manager.api.common.Statuses;
 import dev.mure.manager.api.http.HttpApiServer;
+import dev.mure.manager.lifecycle.start.CloneCheck;
 import dev.mure.manager.lifecycle.start.ManagerOptions;
 import dev.mure.manager.lifecycle.start.StartupException;
 import dev.mure.manager.lifecycle.unlock.StoredKeys;
@@ -84,6 +85,7 @@ public final class ManagerEnrolment {
      */
     private Credentials loadCredentials() throws StartupException, IOException, InterruptedException {
         Credentials stored = requireSameNode(ManagerCertificate.require(directory));
+        CloneCheck.requireAbsent(options, stored);
         Optional<JoinToken> token = options.token().filter(_ -> !options.join().isEmpty());
         if (token.isPresent() && new CredentialFile(directory).isOutdatedBy(token.get())) {
             return join(token.get(), JOIN_TIMEOUT);

@@ -17,7 +17,8 @@ public record FatalReason(Kind kind, String message) {
         STUCK(74, "Committed entries have not been applied for a long time."),
         APPLY_FAILED(75, "Out of memory or an internal error while applying an entry."),
         UNREADABLE(76, "The log or a snapshot was altered, or is encrypted with a key that this manager does not"
-                + " have.");
+                + " have."),
+        CLONED(77, "The data directory is a copy of that of a running manager.");
 
         private final int exitCode;
         private final String description;

@@ -395,6 +395,11 @@ public final class RaftMember implements AutoCloseable {
         return fatalSignal.future();
     }
 
+    /** Completes {@link #fatalError} for a reason that was detected outside Raft. */
+    public void fail(FatalReason.Kind kind, String message) {
+        fatalSignal.raise(kind, message);
+    }
+
     /** Closes the open term, if any, and stops taking part in the cluster. Waits for Ratis' threads to terminate. */
     @Override
     public void close() {

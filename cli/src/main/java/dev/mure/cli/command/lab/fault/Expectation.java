@@ -42,6 +42,10 @@ public record Expectation(String text, Predicate<LabSnapshot> condition) {
             }
         }
         for (NodeCondition node : nodes) {
+            if (node.manager() && node.cloneState() != NodeCondition.CloneState.NONE && node.isOperational()) {
+                expectations.add(new Expectation("the clone of " + node.name() + " exits",
+                        _ -> node.cloneState() == NodeCondition.CloneState.EXITED));
+            }
             if (node.runState() == RunState.CRASHED) {
                 expectations.add(new Expectation(node.name() + " does not exit unexpectedly", _ -> false));
             } else if ((node.diskFull() && node.runState() == RunState.ENDED) || writesToFullDisk(node, nodes)) {

@@ -315,6 +315,9 @@ final class Agent {
     }
 
     private LeaveClusterResponse leave(SslContext sslContext, boolean stopped) throws IOException {
+        if (!cluster.record().refusedAs(nodeId).isEmpty()) {
+            throw new IOException("this machine is a clone, and would make its original leave");
+        }
         List<String> managers = managers();
         Collections.shuffle(managers, random);
         String lastError = "no manager is known";

@@ -210,7 +210,8 @@ final class ManagerServer {
         final LeaderReporter reporter =
                 new LeaderReporter(cluster.leadership.withoutConfirmation(), cluster.leader, routeAcks);
         final Dispatcher dispatcher = new Dispatcher(nodeId, cluster.state,
-                new ReachableLeader(cluster.raft, cluster.peerHealth), reporter, ids, System::nanoTime);
+                new ReachableLeader(cluster.raft, cluster.peerHealth), reporter,
+                local -> new AgentQueryRouter(nodeId, cluster.state, local, channels), ids, System::nanoTime);
         final AgentQueryRouter queries = new AgentQueryRouter(nodeId, cluster.state, dispatcher, channels);
         final AgentStreams streams = new AgentStreams(nodeId, cluster.state, queries, ids);
         final UsageQuery usage = new UsageQuery(cluster.state, queries, System::nanoTime);

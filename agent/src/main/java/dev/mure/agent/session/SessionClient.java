@@ -142,6 +142,10 @@ public final class SessionClient {
                     throw new WrongClusterException(
                             "manager " + manager + " rejects this node: " + e.reason());
                 }
+                if (e.isRefusedAsClone() && cluster.record().refusedAs(nodeId).isEmpty()) {
+                    // After a restart, nothing else would distinguish this agent from the one that has the node.
+                    cluster.update(record -> record.withRefusal(nodeId, description.get().getProcess()));
+                }
                 logFailure("manager " + manager + ": " + e.reason());
             } catch (ContainerRuntimeException e) {
                 failedAttempts++;
@@ -182,6 +186,7 @@ public final class SessionClient {
             Hello hello = hello();
             stream.send(AgentMessage.newBuilder().setHello(hello).build(), settings.welcomeTimeout());
             Welcome welcome = awaitWelcome(stream);
+            cluster.update(record -> record.withRefusal(nodeId, ""));
             joinCluster(manager, welcome.getClusterId());
             log.info("Session {} with manager {}", welcome.getSessionId(), manager);
             managerSelector.onConnected(manager);
@@ -210,6 +215,7 @@ public final class SessionClient {
                 .setClusterId(stored.clusterId())
                 .setClusterEpoch(stored.epoch())
                 .setAppliedIndex(stored.index())
+                .setRefusedAs(stored.refusedAs(nodeId))
                 .setDescription(description.get())
                 .addAllHeldTaskIds(tasks.taskIdsWithContainer())
                 .setProblem(nodeProblem.get())

@@ -13,12 +13,14 @@ final class SessionEndedException extends Exception {
     private static final long serialVersionUID = 1L;
 
     private final boolean rejected;
+    private final boolean refusedAsClone;
     private final String reason;
 
     SessionEndedException(String reason) {
         super(reason);
         this.reason = reason;
         this.rejected = false;
+        this.refusedAsClone = false;
     }
 
     SessionEndedException(Status status) {
@@ -26,6 +28,7 @@ final class SessionEndedException extends Exception {
         this.reason = describe(status);
         this.rejected = status.getCode() == Status.Code.FAILED_PRECONDITION
                 || status.getCode() == Status.Code.PERMISSION_DENIED;
+        this.refusedAsClone = status.getCode() == Status.Code.ALREADY_EXISTS;
     }
 
     String reason() {
@@ -35,6 +38,11 @@ final class SessionEndedException extends Exception {
     /** Returns true if the manager has permanently rejected this agent. */
     boolean isRejected() {
         return rejected;
+    }
+
+    /** Returns true if the node belongs to another agent, until a user gives it to this one. */
+    boolean isRefusedAsClone() {
+        return refusedAsClone;
     }
 
     private static String describe(Status status) {

@@ -100,7 +100,8 @@ public final class ClusterFile implements AutoCloseable {
         return "cluster=" + record.clusterId() + "\nepoch=" + record.epoch() + "\nindex=" + record.index()
                 + "\nmanagers="
                 + String.join(",", record.managers()) + "\n"
-                + record.cleanedUpNode().map(node -> "settled=" + node + "\n").orElse("");
+                + record.cleanedUpNode().map(node -> "settled=" + node + "\n").orElse("")
+                + (record.refusal().isEmpty() ? "" : "refused=" + record.refusal() + "\n");
     }
 
     private static ClusterRecord read(Path file) throws IOException {
@@ -117,7 +118,7 @@ public final class ClusterFile implements AutoCloseable {
                     Long.parseLong(values.getOrDefault("epoch", "0")),
                     Long.parseLong(values.getOrDefault("index", "0")),
                     managers.isEmpty() ? List.of() : List.of(managers.split(",", -1)),
-                    Optional.ofNullable(values.get("settled")));
+                    Optional.ofNullable(values.get("settled")), values.getOrDefault("refused", ""));
         } catch (NoSuchFileException e) {
             return ClusterRecord.NONE;
         } catch (NumberFormatException e) {

@@ -12,34 +12,48 @@ import java.util.Optional;
  * @param managers the gRPC addresses, as HOST:PORT
  * @param cleanedUpNode the last node id for which the containers of predecessor nodes on this host were cleaned up;
  *     empty in files written by older agents, which did not check for them
+ * @param refusal {@code NODE/ID} if the managers refused this agent as a clone of that node; otherwise empty
  */
 public record ClusterRecord(String clusterId, long epoch, long index, List<String> managers,
-        Optional<String> cleanedUpNode) {
+        Optional<String> cleanedUpNode, String refusal) {
 
-    public static final ClusterRecord NONE = new ClusterRecord("", 0, 0, List.of(), Optional.of(""));
+    public static final ClusterRecord NONE = new ClusterRecord("", 0, 0, List.of(), Optional.of(""), "");
 
     public ClusterRecord {
         managers = List.copyOf(managers);
     }
 
     public ClusterRecord withClusterId(String cluster) {
-        return new ClusterRecord(cluster, epoch, index, managers, cleanedUpNode);
+        return new ClusterRecord(cluster, epoch, index, managers, cleanedUpNode, refusal);
     }
 
     public ClusterRecord withAppliedIndex(long newEpoch, long newIndex) {
-        return new ClusterRecord(clusterId, newEpoch, newIndex, managers, cleanedUpNode);
+        return new ClusterRecord(clusterId, newEpoch, newIndex, managers, cleanedUpNode, refusal);
     }
 
     public ClusterRecord withManagers(List<String> newManagers) {
-        return new ClusterRecord(clusterId, epoch, index, newManagers, cleanedUpNode);
+        return new ClusterRecord(clusterId, epoch, index, newManagers, cleanedUpNode, refusal);
     }
 
     public ClusterRecord withCleanedUpNode(String nodeId) {
-        return new ClusterRecord(clusterId, epoch, index, managers, Optional.of(nodeId));
+        return new ClusterRecord(clusterId, epoch, index, managers, Optional.of(nodeId), refusal);
     }
 
     /** Returns true if the node does not need to check this host for containers of predecessor nodes. */
     public boolean isCleanedUp(String nodeId) {
         return cleanedUpNode.isEmpty() || cleanedUpNode.get().equals(nodeId);
+    }
+
+    /**
+     * @param agentId the id under which the managers refused this agent; empty once they have admitted it
+     */
+    public ClusterRecord withRefusal(String nodeId, String agentId) {
+        return new ClusterRecord(clusterId, epoch, index, managers, cleanedUpNode,
+                agentId.isEmpty() ? "" : nodeId + "/" + agentId);
+    }
+
+    /** Returns the id under which this agent was refused; empty if it was not, or has joined as another node since. */
+    public String refusedAs(String nodeId) {
+        return refusal.startsWith(nodeId + "/") ? refusal.substring(nodeId.length() + 1) : "";
     }
 }

@@ -28,7 +28,7 @@ class ClusterFileTest {
                     .hasContent("cluster=c\nepoch=2\nindex=30\nmanagers=a:1,b:2\nsettled=\n");
         }
         try (ClusterFile file = ClusterFile.open(directory)) {
-            assertThat(file.record()).isEqualTo(new ClusterRecord("c", 2, 30, List.of("a:1", "b:2"), Optional.of("")));
+            assertThat(file.record()).isEqualTo(new ClusterRecord("c", 2, 30, List.of("a:1", "b:2"), Optional.of(""), ""));
         }
     }
 

@@ -10,7 +10,12 @@ import dev.mure.lab.ClusterShape;
 import dev.mure.lab.ManagerNode;
 import dev.mure.lab.MureProcess;
 import dev.mure.lab.NodeSnapshot;
+import dev.mure.v1.Node;
+import dev.mure.v1.NodeView;
+import java.util.Map;
 import java.util.Set;
+import java.util.SortedSet;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -60,6 +65,50 @@ class CopiedNodesIT {
         assertThat(late.awaitExit()).isEqualTo(77);
         cluster.awaitReady();
         assertThat(original.process().log()).doesNotContain("clone");
+    }
+
+    @Test
+    void aClonedAgentGetsTheNodeOnlyByCommand() {
+        ObservedService web = startService();
+        Map<String, SortedSet<Long>> processes = web.processes();
+        MureProcess original = cluster.agent("a1");
+
+        MureProcess clone = cluster.cloneNode(cluster.snapshot("a1"));
+        await().atMost(ClusterHarness.CONVERGENCE_TIMEOUT).until(() -> clone.log().contains("ALREADY_EXISTS"));
+        String explanation = cluster.cli().run("explain").out();
+        assertThat(explanation).contains("its machine was cloned");
+        assertThat(cluster.cli(cluster.agentHost("a1-clone")).run("swarm", "leave").err())
+                .contains("would make its original leave");
+
+        original.kill();
+        clone.terminate();
+        int logLength = clone.log().length();
+        clone.start();
+        await().atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
+                .until(() -> clone.log().substring(logLength).contains("ALREADY_EXISTS"));
+        String lostSession = node("a1").getSession().getId();
+        original.start();
+        await().atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
+                .until(() -> !node("a1").getSession().getId().equals(lostSession));
+        assertThat(clone.log()).doesNotContain("Session ");
+        assertThat(node("a1").getEnrolment().getRefusedAgentsList()).hasSize(1);
+
+        String advice = Pattern.compile("'mure (node\\s+update\\s+--agent[^']*)'").matcher(explanation).results()
+                .findFirst().orElseThrow().group(1);
+        cluster.cli().run(advice.split("\\s+")).succeeded();
+        await().atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
+                .until(() -> clone.log().contains("Session ") && original.log().contains("ALREADY_EXISTS"));
+        web.awaitTask("a new task runs", task -> ObservedService.isRunning(task) && !processes.containsKey(task.getId()));
+
+        // Gives the node back, for the other tests.
+        cluster.heal();
+        cluster.cli().run("node", "update", "--agent", node("a1").getEnrolment().getRefusedAgents(0).getId(), "a1")
+                .succeeded();
+    }
+
+    private Node node(String name) {
+        return cluster.reader().nodes().stream().map(NodeView::getNode).filter(node -> node.getName().equals(name))
+                .findFirst().orElseThrow();
     }
 
     private ObservedService startService() {

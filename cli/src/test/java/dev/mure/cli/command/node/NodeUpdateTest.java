@@ -44,7 +44,8 @@ class NodeUpdateTest extends TestWithManager {
         "--availability off h4|invalid value \"off\" for --availability: expected active, pause or drain",
         "--label-add =a h4|invalid value \"=a\" for --label-add: expected KEY=VALUE",
         "--availability drain|missing argument: NODE",
-        "h4|nothing to change: give --availability, --label-add, --label-rm or --role"
+        "h4|nothing to change: give --availability, --label-add, --label-rm, --role or --agent",
+        "h4 --agent x --plan|--plan can't be used with --agent: it is unknown what that agent runs"
     })
     void reportsAUsageErrorInOneLineAndSendsNothing(String arguments, String message) {
         assertThat(mure(("node update " + arguments).split(" ")))

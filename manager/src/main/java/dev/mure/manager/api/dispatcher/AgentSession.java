@@ -68,6 +68,7 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
     private final SessionRegistry sessions;
     private final ReportQueue reports;
     private final RouteCache routes;
+    private final CloneDetector clones;
     private final ReportedContainers containers = new ReportedContainers();
     private final SessionImages images = new SessionImages();
     private final PendingChanges pendingChanges = new PendingChanges();
@@ -91,7 +92,7 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
     private volatile long ackedRoutesIndex;
 
     AgentSession(String id, Caller caller, AgentStream stream, AppliedState applied, SessionRegistry sessions,
-            ReportQueue reports, RouteCache routes) {
+            ReportQueue reports, RouteCache routes, CloneDetector clones) {
         this.id = id;
         this.caller = caller;
         this.stream = stream;
@@ -99,6 +100,7 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
         this.sessions = sessions;
         this.reports = reports;
         this.routes = routes;
+        this.clones = clones;
         lastActivityNanos = new AtomicLong(sessions.nanoTime());
     }
 
@@ -236,6 +238,9 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
         ClusterState state = applied.current();
         Optional<Status> rejection = SessionAdmission.check(hello, caller, state, sessions.leadership());
         if (rejection.isPresent()) {
+            if (SessionAdmission.isAuthentic(hello, caller)) {
+                clones.onRejected(hello);
+            }
             end(rejection.get());
             return;
         }

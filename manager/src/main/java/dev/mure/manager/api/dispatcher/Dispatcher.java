@@ -23,6 +23,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.LongSupplier;
+import java.util.function.UnaryOperator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -46,6 +47,7 @@ public final class Dispatcher implements AgentQueries, AutoCloseable {
     private final IdSource ids;
     private final ReportQueue reports;
     private final SessionRegistry sessions;
+    private final CloneDetector clones;
     private final AppliedState.ChangeSubscription changes;
     private final AppliedState.ChangeSubscription routeChanges;
     private final Semaphore clockWakeUps = new Semaphore(0);
@@ -55,16 +57,17 @@ public final class Dispatcher implements AgentQueries, AutoCloseable {
      * Creates a dispatcher, which serves agents after {@link #start}.
      *
      * @param managerId this manager's node id
+     * @param routing extends the queries to this manager's agents to those of all managers
      * @param ids the source of session ids
      * @param nanoTime monotonic time in nanoseconds
      */
     public Dispatcher(String managerId, AppliedState applied, KnownLeader leadership, AgentReporter reports,
-            IdSource ids,
-            LongSupplier nanoTime) {
+            UnaryOperator<AgentQueries> routing, IdSource ids, LongSupplier nanoTime) {
         this.applied = applied;
         this.ids = ids;
         this.reports = new ReportQueue(managerId, reports, nanoTime, clockWakeUps::release);
         sessions = new SessionRegistry(managerId, applied, leadership, this.reports, nanoTime);
+        clones = new CloneDetector(managerId, applied, routing.apply(this), reports);
         changes = applied.subscribe("dispatcher", _ -> true);
         routeChanges = applied.subscribe("routes", _ -> true);
     }
@@ -142,7 +145,7 @@ public final class Dispatcher implements AgentQueries, AutoCloseable {
 
     void onConnected(AgentStream stream, Caller caller) {
         AgentSession session = new AgentSession(ids.next(), caller, stream, applied, sessions, reports,
-                sessions.routes());
+                sessions.routes(), clones);
         stream.start(session);
         sessions.add(session);
         Thread.ofVirtual().name("agent-session-" + session.id()).start(session::run);

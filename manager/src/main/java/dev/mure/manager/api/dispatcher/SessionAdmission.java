@@ -3,6 +3,7 @@ package dev.mure.manager.api.dispatcher;
 import dev.mure.manager.api.common.Caller;
 import dev.mure.manager.api.common.KnownLeader;
 import dev.mure.manager.api.common.Statuses;
+import dev.mure.manager.planning.RefusedAgents;
 import dev.mure.manager.planning.storage.PredecessorNodes;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.NodeSessions;
@@ -25,12 +26,18 @@ final class SessionAdmission {
 
     private SessionAdmission() {}
 
+    /** True if the agent has proven to be the node that it claims to be. */
+    static boolean isAuthentic(Hello hello, Caller caller) {
+        return checkWellFormed(hello).isEmpty() && checkIdentity(hello, caller).isEmpty();
+    }
+
     /** Returns the status with which to reject the agent; empty if the agent is admitted. */
     static Optional<Status> check(Hello hello, Caller caller, ClusterState state, KnownLeader leadership) {
         return checkWellFormed(hello)
                 .or(() -> checkIdentity(hello, caller))
                 .or(() -> checkCluster(hello, state))
                 .or(() -> checkNotRemoved(hello, state))
+                .or(() -> checkNotRefused(hello, state))
                 .or(() -> checkNoDuplicateAgent(hello, state))
                 .or(() -> checkPredecessors(hello, state))
                 .or(() -> checkManagerReady(hello, state, leadership));
@@ -43,7 +50,7 @@ final class SessionAdmission {
 
     private static Optional<Status> checkWellFormed(Hello hello) {
         if (hello.getNodeId().isEmpty() || hello.getNodeId().length() > MAX_ID_LENGTH
-                || hello.getNodeName().length() > MAX_NAME_LENGTH) {
+                || hello.getNodeName().length() > MAX_NAME_LENGTH || agentId(hello).length() > MAX_ID_LENGTH) {
             return Optional
                     .of(Status.INVALID_ARGUMENT.withDescription("the agent's Hello has no valid node id and name"));
         }
@@ -79,16 +86,39 @@ final class SessionAdmission {
      * is lost shortly; otherwise the two agents, each with its own tasks, would evict each other forever.
      */
     private static Optional<Status> checkNoDuplicateAgent(Hello hello, ClusterState state) {
-        String process = hello.getDescription().getProcess();
         return state.node(hello.getNodeId())
-                .filter(NodeSessions::isConnected)
+                .filter(node -> isDuplicate(hello, node))
                 .map(Node::getDescription)
-                .filter(other -> !process.isEmpty() && !other.getProcess().isEmpty()
-                        && !other.getProcess().equals(process))
                 .map(other -> SessionRegistry.tryAnother("another agent with this data directory is running on "
                         + other.getHostname()
                         + ": if this directory is a copy of that agent's, stop this agent, empty the directory and"
                         + " join as a new node; else"));
+    }
+
+    static boolean isDuplicate(Hello hello, Node node) {
+        String process = hello.getDescription().getProcess();
+        String other = node.getDescription().getProcess();
+        return NodeSessions.isConnected(node) && !process.isEmpty() && !other.isEmpty() && !other.equals(process);
+    }
+
+    /** Rejects a known clone. The code makes the agent remember its id; like older agents, it keeps retrying. */
+    private static Optional<Status> checkNotRefused(Hello hello, ClusterState state) {
+        return state.node(hello.getNodeId())
+                .filter(node -> isRefused(hello, node))
+                .map(node -> Status.ALREADY_EXISTS.withDescription("node " + node.getName()
+                        + " belongs to another agent with a copy of this data directory: stop this agent, empty the"
+                        + " directory and join as a new node, or give the node to this agent with 'mure node update"
+                        + " --agent " + agentId(hello) + " " + node.getId() + "'"));
+    }
+
+    static boolean isRefused(Hello hello, Node node) {
+        return !agentId(hello).isEmpty()
+                && RefusedAgents.isRefused(node, agentId(hello), !hello.getRefusedAs().isEmpty());
+    }
+
+    /** Returns the id under which the agent is, or would be, recorded as refused. */
+    static String agentId(Hello hello) {
+        return hello.getRefusedAs().isEmpty() ? hello.getDescription().getProcess() : hello.getRefusedAs();
     }
 
     /**

@@ -1,5 +1,6 @@
 package dev.mure.manager.api.peer;
 
+import dev.mure.manager.planning.RefusedAgents;
 import dev.mure.manager.planning.images.ImageCopies;
 import dev.mure.manager.planning.network.NodeContainers;
 import dev.mure.manager.planning.storage.PredecessorNodes;
@@ -8,6 +9,7 @@ import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
+import dev.mure.v1.AgentRefused;
 import dev.mure.v1.DiscardUnknownTask;
 import dev.mure.v1.LoseSession;
 import dev.mure.v1.Mutation;
@@ -74,6 +76,10 @@ public record AgentReport(ReportRequest report) implements Decision<ReportRespon
                                         .setEndedByAgent(lost.getEndedByAgent()))
                         .build());
             }
+        }
+        for (AgentRefused refused : report.getRefusedList()) {
+            pending.node(refused.getNodeId()).flatMap(node -> RefusedAgents.record(node, refused, nowMillis))
+                    .ifPresent(mutations::add);
         }
         long index = pending.index() + (mutations.isEmpty() ? 0 : 1);
         return new DecisionResult<>(mutations, Optional.empty(), ReportResponse.newBuilder().setIndex(index).build());

@@ -7,6 +7,7 @@ import dev.mure.v1.Domain;
 import dev.mure.v1.DomainView;
 import dev.mure.v1.MachineRange;
 import dev.mure.v1.Node;
+import dev.mure.v1.RefusedAgent;
 import dev.mure.v1.Revision;
 import dev.mure.v1.Rollout;
 import dev.mure.v1.Service;
@@ -45,6 +46,14 @@ sealed interface Cause {
         @Override
         public ProblemKind problem() {
             return ProblemKind.MANAGER_SILENT;
+        }
+    }
+
+    /** Agents on copies of a node's data directory keep requesting the node. */
+    record ClonedNode(Node node, List<RefusedAgent> refused) implements Cause {
+        @Override
+        public ProblemKind problem() {
+            return ProblemKind.NODE_CLONED;
         }
     }
 

@@ -16,6 +16,7 @@ import dev.mure.manager.state.store.TaskStates;
 import dev.mure.node.template.GoDuration;
 import dev.mure.v1.Explanation;
 import dev.mure.v1.Node;
+import dev.mure.v1.RefusedAgent;
 import dev.mure.v1.Revision;
 import dev.mure.v1.RolloutFailure;
 import dev.mure.v1.Service;
@@ -90,6 +91,9 @@ final class FindingText {
                     + ": a clock was wrong when it was created";
             case Cause.UnreachableManager(Node _, var since) ->
                     "its manager has been unreachable since " + since.truncatedTo(ChronoUnit.SECONDS);
+            case Cause.ClonedNode(Node _, var refused) -> "its machine was cloned: "
+                    + (refused.size() == 1 ? "another agent" : refused.size() + " other agents") + " with its identity "
+                    + (refused.size() == 1 ? "is" : "are") + " refused";
             case Cause.UnavailableNode(Node _, NodeUnavailability reason) -> reason.description();
             case Cause.Draining(Node _, var tasks) ->
                     "drained, and " + tasks.size() + (tasks.size() == 1 ? " task is" : " tasks are") + " still there";
@@ -153,11 +157,27 @@ final class FindingText {
                 : "; " + TaskProblem.describeCrashLoop(consecutiveRestarts);
     }
 
+    /** Includes the addresses, because a clone usually has the original's host name. */
+    private static List<String> cloneDetails(Node node, List<RefusedAgent> refused) {
+        List<String> details = new ArrayList<>();
+        details.add("the node belongs to the agent on "
+                + machine(node.getDescription().getHostname(), node.getDescription().getTrafficAddress()));
+        for (RefusedAgent agent : refused) {
+            details.add("refused: agent " + agent.getId() + " on " + machine(agent.getHostname(), agent.getAddress()));
+        }
+        return details;
+    }
+
+    private static String machine(String hostname, String address) {
+        return address.isEmpty() ? hostname : hostname + " (" + address + ")";
+    }
+
     private List<String> details(Cause cause) {
         return switch (cause) {
             case Cause.FailingDomain _,Cause.ProbeRedirected _ -> List.of();
             case Cause.Leaderless _,Cause.UnreachableManager _,Cause.ConflictingRoute _,Cause.NoEligibleNodes _,Cause.DataUnavailable _,Cause.NodeDown _,Cause.SlowStart _ ->
                     List.of();
+            case Cause.ClonedNode(Node node, var refused) -> cloneDetails(node, refused);
             case Cause.DataInUse(Task _, var blocker) -> List.of(describeRemaining(blocker.task()));
             case Cause.RunBlocked(Task task) -> List.of(describeRemaining(task));
             case Cause.RunTimedOut(var job, var _) -> List.of(fullLogHint(job));

@@ -6,6 +6,7 @@ import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.Eviction;
 import dev.mure.manager.planning.MeshNodes;
 import dev.mure.manager.planning.NodeUnavailability;
+import dev.mure.manager.planning.RefusedAgents;
 import dev.mure.manager.planning.RolloutStates;
 import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.SlotId;
@@ -16,6 +17,7 @@ import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.MachineRange;
 import dev.mure.v1.Node;
 import dev.mure.v1.NodeState;
+import dev.mure.v1.RefusedAgent;
 import dev.mure.v1.Service;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
@@ -50,6 +52,10 @@ final class NodeCauses {
                     case DRAINED, PAUSED -> false;
                 })
                 : Optional.empty();
+        List<RefusedAgent> refused = RefusedAgents.calling(node, nowMillis);
+        if (!refused.isEmpty()) {
+            causes.add(new Cause.ClonedNode(node, refused));
+        }
         unavailability.ifPresent(reason -> causes.add(new Cause.UnavailableNode(node, reason)));
         Optional<Instant> unreachableSince = Optional.ofNullable(managers.unreachableSince().get(node.getId()));
         if (unavailability.isEmpty()) {

@@ -85,6 +85,12 @@ final class Remediation {
                     new Advice("rotate it once the managers' clocks are correct", "mure swarm ca --rotate");
             case Cause.UnreachableManager(Node node, var _) ->
                     new Advice("on " + node.getName() + ", start it again", "systemctl start mure-manager");
+            case Cause.ClonedNode(Node node, var refused) -> new Advice(
+                    "on the refused machine, stop the agent, empty its data directory and join as a new node; if that"
+                            + " machine should be the node instead, stop the other one and run 'mure node update --agent "
+                            + ShellQuoting.quote(refused.getFirst().getId()) + " "
+                            + ShellQuoting.quote(NodeReference.of(state, node)) + "'",
+                    "");
             case Cause.UnavailableNode(Node node, NodeUnavailability reason) -> adviseOnNode(node, reason);
             case Cause.Draining(Node _, var tasks) -> tasks.stream()
                     .flatMap(task -> task.blockedBy().stream())

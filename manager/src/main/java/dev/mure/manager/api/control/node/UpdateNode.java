@@ -4,10 +4,12 @@ import dev.mure.manager.operations.LabelChange;
 import dev.mure.manager.operations.NextState;
 import dev.mure.manager.operations.ObjectLookup;
 import dev.mure.manager.operations.RequestChecks;
+import dev.mure.manager.planning.RefusedAgents;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.spec.SpecValidation;
 import dev.mure.v1.CertificateRole;
 import dev.mure.v1.EnrolNode;
 import dev.mure.v1.Mutation;
@@ -20,7 +22,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Changes a node's availability, role and labels. Labels are removed first, then added. A manager that is demoted must
+ * Changes a node's availability, role, labels and agent. Labels are removed first, then added. A manager that is demoted must
  * already have lost its vote.
  */
 public record UpdateNode(UpdateNodeRequest request) implements Decision<UpdateNodeResponse> {
@@ -51,6 +53,7 @@ public record UpdateNode(UpdateNodeRequest request) implements Decision<UpdateNo
             mutations.add(Mutation.newBuilder().setPutNode(changed).build());
         }
         mutations.addAll(roleChange(pending, node, nowMillis));
+        mutations.addAll(agentChange(node, nowMillis));
         return new DecisionResult<>(mutations, Optional.empty(), UpdateNodeResponse.newBuilder()
                 .setId(node.getId())
                 .setIndex(NextState.index(pending, mutations))
@@ -66,6 +69,22 @@ public record UpdateNode(UpdateNodeRequest request) implements Decision<UpdateNo
             case UNRECOGNIZED -> throw new RejectedException(RejectedException.Kind.INVALID,
                     "role: unknown value: use WORKER or MANAGER");
         };
+    }
+
+    private List<Mutation> agentChange(Node node, long nowMillis) throws RejectedException {
+        String agentId = request.getAgentId();
+        if (agentId.isEmpty()) {
+            return List.of();
+        }
+        // Both changes replace the node's enrolment.
+        RequestChecks.require(request.getRole() == CertificateRole.CERTIFICATE_ROLE_UNSPECIFIED,
+                "the agent and the role of a node can't be changed at once: change one after the other");
+        if (agentId.equals(node.getEnrolment().getChosenAgentId())) {
+            return List.of();
+        }
+        RequestChecks.require(RefusedAgents.find(node, agentId).isPresent(), "node " + node.getName()
+                + " has no refused agent " + SpecValidation.quote(agentId) + ": 'mure explain' lists them");
+        return RefusedAgents.giveNodeTo(node, agentId, nowMillis);
     }
 
     private static boolean isManager(Node node) {

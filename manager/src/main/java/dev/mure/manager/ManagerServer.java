@@ -69,6 +69,7 @@ import dev.mure.manager.lifecycle.cluster.PeerHealthMonitor;
 import dev.mure.manager.lifecycle.cluster.RaftMembership;
 import dev.mure.manager.lifecycle.cluster.RaftView;
 import dev.mure.manager.lifecycle.cluster.ReachableLeader;
+import dev.mure.manager.lifecycle.cluster.StallMonitor;
 import dev.mure.manager.lifecycle.cluster.SwarmView;
 import dev.mure.manager.lifecycle.join.ManagerRenewal;
 import dev.mure.manager.lifecycle.join.NewCluster;
@@ -183,9 +184,10 @@ final class ManagerServer {
         final FeedAppliedState state = new FeedAppliedState(member.feed());
         final GrpcTermProbe termProbe = new GrpcTermProbe(member.feed(), channels);
         final RaftView raft = new RaftView(member, member.readBarrier(termProbe));
+        final StallMonitor stalls = new StallMonitor(member, termProbe);
         final PeerHealthMonitor peerHealth = new PeerHealthMonitor(member.peerId(), member::voters,
                 member::leaderPeerId, () -> member.timeUntilSilentFor(PeerHealthMonitor.MAX_SILENCE), member.feed(),
-                termProbe, ManagerServer.this::onLeaderKnownChanged);
+                stalls, stalls::stalledSince, ManagerServer.this::onLeaderKnownChanged);
         final FeatureLevelQuery managerLevels =
                 new FeatureLevelQuery(member.peerId(), member::voters, member.feed(), termProbe);
         /** Commits decisions while this manager is the leader. */
@@ -210,7 +212,7 @@ final class ManagerServer {
         final LeaderReporter reporter =
                 new LeaderReporter(cluster.leadership.withoutConfirmation(), cluster.leader, routeAcks);
         final Dispatcher dispatcher = new Dispatcher(nodeId, cluster.state,
-                new ReachableLeader(cluster.raft, cluster.peerHealth), reporter,
+                new ReachableLeader(nodeId, cluster.raft, cluster.peerHealth), reporter,
                 local -> new AgentQueryRouter(nodeId, cluster.state, local, channels), ids, System::nanoTime);
         final AgentQueryRouter queries = new AgentQueryRouter(nodeId, cluster.state, dispatcher, channels);
         final AgentStreams streams = new AgentStreams(nodeId, cluster.state, queries, ids);
@@ -422,7 +424,7 @@ final class ManagerServer {
     private Optional<String> notReadyReason() {
         return new Readiness(stopping, member.isVoter(member.peerId()), cluster.peerHealth.lossReason(),
                 cluster.peerHealth.leaderlessSince(),
-                member.commitIndex() - member.feed().logIndex()).notReadyReason();
+                member.commitIndex() - member.feed().logIndex(), cluster.peerHealth.isStalled(nodeId)).notReadyReason();
     }
 
     /** Wakes the components that sleep while the leader and the other managers are healthy. */

@@ -11,9 +11,10 @@ import java.util.Optional;
  * @param quorumLost the message, if too few managers respond
  * @param leaderlessSince the wall-clock time since which no leader is known
  * @param applyLag the number of committed log entries that are not applied yet
+ * @param stalled true if the leader reports that this manager does not advance
  */
 record Readiness(boolean stopping, boolean voter, Optional<String> quorumLost, Optional<Instant> leaderlessSince,
-        long applyLag) {
+        long applyLag, boolean stalled) {
 
     /** This many entries are applied almost instantly. A manager with a larger lag has just joined or returned. */
     static final long MAX_APPLY_LAG = 1_000;
@@ -35,6 +36,9 @@ record Readiness(boolean stopping, boolean voter, Optional<String> quorumLost, O
         if (leaderlessSince.isPresent()) {
             return Optional.of("no leader has been known since " + leaderlessSince.get()
                     + ", though enough managers respond; can they reach each other's Raft ports?");
+        }
+        if (stalled) {
+            return Optional.of("this manager does not advance: its log stays behind the leader's");
         }
         return applyLag > MAX_APPLY_LAG
                 ? Optional.of("this manager is catching up: " + applyLag + " committed entries are not applied yet")

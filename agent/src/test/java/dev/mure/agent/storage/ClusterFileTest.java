@@ -28,7 +28,20 @@ class ClusterFileTest {
                     .hasContent("cluster=c\nepoch=2\nindex=30\nmanagers=a:1,b:2\nsettled=\n");
         }
         try (ClusterFile file = ClusterFile.open(directory)) {
-            assertThat(file.record()).isEqualTo(new ClusterRecord("c", 2, 30, List.of("a:1", "b:2"), Optional.of(""), ""));
+            assertThat(file.record())
+                    .isEqualTo(new ClusterRecord("c", 2, 30, List.of("a:1", "b:2"), Optional.of(""), ""));
+        }
+    }
+
+    /** The state directory may outlive the data directory, which a user empties to join a clone as a new node. */
+    @Test
+    void aRefusalSurvivesARestartButNotANewNodeId() throws Exception {
+        try (ClusterFile file = ClusterFile.open(directory)) {
+            file.update(record -> record.withRefusal("n1", "p1"));
+        }
+        try (ClusterFile file = ClusterFile.open(directory)) {
+            assertThat(file.record().refusedAs("n1")).isEqualTo("p1");
+            assertThat(file.record().refusedAs("n2")).isEmpty();
         }
     }
 

@@ -1,6 +1,7 @@
 package dev.mure.it.fault;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dev.mure.it.ObservedService;
 import dev.mure.it.SharedCluster;
@@ -98,7 +99,8 @@ class CopiedNodesIT {
         cluster.cli().run(advice.split("\\s+")).succeeded();
         await().atMost(ClusterHarness.CONVERGENCE_TIMEOUT)
                 .until(() -> clone.log().contains("Session ") && original.log().contains("ALREADY_EXISTS"));
-        web.awaitTask("a new task runs", task -> ObservedService.isRunning(task) && !processes.containsKey(task.getId()));
+        web.awaitTask("a new task runs",
+                task -> ObservedService.isRunning(task) && !processes.containsKey(task.getId()));
 
         // Gives the node back, for the other tests.
         cluster.heal();

@@ -34,8 +34,9 @@ final class NodeUpdate implements Command {
                 .list("--label-add", "KEY=VALUE", "Add or change a label, for use in constraints. May be repeated.")
                 .list("--label-rm", "KEY", "Remove a label. May be repeated.")
                 .value("--role", "ROLE", "worker or manager: same as 'mure node demote' and 'mure node promote'.")
-                .value("--agent", "ID", "Give the node to a refused agent on a cloned machine, by the id that 'mure explain'"
-                        + " shows. The current agent is refused instead; its tasks run until its machine is stopped.")
+                .value("--agent", "ID",
+                        "Give the node to a refused agent on a cloned machine, by the id that 'mure explain'"
+                                + " shows. The current agent is refused instead; its tasks run until its machine is stopped.")
                 .flag("--plan", "Dry run: show where the node's tasks would move and how long it would take. Exits"
                         + " with 1 if a task could not be rescheduled.")
                 .flag("--wait",
@@ -50,7 +51,8 @@ final class NodeUpdate implements Command {
         Flags flags = invocation.flags();
         String node = flags.onlyArgument("NODE");
         if (!flags.hasOtherThan("--wait", "--quiet", "--plan")) {
-            throw new CliUsageException("nothing to change: give --availability, --label-add, --label-rm, --role or --agent");
+            throw new CliUsageException(
+                    "nothing to change: give --availability, --label-add, --label-rm, --role or --agent");
         }
         UpdateNodeRequest.Builder request = UpdateNodeRequest.newBuilder().setNode(node)
                 .addAllAddLabels(LabelEdits.change(List.of(), List.of(), flags.values("--label-add"), "--label-add"))

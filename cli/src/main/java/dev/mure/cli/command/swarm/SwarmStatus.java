@@ -151,8 +151,9 @@ final class SwarmStatus implements Command {
     }
 
     private static String unreachable(ManagerStatus manager, Instant now) {
+        String state = manager.getStalled() ? "Stalled" : "Unreachable";
         return manager.hasSilentSince()
-                ? "Unreachable since " + HumanDuration.ago(DockerText.since(manager.getSilentSince(), now))
-                : "Unreachable";
+                ? state + " since " + HumanDuration.ago(DockerText.since(manager.getSilentSince(), now))
+                : state;
     }
 }

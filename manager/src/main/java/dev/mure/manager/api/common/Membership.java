@@ -6,6 +6,7 @@ import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.v1.AdmitManagerRequest;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 
 /** The Raft group that this manager belongs to. A port, implemented on top of {@code raft}. */
 public interface Membership {
@@ -31,6 +32,9 @@ public interface Membership {
 
     /** True if the Raft member is a voter. */
     boolean isVoter(String raftPeerId);
+
+    /** Returns the Raft ids of the voters that run but do not advance; empty unless this member is the leader. */
+    Set<String> stalledVoters();
 
     /**
      * Removes a member from the voters. A no-op if it is not a voter. Leader only.

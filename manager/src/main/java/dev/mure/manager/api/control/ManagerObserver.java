@@ -8,6 +8,7 @@ import dev.mure.v1.Node;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.stream.Collectors;
 
 /** Collects the observations that explanations need but that are not in the replicated state. */
 public final class ManagerObserver {
@@ -23,6 +24,7 @@ public final class ManagerObserver {
             }
         }
         return new ManagerObservations(quorum.lossReason(), quorum.leaderlessSince(), unresponsiveSince,
-                RootViews.validityPeriodIfInvalid(state, Instant.now()));
+                RootViews.validityPeriodIfInvalid(state, Instant.now()),
+                unresponsiveSince.keySet().stream().filter(quorum::isStalled).collect(Collectors.toSet()));
     }
 }

@@ -52,7 +52,8 @@ final class CloneDetector {
     /** Examines the rejected request of an authenticated agent. Returns immediately. */
     void onRejected(Hello hello) {
         Optional<Node> node = applied.current().node(hello.getNodeId())
-                .filter(found -> SessionAdmission.isRefused(hello, found) || SessionAdmission.isDuplicate(hello, found));
+                .filter(found -> SessionAdmission.isRefused(hello, found)
+                        || SessionAdmission.isDuplicate(hello, found));
         if (node.isEmpty() || !nodesInProgress.add(hello.getNodeId())) {
             return;
         }

@@ -18,8 +18,11 @@ public interface Quorum {
     Optional<Instant> leaderlessSince();
 
     /**
-     * Returns the wall-clock time since which the given manager has been unreachable; empty if it is reachable or is
-     * this manager.
+     * Returns the wall-clock time since which the given manager has been unreachable or stalled; empty if it is
+     * healthy. This manager itself is never unreachable.
      */
     Optional<Instant> unreachableSince(String nodeId);
+
+    /** True if the given manager responds, but its log stays behind the leader's without advancing. */
+    boolean isStalled(String nodeId);
 }

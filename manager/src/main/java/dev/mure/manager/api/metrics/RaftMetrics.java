@@ -53,8 +53,9 @@ public final class RaftMetrics {
                 }));
         metrics.gauge("mure_raft_voters", "Voting members.", () -> member.voters().size());
         metrics.gauge("mure_raft_voters_answering",
-                "Voters that respond to the leader, including the leader; 0 if this manager is not the leader.",
-                () -> member.reachableVoters(REACHABLE_WINDOW).size());
+                "Voters that respond to the leader and advance, including the leader; 0 if this manager is not the"
+                        + " leader.",
+                () -> member.healthyVoters(REACHABLE_WINDOW).size());
     }
 
     private void collectRole(GaugeWithCallback.Callback callback) {

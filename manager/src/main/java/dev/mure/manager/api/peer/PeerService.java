@@ -168,6 +168,7 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
                 .setTerm(membership.term())
                 .setRaftPeerId(membership.peerId())
                 .setProcess(PROCESS_ID)
+                .addAllStalledPeerIds(membership.stalledVoters())
                 .setFeatureLevel(FeatureLevel.CURRENT)
                 .build());
     }

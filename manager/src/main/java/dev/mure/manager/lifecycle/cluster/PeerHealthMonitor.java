@@ -18,6 +18,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -65,6 +66,7 @@ public final class PeerHealthMonitor implements Quorum, AutoCloseable {
     private final Supplier<Duration> timeUntilOverdue;
     private final StateFeed feed;
     private final TermProbe probe;
+    private final Function<String, Optional<Instant>> stalledSince;
     private final Map<String, PeerStatus> statuses = new ConcurrentHashMap<>();
     private final Set<String> probesInFlight = ConcurrentHashMap.newKeySet();
     private final Semaphore wakeUps = new Semaphore(0);
@@ -80,16 +82,19 @@ public final class PeerHealthMonitor implements Quorum, AutoCloseable {
      * @param leader the leader's Raft id, if one is known
      * @param timeUntilOverdue the time left until a heartbeat is overdue; zero or negative if one is
      * @param probe any response counts as reachable
+     * @param stalledSince by Raft id; a manager that does not advance counts as unreachable
      * @param onLeaderKnown called in every round with true if a leader is known
      */
     public PeerHealthMonitor(String self, Supplier<Set<Voter>> voters, Supplier<Optional<String>> leader,
-            Supplier<Duration> timeUntilOverdue, StateFeed feed, TermProbe probe, Consumer<Boolean> onLeaderKnown) {
+            Supplier<Duration> timeUntilOverdue, StateFeed feed, TermProbe probe,
+            Function<String, Optional<Instant>> stalledSince, Consumer<Boolean> onLeaderKnown) {
         this.self = self;
         this.voters = voters;
         this.leader = leader;
         this.timeUntilOverdue = timeUntilOverdue;
         this.feed = feed;
         this.probe = probe;
+        this.stalledSince = stalledSince;
         this.onLeaderKnown = onLeaderKnown;
     }
 
@@ -218,8 +223,16 @@ public final class PeerHealthMonitor implements Quorum, AutoCloseable {
 
     @Override
     public Optional<Instant> unreachableSince(String nodeId) {
-        return feed.current().node(nodeId).filter(Node::hasManager).flatMap(
-                node -> peerUnreachableSince(node.getManager().getRaftPeerId()));
+        return peerIdOf(nodeId).flatMap(peer -> peerUnreachableSince(peer).or(() -> stalledSince.apply(peer)));
+    }
+
+    @Override
+    public boolean isStalled(String nodeId) {
+        return peerIdOf(nodeId).filter(peer -> peerUnreachableSince(peer).isEmpty()).flatMap(stalledSince).isPresent();
+    }
+
+    private Optional<String> peerIdOf(String nodeId) {
+        return feed.current().node(nodeId).filter(Node::hasManager).map(node -> node.getManager().getRaftPeerId());
     }
 
     /** A manager is not reported as unreachable before its first response is overdue. */

@@ -24,6 +24,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.TimeoutException;
 
 /** Admits managers: first as Raft voters, then to the node list. Idempotent. */
@@ -50,6 +51,11 @@ public final class RaftMembership implements Membership {
     @Override
     public long term() {
         return member.currentTerm();
+    }
+
+    @Override
+    public Set<String> stalledVoters() {
+        return member.stalledVoters();
     }
 
     @Override

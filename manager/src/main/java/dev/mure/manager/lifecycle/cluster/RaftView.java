@@ -38,7 +38,7 @@ public final class RaftView implements KnownLeader, ReadIndex {
 
     @Override
     public boolean isInContactWith(String nodeId) {
-        return member.reachableVoters(REACHABLE_WINDOW).stream().map(RaftView::nodeIdOf).anyMatch(nodeId::equals);
+        return member.healthyVoters(REACHABLE_WINDOW).stream().map(RaftView::nodeIdOf).anyMatch(nodeId::equals);
     }
 
     @Override

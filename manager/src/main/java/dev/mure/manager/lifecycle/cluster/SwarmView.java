@@ -117,6 +117,7 @@ public final class SwarmView implements DescribeSwarm.LocalView {
                 .setLeader(node.getId().equals(leaderId))
                 .setSelf(self)
                 .setReachable(unreachableSince.isEmpty())
+                .setStalled(!self && quorum.isStalled(node.getId()))
                 .setMureVersion(node.getManager().getMureVersion())
                 .setFeatureLevel(node.getManager().getFeatureLevel());
         unreachableSince.ifPresent(since -> status.setSilentSince(ProtoTime.toTimestamp(since)));

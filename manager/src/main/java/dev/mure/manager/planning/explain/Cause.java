@@ -49,6 +49,14 @@ sealed interface Cause {
         }
     }
 
+    /** A manager runs, but its log stays behind the leader's. */
+    record StalledManager(Node node, Instant since) implements Cause {
+        @Override
+        public ProblemKind problem() {
+            return ProblemKind.MANAGER_STALLED;
+        }
+    }
+
     /** Agents on copies of a node's data directory keep requesting the node. */
     record ClonedNode(Node node, List<RefusedAgent> refused) implements Cause {
         @Override

@@ -91,6 +91,8 @@ final class FindingText {
                     + ": a clock was wrong when it was created";
             case Cause.UnreachableManager(Node _, var since) ->
                     "its manager has been unreachable since " + since.truncatedTo(ChronoUnit.SECONDS);
+            case Cause.StalledManager _ ->
+                    "its manager runs but does not advance, and so does not count for the quorum";
             case Cause.ClonedNode(Node _, var refused) -> "its machine was cloned: "
                     + (refused.size() == 1 ? "another agent" : refused.size() + " other agents") + " with its identity "
                     + (refused.size() == 1 ? "is" : "are") + " refused";
@@ -177,6 +179,7 @@ final class FindingText {
             case Cause.FailingDomain _,Cause.ProbeRedirected _ -> List.of();
             case Cause.Leaderless _,Cause.UnreachableManager _,Cause.ConflictingRoute _,Cause.NoEligibleNodes _,Cause.DataUnavailable _,Cause.NodeDown _,Cause.SlowStart _ ->
                     List.of();
+            case Cause.StalledManager _ -> List.of();
             case Cause.ClonedNode(Node node, var refused) -> cloneDetails(node, refused);
             case Cause.DataInUse(Task _, var blocker) -> List.of(describeRemaining(blocker.task()));
             case Cause.RunBlocked(Task task) -> List.of(describeRemaining(task));

@@ -3,6 +3,7 @@ package dev.mure.manager.planning.explain;
 import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * One manager's local observations of the managers, which are not part of the replicated state.
@@ -12,9 +13,10 @@ import java.util.Optional;
  * @param unreachableSince the time since which each unreachable manager has not responded, by node id
  * @param invalidRootDates the validity period of the cluster's root certificate; empty if the certificate is valid by
  *     this manager's clock
+ * @param stalled the node ids of the unreachable managers that do respond, but do not advance
  */
 public record ManagerObservations(Optional<String> quorumLost, Optional<Instant> leaderlessSince,
-        Map<String, Instant> unreachableSince, Optional<String> invalidRootDates) {
+        Map<String, Instant> unreachableSince, Optional<String> invalidRootDates, Set<String> stalled) {
 
     /** All managers are reachable, and there is a leader. */
     public static final ManagerObservations HEALTHY =
@@ -23,5 +25,12 @@ public record ManagerObservations(Optional<String> quorumLost, Optional<Instant>
 
     public ManagerObservations {
         unreachableSince = Map.copyOf(unreachableSince);
+        stalled = Set.copyOf(stalled);
+    }
+
+    /** Creates observations without stalled managers. */
+    public ManagerObservations(Optional<String> quorumLost, Optional<Instant> leaderlessSince,
+            Map<String, Instant> unreachableSince, Optional<String> invalidRootDates) {
+        this(quorumLost, leaderlessSince, unreachableSince, invalidRootDates, Set.of());
     }
 }

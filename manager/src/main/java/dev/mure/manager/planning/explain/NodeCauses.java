@@ -59,7 +59,9 @@ final class NodeCauses {
         unavailability.ifPresent(reason -> causes.add(new Cause.UnavailableNode(node, reason)));
         Optional<Instant> unreachableSince = Optional.ofNullable(managers.unreachableSince().get(node.getId()));
         if (unavailability.isEmpty()) {
-            unreachableSince.ifPresent(since -> causes.add(new Cause.UnreachableManager(node, since)));
+            unreachableSince.ifPresent(since -> causes.add(managers.stalled().contains(node.getId())
+                    ? new Cause.StalledManager(node, since)
+                    : new Cause.UnreachableManager(node, since)));
         }
         List<Cause.RemainingTask> remaining = node.getAvailability() == Node.Availability.DRAIN
                 ? state.tasksOnNode(node.getId()).stream().filter(TaskStates::occupiesNode).map(this::explainRemaining)

@@ -85,6 +85,9 @@ final class Remediation {
                     new Advice("rotate it once the managers' clocks are correct", "mure swarm ca --rotate");
             case Cause.UnreachableManager(Node node, var _) ->
                     new Advice("on " + node.getName() + ", start it again", "systemctl start mure-manager");
+            case Cause.StalledManager(Node node, var _) -> new Advice("on " + node.getName()
+                    + ", check the disk, that the leader can reach " + node.getManager().getRaftAddress()
+                    + ", and the manager's log", "journalctl -u mure-manager -n 30 --no-pager");
             case Cause.ClonedNode(Node node, var refused) -> new Advice(
                     "on the refused machine, stop the agent, empty its data directory and join as a new node; if that"
                             + " machine should be the node instead, stop the other one and run 'mure node update --agent "

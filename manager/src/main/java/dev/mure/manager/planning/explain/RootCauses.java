@@ -41,6 +41,7 @@ final class RootCauses {
         return switch (cause) {
             case Cause.Leaderless _ -> managers.leaderlessSince().map(ProtoTime::toTimestamp);
             case Cause.UnreachableManager(var _, Instant since) -> Optional.of(ProtoTime.toTimestamp(since));
+            case Cause.StalledManager(var _, Instant since) -> Optional.of(ProtoTime.toTimestamp(since));
             case Cause.ClonedNode _ -> Optional.empty();
             case Cause.UnavailableNode(Node node, var _) -> downSince(node);
             case Cause.NodeDown(Task task) -> state.node(task.getNodeId()).flatMap(RootCauses::downSince);

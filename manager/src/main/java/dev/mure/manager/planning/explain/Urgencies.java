@@ -37,7 +37,7 @@ final class Urgencies {
             // A task that is still starting gets no requests, and its rollout has a deadline.
             case Cause.NotListening(var _, var task, var _) ->
                     TaskStates.isRunning(task) ? Urgency.URGENCY_BROKEN : Urgency.URGENCY_NOTE;
-            case Cause.ClonedNode _ -> Urgency.URGENCY_BROKEN;
+            case Cause.ClonedNode _,Cause.StalledManager _ -> Urgency.URGENCY_BROKEN;
             case Cause.ClosedDomainPort _,Cause.FailingDomain _ -> Urgency.URGENCY_BROKEN;
             case Cause.RunTimedOut _ -> Urgency.URGENCY_BROKEN;
             case Cause.RunOverdue _ -> Urgency.URGENCY_WAITS;

@@ -4,6 +4,7 @@ import dev.mure.manager.replication.raft.voters.PeerResponses;
 import dev.mure.manager.replication.raft.voters.Voter;
 import dev.mure.manager.replication.raft.voters.Voters;
 import dev.mure.manager.replication.raft.workarounds.ElectionControl;
+import dev.mure.manager.replication.raft.workarounds.FollowerCommits;
 import dev.mure.manager.replication.raft.workarounds.PeerNameResolver;
 import dev.mure.manager.replication.raft.workarounds.PeerTimeouts;
 import dev.mure.node.Deadline;
@@ -62,14 +63,16 @@ final class LocalRaftServer implements AutoCloseable {
 
     private final RaftServer server;
     private final RaftServer.Division division;
+    private final FollowerCommits followerCommits;
     /** The division, used directly for writes: the server would hand each write to another thread and wait for it. */
     private final RaftClientAsynchronousProtocol writeProtocol;
     private final ClientId clientId = ClientId.randomId();
     private final AtomicLong callIds = new AtomicLong();
 
-    private LocalRaftServer(RaftServer server, RaftServer.Division division) {
+    private LocalRaftServer(RaftServer server, RaftServer.Division division, FollowerCommits followerCommits) {
         this.server = server;
         this.division = division;
+        this.followerCommits = followerCommits;
         this.writeProtocol = (RaftClientAsynchronousProtocol) division;
     }
 
@@ -80,7 +83,7 @@ final class LocalRaftServer implements AutoCloseable {
      *     a join
      */
     static LocalRaftServer build(RaftPeerId id, RaftGroup group, StateMachine stateMachine, RaftProperties properties,
-            Parameters parameters) throws IOException {
+            Parameters parameters, FollowerCommits followerCommits) throws IOException {
         RaftServer server = RaftServer.newBuilder()
                 .setServerId(id)
                 .setGroup(group)
@@ -91,7 +94,7 @@ final class LocalRaftServer implements AutoCloseable {
                 .setOption(RaftStorage.StartupOption.RECOVER)
                 .build();
         try {
-            return new LocalRaftServer(server, server.getDivision(group.getGroupId()));
+            return new LocalRaftServer(server, server.getDivision(group.getGroupId()), followerCommits);
         } catch (IOException e) {
             server.close();
             throw e;
@@ -186,10 +189,14 @@ final class LocalRaftServer implements AutoCloseable {
 
     /** Returns each member's commit index, as reported in its last response. */
     Map<String, Long> commitIndexes() {
-        return division.getCommitInfos()
-                .stream()
-                .collect(Collectors.toMap(info -> info.getServer().getId().toStringUtf8(),
-                        CommitInfoProto::getCommitIndex, Math::max));
+        Map<String, Long> indexes = new HashMap<>();
+        for (CommitInfoProto info : division.getCommitInfos()) {
+            indexes.merge(info.getServer().getId().toStringUtf8(), info.getCommitIndex(), Math::max);
+        }
+        if (role() == MemberRole.LEADER) {
+            indexes.replaceAll((peerId, highest) -> followerCommits.of(peerId).orElse(highest));
+        }
+        return indexes;
     }
 
     Voters voters() {

@@ -12,9 +12,11 @@ import dev.mure.manager.replication.raft.disk.RecoveryMarker;
 import dev.mure.manager.replication.raft.disk.SnapshotDirectory;
 import dev.mure.manager.replication.raft.disk.VotersFile;
 import dev.mure.manager.replication.raft.feed.StateFeed;
+import dev.mure.manager.replication.raft.voters.FollowerProgress;
 import dev.mure.manager.replication.raft.voters.PeerResponses;
 import dev.mure.manager.replication.raft.voters.Voter;
 import dev.mure.manager.replication.raft.workarounds.ConnectionCloseNotifier;
+import dev.mure.manager.replication.raft.workarounds.FollowerCommits;
 import dev.mure.manager.replication.raft.workarounds.PeerRpc;
 import dev.mure.manager.replication.raft.workarounds.PeerTimeouts;
 import dev.mure.manager.replication.raft.workarounds.RecipientCheck;
@@ -68,6 +70,7 @@ public final class RaftMember implements AutoCloseable {
     private final FatalErrorSignal fatalSignal = new FatalErrorSignal();
     private final LongAdder leaderChanges = new LongAdder();
     private final PeerTimeouts peerTimeouts = new PeerTimeouts();
+    private final FollowerProgress progress = new FollowerProgress();
     private final EntryCodec codec;
     private final StateFeed feed;
     private final SnapshotDirectory snapshotDirectory;
@@ -99,7 +102,8 @@ public final class RaftMember implements AutoCloseable {
         RaftProperties properties = RatisProperties.of(settings);
         environment.tuning().accept(properties);
         Parameters parameters = new Parameters();
-        PeerRpc.configure(properties, parameters, peerTimeouts);
+        FollowerCommits followerCommits = new FollowerCommits();
+        PeerRpc.configure(properties, parameters, peerTimeouts, followerCommits);
         GrpcConfigKeys.Server.setServicesCustomizer(parameters, new ConnectionCloseNotifier(this::onConnectionClosed,
                 new RecipientCheck(identity.peerId(), peerTimeouts.recorder(environment.services()))));
         environment.tls().ifPresent(tls -> GrpcConfigKeys.TLS.setConf(parameters, tls.config()));
@@ -109,14 +113,14 @@ public final class RaftMember implements AutoCloseable {
                 new ReplicatedState(Applier::apply, codec, environment.keys(), feed, snapshotDirectory, snapshotWriter,
                         fatalSignal,
                         appliedIndex.recorded(), new Observer()),
-                properties, parameters);
+                properties, parameters, followerCommits);
         leadership = new LeaderTerms(server, this::openTerm);
         watchdog = new LeaderWatchdog(server, settings.electionTimeoutMax());
         earlyElection = new EarlyElection(server);
         supervisor = new RaftSupervisor(server, feed, appliedIndex, fatalSignal,
                 settings.electionTimeoutMax().multipliedBy(LEADERLESS_ELECTION_TIMEOUTS));
         connections = new PeerConnections(server, () -> fatalSignal.raise(FatalReason.Kind.REMOVED, REMOVED_MESSAGE));
-        membership = new VoterChanges(server);
+        membership = new VoterChanges(server, this::stalledVoters);
     }
 
     /** Returns once the member is listening. Closes a member that cannot start. */
@@ -336,6 +340,27 @@ public final class RaftMember implements AutoCloseable {
                 .filter(peer -> responses.isResponsive(peer, settings.silenceLimit(within)))
                 .sorted()
                 .toList();
+    }
+
+    /** Returns the {@link #reachableVoters} that are not stalled. */
+    public List<String> healthyVoters(Duration within) {
+        Set<String> stalled = stalledVoters();
+        return reachableVoters(within).stream().filter(peer -> !stalled.contains(peer)).toList();
+    }
+
+    /** Samples the progress of a voter after a probe of its process, for {@link #stalledVoters}. */
+    public void sampleProgress(String peerId, boolean processResponds) {
+        if (processResponds && openTerm().isPresent()) {
+            progress.sample(peerId, currentTerm(), server.commitIndexes().getOrDefault(peerId, -1L), commitIndex(),
+                    System.nanoTime());
+        } else {
+            progress.forget(peerId);
+        }
+    }
+
+    /** Returns the voters whose process runs but whose log does not advance; empty if this member is not the leader. */
+    public Set<String> stalledVoters() {
+        return openTerm().isPresent() ? progress.stalled(currentTerm(), server::commitIndexes) : Set.of();
     }
 
     /**

@@ -4,15 +4,16 @@ import dev.mure.manager.replication.raft.voters.PeerResponses;
 import dev.mure.manager.replication.raft.voters.RemovalRule;
 import dev.mure.manager.replication.raft.voters.Voter;
 import dev.mure.manager.replication.raft.voters.Voters;
-
 import dev.mure.node.Deadline;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
 import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.exceptions.LeaderNotReadyException;
 import org.apache.ratis.protocol.exceptions.LeaderSteppingDownException;
@@ -27,9 +28,11 @@ final class VoterChanges {
     private static final Duration RETRY_DELAY = Duration.ofMillis(50);
 
     private final LocalRaftServer server;
+    private final Supplier<Set<String>> stalledVoters;
 
-    VoterChanges(LocalRaftServer server) {
+    VoterChanges(LocalRaftServer server, Supplier<Set<String>> stalledVoters) {
         this.server = server;
+        this.stalledVoters = stalledVoters;
     }
 
     /** Brings a running, empty member up to date and makes it a voter. No-op if it already is one. */
@@ -88,8 +91,9 @@ final class VoterChanges {
     Optional<String> checkRemoval(String peerId, Duration maxSilence) throws InterruptedException {
         while (server.role() == MemberRole.LEADER) {
             PeerResponses responses = server.peerResponses();
-            Optional<String> reason =
-                    RemovalRule.check(server.voters(), peerId, peer -> responses.isResponsive(peer, maxSilence));
+            Set<String> stalled = stalledVoters.get();
+            Optional<String> reason = RemovalRule.check(server.voters(), peerId,
+                    peer -> responses.isResponsive(peer, maxSilence) && !stalled.contains(peer));
             if (reason.isEmpty() || responses.hasLedFor(maxSilence)) {
                 return reason;
             }

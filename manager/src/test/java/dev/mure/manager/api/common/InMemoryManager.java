@@ -203,6 +203,11 @@ public final class InMemoryManager implements AutoCloseable {
         }
 
         @Override
+        public boolean isStalled(String nodeId) {
+            return nodeId.equals("stalled");
+        }
+
+        @Override
         public Optional<Instant> unreachableSince(String nodeId) {
             return nodeId.equals("silent") ? Optional.of(Instant.EPOCH) : Optional.empty();
         }
@@ -237,6 +242,11 @@ public final class InMemoryManager implements AutoCloseable {
         AtomicInteger nextId = new AtomicInteger();
         IdSource ids = () -> "%025d".formatted(nextId.incrementAndGet());
         Membership membership = new Membership() {
+            @Override
+            public Set<String> stalledVoters() {
+                return Set.of();
+            }
+
             @Override
             public String groupId() {
                 return "group";

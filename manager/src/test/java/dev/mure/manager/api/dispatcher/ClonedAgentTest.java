@@ -72,8 +72,9 @@ class ClonedAgentTest extends DispatcherFixture {
     void givingTheNodeAwayRefusesItsCurrentAgent() throws Exception {
         try (FakeAgent original = connect("p1", "")) {
             detect(original, "p2");
-            AgentRefused late = AgentRefused.newBuilder().setNodeId("n1").setAgent(RefusedAgent.newBuilder().setId("p2"))
-                    .setRefusedBefore(true).setLiveSessionId(session("n1").getId()).build();
+            AgentRefused late =
+                    AgentRefused.newBuilder().setNodeId("n1").setAgent(RefusedAgent.newBuilder().setId("p2"))
+                            .setRefusedBefore(true).setLiveSessionId(session("n1").getId()).build();
             assertThatThrownBy(() -> giveNodeTo("p9")).hasMessageContaining("has no refused agent");
 
             giveNodeTo("p2");

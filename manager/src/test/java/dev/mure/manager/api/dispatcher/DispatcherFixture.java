@@ -74,7 +74,8 @@ abstract class DispatcherFixture {
             return committingReporter.report(request, timeout);
         };
         AtomicInteger lastSessionId = new AtomicInteger();
-        dispatcher = new Dispatcher("m1", state, leadership, reporter, local -> local, () -> "s" + lastSessionId.incrementAndGet(),
+        dispatcher = new Dispatcher("m1", state, leadership, reporter, local -> local,
+                () -> "s" + lastSessionId.incrementAndGet(),
                 nanos::get);
         dispatcher.startWithoutClock();
         // The first tick detects the leader as new, which resets any retry delay, so it must precede the test.

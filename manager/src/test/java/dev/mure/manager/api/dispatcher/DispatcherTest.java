@@ -264,7 +264,8 @@ class DispatcherTest extends DispatcherFixture {
         createService("web");
         createTask("t1", "n1");
         Dispatcher second =
-                new Dispatcher("m2", state, leadership, LocalAgentReporter.to(decisions), local -> local, () -> "other", nanos::get);
+                new Dispatcher("m2", state, leadership, LocalAgentReporter.to(decisions), local -> local, () -> "other",
+                        nanos::get);
         second.startWithoutClock();
         String name = InProcessServerBuilder.generateName();
         Server secondServer = startServer(name, second);

@@ -32,7 +32,7 @@ class PeerHealthMonitorTest {
     private volatile Optional<String> leader = Optional.of("b-1");
     private final PeerHealthMonitor monitor = new PeerHealthMonitor("a-1", () -> voters, () -> leader,
             this::checkHeartbeats, new StateFeed(System::nanoTime), (peer, timeout) -> probe(peer),
-            leaderKnown -> healthy = leaderKnown);
+            _ -> Optional.empty(), leaderKnown -> healthy = leaderKnown);
 
     @AfterEach
     void stop() {

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 class ReachableLeaderTest {
 
     private final FakeLeadership leadership = new FakeLeadership();
-    private final ReachableLeader reachable = new ReachableLeader(leadership, new FakeQuorum());
+    private final ReachableLeader reachable = new ReachableLeader("m2", leadership, new FakeQuorum());
 
     @Test
     void aKnownButUnreachableLeaderCountsAsNoLeader() {
@@ -20,5 +20,12 @@ class ReachableLeaderTest {
         assertThat(reachable.leaderId()).contains("m1");
         leadership.leader = Optional.empty();
         assertThat(reachable.leaderId()).isEmpty();
+    }
+
+    @Test
+    void aStalledManagerHasNoLeaderForItsAgents() {
+        leadership.leader = Optional.of("m1");
+
+        assertThat(new ReachableLeader("stalled", leadership, new FakeQuorum()).leaderId()).isEmpty();
     }
 }

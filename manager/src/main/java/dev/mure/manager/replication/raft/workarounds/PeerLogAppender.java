@@ -17,9 +17,13 @@ import org.apache.ratis.server.raftlog.RaftLogIOException;
 import org.apache.ratis.statemachine.SnapshotInfo;
 import org.apache.ratis.util.AwaitForSignal;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Ratis' log appender, which sends entries and snapshots to one follower, with Mure's workarounds. */
 final class PeerLogAppender extends GrpcLogAppender {
+
+    private static final Logger log = LoggerFactory.getLogger(PeerLogAppender.class);
 
     /** After a broken connection, Ratis resends the lost entries only with the next heartbeat. */
     private static final long MAX_HEARTBEAT_PERIOD_MS = 1_000;
@@ -30,6 +34,10 @@ final class PeerLogAppender extends GrpcLogAppender {
     private volatile long sentCommitIndex = RaftLog.INVALID_LOG_INDEX;
     /** The {@link System#nanoTime} of this appender's first request to the follower; empty before that. */
     private volatile OptionalLong firstRequestNanos = OptionalLong.empty();
+    /** The follower's last rejection that contradicted its acknowledgements. */
+    private volatile @Nullable Contradiction lastContradiction;
+
+    private record Contradiction(long acknowledgedIndex, long requestedIndex) {}
 
     PeerLogAppender(RaftServer.Division server, LeaderState leader, FollowerInfo follower, PeerTimeouts timeouts) {
         super(server, leader, follower);
@@ -134,6 +142,28 @@ final class PeerLogAppender extends GrpcLogAppender {
     private boolean hasOwnConfiguration(AppendEntriesRequestProto request) {
         return getFollower().getMatchIndex() >= getServer().getRaftConf().getLogEntryIndex()
                 || request.getEntriesList().stream().anyMatch(LogEntryProto::hasConfigurationEntry);
+    }
+
+    /**
+     * Resends the entries that a follower has lost, as after the restore of its machine. Ratis never goes below what the
+     * follower has acknowledged when a heartbeat is rejected, so the follower would stay behind until the next write
+     * and count as up to date. One rejection proves nothing, because heartbeats and entries overtake each other.
+     */
+    @Override
+    protected long getNextIndexForInconsistency(long requestFirstIndex, long replyNextIndex) {
+        long acknowledged = getFollower().getMatchIndex();
+        if (replyNextIndex <= acknowledged) {
+            Contradiction contradiction = new Contradiction(acknowledged, replyNextIndex);
+            if (contradiction.equals(lastContradiction)) {
+                log.warn("Log of follower {} has become shorter: it acknowledged entry {}, but now requests entry {};"
+                        + " resending", getFollowerId(), acknowledged, replyNextIndex);
+                // The only method that lowers the match index. 0 is the initial snapshot index.
+                getFollower().setSnapshotIndex(0);
+                boolean _ = getFollower().updateMatchIndex(replyNextIndex - 1);
+            }
+            lastContradiction = contradiction;
+        }
+        return super.getNextIndexForInconsistency(requestFirstIndex, replyNextIndex);
     }
 
     /**

@@ -19,9 +19,12 @@ import org.apache.ratis.thirdparty.io.grpc.Status;
 public final class PeerRpc implements RpcType {
 
     private static final String TIMEOUTS_KEY = PeerTimeouts.class.getName();
+    private static final String COMMITS_KEY = FollowerCommits.class.getName();
 
     /** Configures a server to use this transport. */
-    public static void configure(RaftProperties properties, Parameters parameters, PeerTimeouts timeouts) {
+    public static void configure(RaftProperties properties, Parameters parameters, PeerTimeouts timeouts,
+            FollowerCommits commits) {
+        parameters.put(COMMITS_KEY, commits, FollowerCommits.class);
         parameters.put(TIMEOUTS_KEY, timeouts, PeerTimeouts.class);
         RaftConfigKeys.Rpc.setType(properties, new PeerRpc());
     }
@@ -48,10 +51,11 @@ public final class PeerRpc implements RpcType {
     @Override
     public RpcFactory newFactory(Parameters parameters) {
         PeerTimeouts timeouts = parameters.getNonNull(TIMEOUTS_KEY, PeerTimeouts.class);
+        FollowerCommits commits = parameters.getNonNull(COMMITS_KEY, FollowerCommits.class);
         return new GrpcFactory(parameters) {
             @Override
             public LogAppender newLogAppender(RaftServer.Division server, LeaderState state, FollowerInfo follower) {
-                return new PeerLogAppender(server, state, follower, timeouts);
+                return new PeerLogAppender(server, commits.observe(state, follower), follower, timeouts);
             }
         };
     }

@@ -1,0 +1,59 @@
+package dev.mure.manager.lifecycle.start;
+
+import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.mure.lab.FreePorts;
+import dev.mure.manager.api.common.InMemoryManager;
+import dev.mure.node.RandomId;
+import dev.mure.trust.CertificateAuthority;
+import dev.mure.trust.Credentials;
+import dev.mure.trust.NodeRole;
+import dev.mure.trust.NodeTls;
+import dev.mure.trust.grpc.GrpcTls;
+import io.grpc.Server;
+import io.grpc.netty.NettyServerBuilder;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+/** Runs the check at startup against a real gRPC server. */
+class CloneCheckTest {
+
+    private static final String LOOPBACK = "127.0.0.1";
+
+    private final SecureRandom random = new SecureRandom();
+    private final String nodeId = RandomId.next(random);
+    private final Instant longAgo = Instant.now().minus(CertificateAuthority.NODE_LIFETIME).minusSeconds(1);
+    private final int port = FreePorts.next();
+    private final ManagerOptions options = new ManagerOptions(Path.of("data"), "m1", Optional.empty(), LOOPBACK, port,
+            1,
+            Optional.empty(), List.of(), Optional.empty(), Optional.empty(), 150, 10_000, false, false, List.of(),
+            Optional.empty(), false, Optional.empty());
+
+    @Test
+    void failsOnlyIfTheServerIsTheSameNode() throws Exception {
+        assertThatCode(() -> CloneCheck.requireAbsent(options, credentials(nodeId, Instant.now())))
+                .as("nothing listens").doesNotThrowAnyException();
+        Server original = NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.ofLiteral(LOOPBACK), port))
+                .sslContext(GrpcTls.server(new NodeTls(credentials(nodeId, Instant.now())))).build().start();
+        try {
+            assertThatThrownBy(() -> CloneCheck.requireAbsent(options, credentials(nodeId, longAgo)))
+                    .as("a copy whose certificate has expired").isInstanceOf(StartupException.class)
+                    .hasMessageContaining("m1 already runs at 127.0.0.1:" + port);
+            assertThatCode(() -> CloneCheck.requireAbsent(options, credentials(RandomId.next(random), Instant.now())))
+                    .as("another manager has the address").doesNotThrowAnyException();
+        } finally {
+            original.shutdownNow();
+        }
+    }
+
+    private Credentials credentials(String node, Instant issued) {
+        return InMemoryManager.TRUST.credentials(node, NodeRole.MANAGER, issued);
+    }
+}

@@ -1,0 +1,78 @@
+package dev.mure.manager.replication.raft;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mure.node.Directories;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Puts a follower's data directory back to an old copy, while the leader stays and writes nothing. */
+@Timeout(120)
+class RestoredFollowerTest {
+
+    @TempDir
+    Path dir;
+
+    @Test
+    void catchesUpWithoutAWriteAndLagsUntilThen() throws Exception {
+        try (TestCluster cluster = new TestCluster(dir, TestCluster::withLongTimeouts, _ -> {}).grow(3)) {
+            RaftMember leader = cluster.leader();
+            RaftMember follower = cluster.followers().getFirst();
+            follower = copyDataAside(cluster, follower);
+            for (int i = 0; i < 5; i++) {
+                cluster.commit("n" + i, "later");
+            }
+            restoreData(cluster, follower);
+            String peerId = follower.peerId();
+            long lastIndex = leader.lastIndex();
+
+            cluster.network().hold(peerId);
+            cluster.restart(follower);
+            TestCluster.awaitTrue("the leader shows the lag", () -> leader.lag().getOrDefault(peerId, 0L) >= 5);
+            cluster.network().release(peerId);
+
+            cluster.awaitConvergence();
+            TestCluster.awaitTrue("no lag is left", () -> leader.lag().getOrDefault(peerId, -1L) == 0);
+            assertThat(leader.lastIndex()).isEqualTo(lastIndex);
+        }
+    }
+
+    @Test
+    void getsASnapshotIfTheLeaderHasPurgedTheLostEntries() throws Exception {
+        try (TestCluster cluster = TestCluster.withFrequentSnapshots(dir).grow(3)) {
+            RaftMember follower = copyDataAside(cluster, cluster.followers().getFirst());
+            cluster.writeUntilPurged(cluster.leader(), follower.lastIndex() + 1);
+            restoreData(cluster, follower);
+
+            cluster.restart(follower);
+
+            cluster.awaitConvergence();
+        }
+    }
+
+    private RaftMember copyDataAside(TestCluster cluster, RaftMember follower) throws Exception {
+        cluster.awaitConvergence();
+        Path data = cluster.settingsOf(follower).dataDir();
+        cluster.stop(follower);
+        try (Stream<Path> files = Files.walk(data)) {
+            for (Path file : files.toList()) {
+                Files.copy(file, dir.resolve("copy").resolve(data.relativize(file)));
+            }
+        }
+        return cluster.restart(follower);
+    }
+
+    /** Stops the follower once the leader knows that it has everything, and puts the copy in place. */
+    private void restoreData(TestCluster cluster, RaftMember follower) throws Exception {
+        TestCluster.awaitTrue("the follower has caught up",
+                () -> cluster.leader().lag().getOrDefault(follower.peerId(), -1L) == 0);
+        Path data = cluster.settingsOf(follower).dataDir();
+        cluster.stop(follower);
+        Directories.deleteTree(data);
+        Files.move(dir.resolve("copy"), data);
+    }
+}

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Puts a follower's data directory back to an old copy, while the leader stays and writes nothing. */
+/** Puts a follower's data directory back to an old copy, while the leader stays. */
 @Timeout(120)
 class RestoredFollowerTest {
 
@@ -38,6 +38,26 @@ class RestoredFollowerTest {
             cluster.awaitConvergence();
             TestCluster.awaitTrue("no lag is left", () -> leader.lag().getOrDefault(peerId, -1L) == 0);
             assertThat(leader.lastIndex()).isEqualTo(lastIndex);
+        }
+    }
+
+    @Test
+    void catchesUpWhileTheLeaderKeepsWriting() throws Exception {
+        try (TestCluster cluster = TestCluster.of(dir, 3)) {
+            RaftMember follower = copyDataAside(cluster, cluster.followers().getFirst());
+            for (int i = 0; i < 50; i++) {
+                cluster.commitWithRetry("n" + i, "lost");
+            }
+            restoreData(cluster, follower);
+            long missed = cluster.commitWithRetry("a", "missed").stateIndex();
+
+            RaftMember restored = cluster.restart(follower);
+
+            TestCluster.awaitTrue("the follower has what it lost and missed", () -> {
+                cluster.commitWithRetry("b", "meanwhile");
+                return restored.feed().current().index() > missed;
+            });
+            cluster.awaitConvergence();
         }
     }
 

@@ -20,6 +20,14 @@ groups:
           summary: "A manager of {{ $labels.cluster }} is not responding to the leader"
           description: "Losing another manager may cost the quorum. 'mure swarm status' shows which one is missing."
 
+      - alert: MureHistoryLost
+        expr: max by (cluster) (mure_diverged_nodes) > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: "Nodes of {{ $labels.cluster }} have changes that the managers have lost"
+          description: "Their tasks keep running, but cannot be changed. Recover from the manager that has the newest state, or accept the loss with 'mure swarm accept-loss'. 'mure explain' shows both."
+
       - alert: MureManagerNotScraped
         expr: up{job="mure"} == 0
         for: 5m

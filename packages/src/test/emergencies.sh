@@ -142,6 +142,47 @@ all_managers_are_gone() {
     await_health 2
 }
 
+# Reverts the managers of n2 and n3 to before the service `lost`, which n1's manager and all agents have.
+lose_history() {
+    local files='raft raft-applied raft-voters'
+    for node in 2 3; do
+        on "$node" "systemctl stop mure-manager; tar -C /var/lib/mure -cf /root/snapshot.tar $files; systemctl start mure-manager"
+        await 1 'mure swarm status' "$online" >/dev/null
+    done
+    on 1 'mure service create --quiet --name lost --mode global web:1'
+    for node in 1 2 3; do on "$node" 'systemctl stop mure-manager'; done
+    for node in 2 3; do
+        on "$node" "cd /var/lib/mure; rm -r $files; tar -xf /root/snapshot.tar; systemctl start --no-block mure-manager"
+    done
+    await 2 'mure explain' 'history was lost' >/dev/null
+    on 1 'systemctl start mure-manager'
+    await_step 1 2 'n1 has the newest state' 'no new ones: n1, n2, n3' '2 of 3 managers online' 'n1 .*Diverged'
+}
+
+history_was_lost() {
+    local before count="echo \$($tasks) | wc -w"
+    before=$(on 1 "$count")
+    step 'the loss is accepted'
+    lose_history
+    await_step 4 2 '^lost +n1 .*stop' '^lost +n3 .*stop' 'join again: n1'
+    do_step 5 2
+    await_step 6 1 "$online" 'no problems found'
+    await 1 "$count" "^$before\$" >/dev/null
+    await_health 1
+
+    step 'the changes are recovered'
+    lose_history
+    before=$(on 1 "$tasks")
+    for node in 1 2 3; do do_step 2 "$node"; done
+    do_step 3 1
+    replace_manager 2 1
+    replace_manager 3 1
+    await_step 6 1 "$online" 'no problems found'
+    assert_still_running 1 "$before"
+    on 1 'mure service rm lost'
+    await_health 1
+}
+
 a_node_takes_no_tasks() {
     local NODE=n3 runtime='sed -i "s/--runtime [a-z]*/--runtime $runtime/" /etc/mure/agent.env; systemctl restart mure-agent'
     on 1 'mure node update --quiet --availability drain --wait n3'

@@ -293,7 +293,7 @@ final class Agent {
         if (stored.clusterId().isEmpty()) {
             cluster.update(record -> record.withClusterId(clusterId).withManagers(joinAddresses).withAppliedIndex(
                     joinResult.clusterEpoch(),
-                    joinResult.index()));
+                    joinResult.index(), 0));
             cluster.flush();
             log.info("Joined cluster {}", clusterId);
         }

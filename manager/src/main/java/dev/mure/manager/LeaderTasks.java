@@ -13,6 +13,8 @@ import dev.mure.manager.replication.encryption.DataKeys;
 import dev.mure.manager.replication.leader.BatchLog;
 import dev.mure.manager.replication.leader.DataKeyConfirmation;
 import dev.mure.manager.replication.leader.Decisions;
+import dev.mure.manager.replication.leader.DivergenceRecorder;
+import dev.mure.manager.replication.leader.DivergenceReports;
 import dev.mure.manager.replication.leader.DomainMonitor;
 import dev.mure.manager.replication.leader.LeaderLoop;
 import dev.mure.manager.replication.leader.LeaderTask;
@@ -55,6 +57,8 @@ final class LeaderTasks implements LeadershipListener {
     private static final Duration CERTIFICATE_INTERVAL = Duration.ofMillis(200);
     /** Short, because an update needs a sample just before it completes. Most polls query no node. */
     private static final Duration JUDGING_INTERVAL = Duration.ofMillis(200);
+    /** Well within the grace period of a node, which must be held before it is marked down. */
+    private static final Duration DIVERGENCE_INTERVAL = Duration.ofMillis(250);
     /** Every node is queried, for as long as the cluster has a domain. */
     private static final Duration DOMAIN_MONITOR_INTERVAL = Duration.ofSeconds(15);
     /** A manager that has been unresponsive for this long is not serving its agents either. */
@@ -71,6 +75,7 @@ final class LeaderTasks implements LeadershipListener {
     private final DataKeys keys;
     private final LeaderChangeSignal leaderChanges;
     private final RouteAcks routeAcks;
+    private final DivergenceReports divergenceReports;
     private final VerdictRecorder.RequestSource requests;
     private final RandomGenerator random;
     /** The tasks of the open term. */
@@ -85,7 +90,8 @@ final class LeaderTasks implements LeadershipListener {
     LeaderTasks(RaftMember member, TermDecisions leadership, ManagerLevel.Query managerLevels, IdSource ids,
             NewCluster newCluster,
             UnaryOperator<BatchLog> logDecorator, DataKeys keys, LeaderChangeSignal leaderChanges,
-            RouteAcks routeAcks, VerdictRecorder.RequestSource requests, RandomGenerator random) {
+            RouteAcks routeAcks, DivergenceReports divergenceReports, VerdictRecorder.RequestSource requests,
+            RandomGenerator random) {
         this.member = member;
         this.leadership = leadership;
         this.decisions = leadership.withoutConfirmation();
@@ -96,6 +102,7 @@ final class LeaderTasks implements LeadershipListener {
         this.keys = keys;
         this.leaderChanges = leaderChanges;
         this.routeAcks = routeAcks;
+        this.divergenceReports = divergenceReports;
         this.requests = requests;
         this.random = random;
         this.planning = new PlanningRound(Planners.inOrder(ids));
@@ -104,7 +111,7 @@ final class LeaderTasks implements LeadershipListener {
     @Override
     public void onTermOpened(LeaderTerm term) {
         log.info("Became leader in term {}", term.number());
-        leadership.startTerm(() -> new LeaderLoop(term.number(), logDecorator.apply(term::submit),
+        leadership.startTerm(() -> new LeaderLoop(term.number(), random.nextLong(), logDecorator.apply(term::submit),
                 member.feed().current(),
                 member.feed()::now, () -> ProtoTime.toTimestamp(Instant.now()), planning,
                 () -> term.close("the leader loop exited")));
@@ -126,6 +133,8 @@ final class LeaderTasks implements LeadershipListener {
                         JUDGING_INTERVAL, member.feed()::awaitNewerThan),
                 new DomainMonitor(term.number(), decisions, member.feed()::current, requests, DOMAIN_MONITOR_INTERVAL,
                         member.feed()::awaitNewerThan),
+                new DivergenceRecorder(term.number(), decisions, member.feed()::current, divergenceReports,
+                        member.histories()::current, member::isRecoveryPending, DIVERGENCE_INTERVAL),
                 new StackController(term.number(), decisions, managerLevels, member.feed()::current, member.feed()::now,
                         ids,
                         STACK_RECONCILE_INTERVAL, member.feed()::awaitNewerThan));

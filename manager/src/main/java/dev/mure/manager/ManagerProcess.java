@@ -7,15 +7,19 @@ import dev.mure.manager.lifecycle.join.ManagerCertificate;
 import dev.mure.manager.lifecycle.join.ManagerEnrolment;
 import dev.mure.manager.lifecycle.join.Registration;
 import dev.mure.manager.lifecycle.join.StandbyManager;
+import dev.mure.manager.lifecycle.recovery.StateCopyFetcher;
+import dev.mure.manager.lifecycle.recovery.StateReplacement;
 import dev.mure.manager.lifecycle.start.LastStart;
 import dev.mure.manager.lifecycle.start.ManagerOptions;
 import dev.mure.manager.lifecycle.start.RaftTermConverter;
 import dev.mure.manager.lifecycle.start.ReadyNotifier;
 import dev.mure.manager.lifecycle.start.StartupException;
 import dev.mure.manager.replication.encryption.DataKeys;
+import dev.mure.manager.replication.encryption.UnlockKey;
 import dev.mure.manager.replication.raft.FatalReason;
 import dev.mure.manager.replication.raft.RaftBootstrap;
 import dev.mure.manager.replication.raft.RaftMember;
+import dev.mure.manager.replication.raft.StateCopy;
 import dev.mure.manager.replication.raft.disk.RaftIdentity;
 import dev.mure.manager.replication.raft.disk.RaftStartException;
 import dev.mure.manager.replication.raft.workarounds.PeerTls;
@@ -48,7 +52,8 @@ import org.slf4j.LoggerFactory;
  * StandingBy  → Starting | Exited
  * Starting    → Registering
  * Registering → Serving | Demoted
- * Serving     → VoteLost | Left | Failed
+ * Serving     → VoteLost | Replacing | Left | Failed
+ * Replacing   → Starting
  * VoteLost    → Demoted | Left | Failed
  * Demoted     → Inspecting
  * Left        → Exited
@@ -70,17 +75,21 @@ final class ManagerProcess {
     private record StandingBy(StandbyManager standby) implements State {}
     /** Has an identity if the node already is a manager, or credentials if it was just promoted, or neither. */
     private record Starting(Optional<RaftIdentity> identity, Optional<Credentials> promoted,
-            List<String> managers) implements State {}
+            List<String> managers, Optional<UnlockKey> unlockKey) implements State {}
     private record Registering(Running manager, boolean createdCluster) implements State {}
     private record Serving(Running manager) implements State {}
     private record VoteLost(Running manager) implements State {}
+    /** The manager has applied lost history, and an operator has accepted the loss. */
+    private record Replacing(Running manager, StateCopy copy) implements State {}
+
     private record Demoted(Running manager) implements State {}
     private record Left(Running manager) implements State {}
     private record Failed(FatalReason reason) implements State {}
     private record Exited(int code) implements State {}
 
     /** The parts of a manager that has started. */
-    private record Running(RaftMember member, ManagerServer server, Registration registration) {}
+    private record Running(RaftMember member, ManagerServer server, Registration registration,
+            StateCopyFetcher stateCopies) {}
 
     private final ManagerOptions options;
     private final LastStart lastStart;
@@ -111,6 +120,7 @@ final class ManagerProcess {
                     case Registering(var manager, var createdCluster) -> state = register(manager, createdCluster);
                     case Serving(var manager) -> state = serve(manager);
                     case VoteLost(var manager) -> state = findOutWhyVoteWasLost(manager);
+                    case Replacing(var manager, var copy) -> state = replaceState(manager, copy);
                     case Demoted(var manager) -> state = becomeWorker(manager);
                     case Left(var manager) -> state = cleanUpAfterLeaving(manager);
                     case Failed(var reason) -> state = fail(reason);
@@ -133,6 +143,7 @@ final class ManagerProcess {
     private State inspect() throws RaftStartException, IOException {
         new CredentialFile(directory.data()).writeHosts(options.hosts());
         StandbyManager standby = new StandbyManager(options, directory.data(), directory.nodeId(), random);
+        new StateReplacement(directory.data()).finish();
         directory.discardFailedJoin();
         Optional<RaftIdentity> identity = RaftIdentity.load(directory.raft());
         if (identity.isPresent() && ManagerCertificate.hasWorkerCertificate(directory.data())) {
@@ -140,14 +151,16 @@ final class ManagerProcess {
             return new StandingBy(standby);
         }
         boolean worker = identity.isEmpty() && standby.isRequired();
-        return worker ? new StandingBy(standby) : new Starting(identity, Optional.empty(), standby.managers());
+        return worker
+                ? new StandingBy(standby)
+                : new Starting(identity, Optional.empty(), standby.managers(), options.unlockKey());
     }
 
     /** Waits on a worker until the node is promoted. Exits instead if the agent starts this process on promotion. */
     private State awaitPromotion(StandbyManager standby) throws StartupException, IOException, InterruptedException {
         Optional<Credentials> promoted = standby.awaitPromotion();
         if (promoted.isPresent()) {
-            return new Starting(Optional.empty(), promoted, standby.managers());
+            return new Starting(Optional.empty(), promoted, standby.managers(), options.unlockKey());
         }
         // The start after a promotion lacks the options that only the first start is given.
         lastStart.write(directory.data());
@@ -158,7 +171,7 @@ final class ManagerProcess {
     private State start(Starting starting)
             throws StartupException, RaftStartException, IOException, InterruptedException {
         ManagerEnrolment.Enrolled enrolled = new ManagerEnrolment(options, directory.data(), directory.nodeId(), random)
-                .enrol(starting.identity(), starting.promoted());
+                .enrol(starting.identity(), starting.promoted(), starting.unlockKey());
         DataKeys keys = enrolled.keys();
         NodeTls tls = new NodeTls(enrolled.credentials());
         ManagerChannels channels = new ManagerChannels(GrpcTls.client(tls), System::nanoTime);
@@ -169,7 +182,9 @@ final class ManagerProcess {
                 registration::otherManagers, random);
         serverToStop = Optional.of(server);
         server.start();
-        return new Registering(new Running(member, server, registration), createsCluster(starting));
+        return new Registering(
+                new Running(member, server, registration, new StateCopyFetcher(member.histories(), channels)),
+                createsCluster(starting));
     }
 
     private boolean createsCluster(Starting starting) {
@@ -227,11 +242,12 @@ final class ManagerProcess {
         return new Serving(manager);
     }
 
-    /** Waits until this manager has left the swarm, its Raft member fails, or the cluster rejects its key. */
+    /** Waits until this manager leaves, its Raft member fails, its state must be replaced, or its key is rejected. */
     private static State serve(Running manager) throws StartupException, InterruptedException {
         CompletableFuture<Void> departed = manager.server().departed();
         CompletableFuture<FatalReason> fatalError = manager.member().fatalError();
-        Object _ = CompletableFuture.anyOf(departed, fatalError, manager.server().keyRejected()).join();
+        CompletableFuture<StateCopy> replacement = manager.stateCopies().start();
+        Object _ = CompletableFuture.anyOf(departed, fatalError, replacement, manager.server().keyRejected()).join();
         if (departed.isDone()) {
             return new Left(manager);
         }
@@ -239,8 +255,20 @@ final class ManagerProcess {
             FatalReason reason = fatalError.join();
             return reason.kind() == FatalReason.Kind.REMOVED ? new VoteLost(manager) : new Failed(reason);
         }
+        if (replacement.isDone()) {
+            return new Replacing(manager, replacement.join());
+        }
         manager.server().stop();
         throw keyRejectedError(manager);
+    }
+
+    private State replaceState(Running manager, StateCopy copy) throws IOException, InterruptedException {
+        List<String> others = manager.registration().otherManagers();
+        RaftIdentity identity = manager.member().identity();
+        manager.server().stop();
+        Optional<UnlockKey> unlockKey =
+                new StateReplacement(directory.data()).replace(directory.raft(), identity, copy, random);
+        return new Starting(Optional.of(identity), Optional.empty(), others, unlockKey);
     }
 
     private static StartupException keyRejectedError(Running manager) {

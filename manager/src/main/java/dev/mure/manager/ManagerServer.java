@@ -20,6 +20,7 @@ import dev.mure.manager.api.control.service.ServiceCalls;
 import dev.mure.manager.api.control.service.ServiceWatches;
 import dev.mure.manager.api.control.stack.StackCalls;
 import dev.mure.manager.api.control.swarm.DescribeSwarm;
+import dev.mure.manager.api.control.swarm.LostHistoryCalls;
 import dev.mure.manager.api.control.swarm.SwarmCalls;
 import dev.mure.manager.api.control.trust.ClientCertificates;
 import dev.mure.manager.api.control.trust.EncryptionKeys;
@@ -36,6 +37,7 @@ import dev.mure.manager.api.forwarding.LeaderClient;
 import dev.mure.manager.api.forwarding.LeaderForwarding;
 import dev.mure.manager.api.forwarding.LeaderReads;
 import dev.mure.manager.api.forwarding.ManagerChannels;
+import dev.mure.manager.api.forwarding.Quorum;
 import dev.mure.manager.api.grpc.AccessControl;
 import dev.mure.manager.api.grpc.CallLogger;
 import dev.mure.manager.api.grpc.GrpcServer;
@@ -58,13 +60,16 @@ import dev.mure.manager.api.metrics.StateMetrics;
 import dev.mure.manager.api.metrics.TrafficMetrics;
 import dev.mure.manager.api.metrics.UsageMetrics;
 import dev.mure.manager.api.peer.AgentQueryRouter;
+import dev.mure.manager.api.peer.DivergenceReporter;
 import dev.mure.manager.api.peer.LeaderReporter;
 import dev.mure.manager.api.peer.PeerService;
+import dev.mure.manager.api.peer.StateCopySender;
 import dev.mure.manager.api.streams.AgentStreams;
 import dev.mure.manager.api.streams.BlobRelay;
 import dev.mure.manager.lifecycle.cluster.FeatureLevelQuery;
 import dev.mure.manager.lifecycle.cluster.FeedAppliedState;
 import dev.mure.manager.lifecycle.cluster.GrpcTermProbe;
+import dev.mure.manager.lifecycle.cluster.HistoryAwareQuorum;
 import dev.mure.manager.lifecycle.cluster.PeerHealthMonitor;
 import dev.mure.manager.lifecycle.cluster.RaftMembership;
 import dev.mure.manager.lifecycle.cluster.RaftView;
@@ -79,6 +84,7 @@ import dev.mure.manager.lifecycle.unlock.Autolock;
 import dev.mure.manager.planning.IdSource;
 import dev.mure.manager.replication.encryption.DataKeys;
 import dev.mure.manager.replication.leader.Decisions;
+import dev.mure.manager.replication.leader.DivergenceReports;
 import dev.mure.manager.replication.leader.FeatureLevelGate;
 import dev.mure.manager.replication.leader.RouteAcks;
 import dev.mure.manager.replication.leader.TermDecisions;
@@ -160,7 +166,7 @@ final class ManagerServer {
         leaderTasks = new LeaderTasks(member, cluster.leadership, cluster.managerLevels, ids,
                 new NewCluster(directory, options.name(), options.autolock(), random),
                 new ProposalMetrics(metrics, cluster.leadership, System::nanoTime)::instrument, keys,
-                cluster.leaderChanges, agents.routeAcks, agents.traffic::count, random);
+                cluster.leaderChanges, agents.routeAcks, agents.divergenceReports, agents.traffic::count, random);
         autolock = new Autolock(member.feed(), keys);
         cloneCheck = CloneCheck.watch(options, member, channels);
         EnrolmentService enrolment = new EnrolmentService(cluster.decisions, random, InstantSource.system());
@@ -190,6 +196,7 @@ final class ManagerServer {
                 stalls, stalls::stalledSince, ManagerServer.this::onLeaderKnownChanged);
         final FeatureLevelQuery managerLevels =
                 new FeatureLevelQuery(member.peerId(), member::voters, member.feed(), termProbe);
+        final Quorum quorum = new HistoryAwareQuorum(peerHealth, member.histories()::current, member::voters);
         /** Commits decisions while this manager is the leader. */
         final TermDecisions leadership = new TermDecisions();
         /** The same, but only with features that all managers support. */
@@ -199,20 +206,22 @@ final class ManagerServer {
         final LeaderClient leader = new LeaderClient(nodeId, raft, state, channels);
         final LeaderChangeSignal leaderChanges = new LeaderChangeSignal();
         final LeaderReads reads =
-                new LeaderReads(leadership, raft, leader, leaderChanges, state, peerHealth, LEADER_WAIT_TIMEOUT);
-        final ServiceWatches serviceWatches = new ServiceWatches(state, reads, peerHealth);
+                new LeaderReads(leadership, raft, leader, leaderChanges, state, quorum, LEADER_WAIT_TIMEOUT);
+        final ServiceWatches serviceWatches = new ServiceWatches(state, reads, quorum);
         final EventWatches eventWatches = new EventWatches(state, reads, InstantSource.system());
         final ClusterWatches clusterWatches =
-                new ClusterWatches(nodeId, reads, raft, peerHealth, ClusterWatches.REFRESH_INTERVAL);
+                new ClusterWatches(nodeId, reads, raft, quorum, ClusterWatches.REFRESH_INTERVAL);
     }
 
     /** The components that hold the sessions of this manager's agents, and that query the agents of any manager. */
     private final class AgentAccess {
         final RouteAcks routeAcks = new RouteAcks();
+        final DivergenceReports divergenceReports = new DivergenceReports(System::nanoTime);
         final LeaderReporter reporter =
                 new LeaderReporter(cluster.leadership.withoutConfirmation(), cluster.leader, routeAcks);
         final Dispatcher dispatcher = new Dispatcher(nodeId, cluster.state,
                 new ReachableLeader(nodeId, cluster.raft, cluster.peerHealth), reporter,
+                new DivergenceReporter(cluster.state, divergenceReports, cluster.leader),
                 local -> new AgentQueryRouter(nodeId, cluster.state, local, channels), ids, System::nanoTime);
         final AgentQueryRouter queries = new AgentQueryRouter(nodeId, cluster.state, dispatcher, channels);
         final AgentStreams streams = new AgentStreams(nodeId, cluster.state, queries, ids);
@@ -231,9 +240,9 @@ final class ManagerServer {
         ReleaseManagerRequest release = ReleaseManagerRequest.newBuilder().setClusterId(member.identity().clusterId())
                 .setNodeId(nodeId).setRaftPeerId(member.peerId()).build();
         LeaveSwarm leave = new LeaveSwarm(release, new LocalLeaveActions(), cluster.leadership.withoutConfirmation(),
-                state, cluster.leader, cluster.peerHealth);
-        NodeViews nodeViews = new NodeViews(nodeId, cluster.raft, cluster.leader, cluster.peerHealth);
-        SwarmView swarmView = new SwarmView(nodeId, options.httpAddress(), member, cluster.raft, cluster.peerHealth);
+                state, cluster.leader, cluster.quorum);
+        NodeViews nodeViews = new NodeViews(nodeId, cluster.raft, cluster.leader, cluster.quorum);
+        SwarmView swarmView = new SwarmView(nodeId, options.httpAddress(), member, cluster.raft, cluster.quorum);
         ServerServiceDefinition methods = ControlMethods.of(cluster.decisions, cluster.reads,
                 new ServiceCalls(forecaster, cluster.reads, ids, state::nowMillis, cluster.serviceWatches,
                         agents.queries),
@@ -250,20 +259,24 @@ final class ManagerServer {
                 new TrustCalls(cluster.decisions, state::nowMillis, new JoinTokens(nodeId, random),
                         new ClientCertificates(random, InstantSource.system()), new EncryptionKeys(keys::ring, random)),
                 new StreamCalls(state, agents.streams), cluster.eventWatches, cluster.clusterWatches,
-                new ExplainCalls(cluster.reads, state::nowMillis, cluster.peerHealth));
+                new LostHistoryCalls(cluster.decisions, state, cluster.leader, cluster.quorum, member.histories(),
+                        agents.divergenceReports),
+                new ExplainCalls(cluster.reads, state::nowMillis, cluster.quorum));
         return ServerInterceptors.intercept(withForwarding(methods), new RequestLimits());
     }
 
     /** Builds the service that the other managers call. */
     private ServerServiceDefinition peerService(DataKeys keys) {
         return withForwarding(new PeerService(cluster.decisions, cluster.state, cluster.raft, cluster.membership,
-                keys::ring, agents.dispatcher, agents.reporter).bindService());
+                keys::ring, agents.dispatcher, agents.reporter, agents.divergenceReports,
+                new StateCopySender(member::copyFor))
+                .bindService());
     }
 
     /** Logs the service's calls, and forwards those that only the leader can handle. */
     private ServerServiceDefinition withForwarding(ServerServiceDefinition service) {
         return ServerInterceptors.interceptForward(service, callLogger, new LeaderForwarding(cluster.leadership,
-                cluster.leader, cluster.leaderChanges, cluster.peerHealth, LEADER_WAIT_TIMEOUT));
+                cluster.leader, cluster.leaderChanges, cluster.quorum, LEADER_WAIT_TIMEOUT));
     }
 
     private HttpApiServer httpServer(ManagerOptions options, NodeTls tls, HttpAuthentication authentication)
@@ -290,6 +303,7 @@ final class ManagerServer {
         RaftMetrics.register(metrics, member);
         StateMetrics.register(metrics, member.feed()::current);
         StateMetrics.registerDisk(metrics, member);
+        StateMetrics.registerHistory(metrics, member);
         DomainMetrics.register(metrics, member.feed()::current, InstantSource.system());
         SessionMetrics.register(metrics, agents.dispatcher);
         metrics.registerProcessMetrics();
@@ -298,6 +312,7 @@ final class ManagerServer {
     void start() throws IOException {
         member.addLeadershipListener(leaderTasks);
         member.addLeadershipListener(new RaftEventRelay(cluster.peerHealth, agents.dispatcher));
+        member.histories().addListener(agents.divergenceReports::signal);
         agents.dispatcher.start();
         grpc.start();
         cluster.peerHealth.start();
@@ -422,9 +437,9 @@ final class ManagerServer {
 
     /** Returns the reason why this manager cannot serve; empty if it is ready. */
     private Optional<String> notReadyReason() {
-        return new Readiness(stopping, member.isVoter(member.peerId()), cluster.peerHealth.lossReason(),
-                cluster.peerHealth.leaderlessSince(),
-                member.commitIndex() - member.feed().logIndex(), cluster.peerHealth.isStalled(nodeId)).notReadyReason();
+        return new Readiness(stopping, member.isVoter(member.peerId()), cluster.quorum.lossReason(),
+                cluster.quorum.leaderlessSince(),
+                member.commitIndex() - member.feed().logIndex(), cluster.quorum.isStalled(nodeId)).notReadyReason();
     }
 
     /** Wakes the components that sleep while the leader and the other managers are healthy. */

@@ -216,6 +216,8 @@ public final class SessionClient {
                 .setClusterEpoch(stored.epoch())
                 .setAppliedIndex(stored.index())
                 .setRefusedAs(stored.refusedAs(nodeId))
+                .setLeadershipId(stored.leadershipId())
+                .addAllRunningTasks(tasks.runningTasks())
                 .setDescription(description.get())
                 .addAllHeldTaskIds(tasks.taskIdsWithContainer())
                 .setProblem(nodeProblem.get())
@@ -314,7 +316,7 @@ public final class SessionClient {
                             + stored.epoch() + "/" + stored.index());
         }
         tasks.apply(assignments);
-        cluster.update(record -> record.withAppliedIndex(epoch, index));
+        cluster.update(record -> record.withAppliedIndex(epoch, index, assignments.getLeadershipId()));
     }
 
     private void respond(AgentQuery query, ManagerStream stream) {

@@ -100,6 +100,7 @@ public final class ClusterFile implements AutoCloseable {
         return "cluster=" + record.clusterId() + "\nepoch=" + record.epoch() + "\nindex=" + record.index()
                 + "\nmanagers="
                 + String.join(",", record.managers()) + "\n"
+                + (record.leadershipId() == 0 ? "" : "leadership=" + record.leadershipId() + "\n")
                 + record.cleanedUpNode().map(node -> "settled=" + node + "\n").orElse("")
                 + (record.refusal().isEmpty() ? "" : "refused=" + record.refusal() + "\n");
     }
@@ -117,6 +118,7 @@ public final class ClusterFile implements AutoCloseable {
             return new ClusterRecord(values.getOrDefault("cluster", ""),
                     Long.parseLong(values.getOrDefault("epoch", "0")),
                     Long.parseLong(values.getOrDefault("index", "0")),
+                    Long.parseLong(values.getOrDefault("leadership", "0")),
                     managers.isEmpty() ? List.of() : List.of(managers.split(",", -1)),
                     Optional.ofNullable(values.get("settled")), values.getOrDefault("refused", ""));
         } catch (NoSuchFileException e) {

@@ -12,6 +12,7 @@ import dev.mure.agent.runtime.images.PushedImageProvider;
 import dev.mure.v1.Assignment;
 import dev.mure.v1.Assignments;
 import dev.mure.v1.PortConfig;
+import dev.mure.v1.RunningTask;
 import dev.mure.v1.TaskState;
 import java.util.HashSet;
 import java.util.List;
@@ -156,6 +157,29 @@ public final class TaskRegistry implements AutoCloseable {
      */
     public Optional<ContainerRef> servingContainer(String taskId, PortConfig.Protocol protocol, int port) {
         return Optional.ofNullable(tasks.get(taskId)).flatMap(task -> task.servingContainer(protocol, port));
+    }
+
+    /** Describes the tasks whose containers run. Does not block. */
+    public List<RunningTask> runningTasks() {
+        return tasks.values().stream()
+                .filter(task -> task.runningContainer().isPresent())
+                .map(task -> describe(task.taskId(), task.assignment()))
+                .toList();
+    }
+
+    private static RunningTask describe(String taskId, Assignment assignment) {
+        String name = assignment.getServiceName();
+        // A task with a name of its own belongs to a global service, whose slots users do not see.
+        if (!name.isEmpty() && assignment.getTaskName().isEmpty()) {
+            name += "." + assignment.getSlot();
+        }
+        return RunningTask.newBuilder()
+                .setTaskId(taskId)
+                .setServiceId(assignment.getServiceId())
+                .setSlot(assignment.getSlot())
+                .setName(name)
+                .setImage(assignment.getSpec().getContainer().getImage())
+                .build();
     }
 
     /** Returns the running containers. Does not block. */

@@ -22,14 +22,15 @@ class ClusterFileTest {
         try (ClusterFile file = ClusterFile.open(directory)) {
             assertThat(file.record()).isEqualTo(ClusterRecord.NONE);
             file.update(
-                    record -> record.withClusterId("c").withAppliedIndex(2, 30).withManagers(List.of("a:1", "b:2")));
+                    record -> record.withClusterId("c").withAppliedIndex(2, 30, -5)
+                            .withManagers(List.of("a:1", "b:2")));
             file.flush();
             assertThat(directory.resolve("cluster"))
-                    .hasContent("cluster=c\nepoch=2\nindex=30\nmanagers=a:1,b:2\nsettled=\n");
+                    .hasContent("cluster=c\nepoch=2\nindex=30\nmanagers=a:1,b:2\nleadership=-5\nsettled=\n");
         }
         try (ClusterFile file = ClusterFile.open(directory)) {
             assertThat(file.record())
-                    .isEqualTo(new ClusterRecord("c", 2, 30, List.of("a:1", "b:2"), Optional.of(""), ""));
+                    .isEqualTo(new ClusterRecord("c", 2, 30, -5, List.of("a:1", "b:2"), Optional.of(""), ""));
         }
     }
 
@@ -59,7 +60,7 @@ class ClusterFileTest {
     @Test
     void writesChangesWithoutAnExplicitFlush() throws Exception {
         try (ClusterFile file = ClusterFile.open(directory)) {
-            file.update(record -> record.withAppliedIndex(1, 7));
+            file.update(record -> record.withAppliedIndex(1, 7, 0));
             await().atMost(Duration.ofSeconds(10)).untilAsserted(
                     () -> assertThat(directory.resolve("cluster")).content().contains("index=7"));
         }

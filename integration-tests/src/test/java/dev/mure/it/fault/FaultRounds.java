@@ -88,6 +88,10 @@ final class FaultRounds {
         ObservedService.assertProcessesMatchState(cluster);
         published.ifPresent(PublishedService::assertResponsesMatchState);
         assertManagersAgree();
+        for (ManagerNode manager : cluster.managers()) {
+            assertThat(manager.process().log()).as("no fault of a round loses history")
+                    .doesNotContain("History was lost");
+        }
         cluster.control().remove(service.name());
         cluster.control().remove(bystander.name());
         published.ifPresent(PublishedService::remove);

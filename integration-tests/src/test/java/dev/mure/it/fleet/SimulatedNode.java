@@ -88,7 +88,8 @@ final class SimulatedNode implements AutoCloseable {
                 PushedImageStore pushedImages = new PushedImageStore(directory.resolve("agent"), runtime.imageLoader());
                 ImageCleanup images = new ImageCleanup(0, runtime.images(), () -> 0)) {
             cluster.update(
-                    record -> record.withClusterId(clusterId).withAppliedIndex(joined.clusterEpoch(), joined.index()));
+                    record -> record.withClusterId(clusterId).withAppliedIndex(joined.clusterEpoch(), joined.index(),
+                            0));
             new SessionClient(id, name, () -> description, managers, cluster, tasks, outbox,
                     new QueryHandler(runtime, streams, pushedImages, tasks, _ -> RequestsCounted.getDefaultInstance()),
                     images, pushedImages, new RouteAssembler(),

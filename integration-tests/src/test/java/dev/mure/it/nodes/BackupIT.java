@@ -93,6 +93,7 @@ class BackupIT {
         Cluster after = cluster.reader().cluster().getCluster();
         assertThat(after.getId()).isEqualTo(before.getId());
         assertThat(after.getEpoch()).isGreaterThan(before.getEpoch());
+        assertThat(restored.process().log()).as("a restore is no loss").doesNotContain("History was lost");
         assertThat(cluster.reader().joinToken(CertificateRole.CERTIFICATE_ROLE_MANAGER)).isEqualTo(token);
         assertThat(cluster.control().services()).extracting(service -> service.getSpec().getName())
                 .doesNotContain("late");

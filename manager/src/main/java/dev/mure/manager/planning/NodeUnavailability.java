@@ -18,6 +18,8 @@ public record NodeUnavailability(Kind kind, String description) {
         DOWN,
         /** A user has set the node's availability to drain or pause. */
         DRAINED, PAUSED,
+        /** The agent has applied lost history. */
+        HELD,
         /** The agent reports a problem on the host. */
         ENGINE
     }
@@ -27,6 +29,9 @@ public record NodeUnavailability(Kind kind, String description) {
         if (node.getState() != NodeState.NODE_STATE_READY) {
             return Optional.of(new NodeUnavailability(Kind.DOWN,
                     OutageMessage.since(node).map(since -> "down since " + since).orElse("down")));
+        }
+        if (HeldNodes.isHeld(node)) {
+            return Optional.of(new NodeUnavailability(Kind.HELD, "held, because history was lost"));
         }
         return switch (node.getAvailability()) {
             case DRAIN -> Optional.of(new NodeUnavailability(Kind.DRAINED, "drained"));

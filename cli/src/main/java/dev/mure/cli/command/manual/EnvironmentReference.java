@@ -78,7 +78,7 @@ final class EnvironmentReference {
                     new Entry("/var/lib/mure/standby",
                             "On a worker: the managers that its own manager joins when the node is promoted."),
                     new Entry("/var/lib/mure/raft-left-ID",
-                            "A manager's state from when it left or was demoted. Never read again."),
+                            "A manager's state from when it left, was demoted or gave up lost history. Never read again."),
                     new Entry("/var/lib/mure-agent",
                             "The agent's own state. Owned by root. Without the packages it is agent in the data"
                                     + " directory."),

@@ -16,7 +16,8 @@ public final class SwarmCommands implements CommandGroup {
 
     @Override
     public List<String> verbs() {
-        return List.of("backup", "ca", "client-certificate", "init", "join", "join-token", "leave", "status", "unlock",
+        return List.of("accept-loss", "backup", "ca", "client-certificate", "init", "join", "join-token", "leave",
+                "status", "unlock",
                 "unlock-key",
                 "update");
     }
@@ -24,6 +25,7 @@ public final class SwarmCommands implements CommandGroup {
     @Override
     public @Nullable Command verb(String name) {
         return switch (name) {
+            case "accept-loss" -> new SwarmAcceptLoss();
             case "backup" -> new SwarmBackup(PassphrasePrompt.ON_TERMINAL, new SecureRandom());
             case "ca" -> new SwarmCa();
             case "client-certificate" -> new SwarmClientCertificate();

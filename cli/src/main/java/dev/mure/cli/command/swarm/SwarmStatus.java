@@ -11,17 +11,23 @@ import dev.mure.cli.process.ExitCode;
 import dev.mure.docker.DockerText;
 import dev.mure.features.ProtoTime;
 import dev.mure.node.template.GoDuration;
+import dev.mure.v1.DivergedNode;
 import dev.mure.v1.GetSwarmStatusRequest;
 import dev.mure.v1.GetSwarmStatusResponse;
 import dev.mure.v1.ManagerStatus;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** {@code mure swarm status}: prints a summary of the cluster, then a table of the managers. */
 final class SwarmStatus implements Command {
+
+    private static final int MAX_DIVERGED_NAMES = 6;
+
     @Override
     public CommandSpec spec() {
         return FormatFlags.declareForTables(FlagSpecs.command("[OPTIONS]", "Show the status of the managers.", "",
@@ -53,6 +59,9 @@ final class SwarmStatus implements Command {
         text.append("Cluster: ").append(status.getClusterId()).append('\n');
         text.append("Leader:  ").append(leader(status, now)).append('\n');
         text.append("Quorum:  ").append(quorum(status)).append('\n');
+        if (status.getDivergedCount() > 0) {
+            text.append("History: ").append(lostHistory(status)).append('\n');
+        }
         if (status.hasCertificateLifetime()) {
             text.append("Expiry:  ").append(GoDuration.format(ProtoTime.toDuration(status.getCertificateLifetime())))
                     .append(" for node certificates\n");
@@ -98,6 +107,19 @@ final class SwarmStatus implements Command {
                 ? "lost: " + -margin + " more must be online"
                 : margin == 0 ? "no more may fail" : margin + " more may fail";
         return status.getOnline() + " of " + voters + " managers online, " + status.getNeeded() + " needed: " + verdict;
+    }
+
+    private static String lostHistory(GetSwarmStatusResponse status) {
+        Set<String> names = new LinkedHashSet<>();
+        boolean recoverable = false;
+        for (DivergedNode node : status.getDivergedList()) {
+            names.add(node.getNodeName());
+            recoverable |= !node.getRaftPeerId().isEmpty();
+        }
+        String nodes = names.size() > MAX_DIVERGED_NAMES ? names.size() + " nodes" : String.join(", ", names);
+        return "lost: " + nodes + (names.size() == 1 ? " has" : " have") + " changes that the cluster lacks\n         "
+                + (recoverable ? "recover them from the newest manager, or " : "")
+                + "accept the loss with 'mure swarm accept-loss'; see 'mure explain'";
     }
 
     /** Describes the cluster's feature level, and whether it could be raised. */
@@ -151,6 +173,9 @@ final class SwarmStatus implements Command {
     }
 
     private static String unreachable(ManagerStatus manager, Instant now) {
+        if (manager.getDiverged()) {
+            return "Diverged";
+        }
         String state = manager.getStalled() ? "Stalled" : "Unreachable";
         return manager.hasSilentSince()
                 ? state + " since " + HumanDuration.ago(DockerText.since(manager.getSilentSince(), now))

@@ -25,6 +25,7 @@ public final class ManagerObserver {
         }
         return new ManagerObservations(quorum.lossReason(), quorum.leaderlessSince(), unresponsiveSince,
                 RootViews.validityPeriodIfInvalid(state, Instant.now()),
-                unresponsiveSince.keySet().stream().filter(quorum::isStalled).collect(Collectors.toSet()));
+                unresponsiveSince.keySet().stream().filter(quorum::isStalled).collect(Collectors.toSet()),
+                quorum.histories());
     }
 }

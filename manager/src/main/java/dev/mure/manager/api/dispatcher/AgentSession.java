@@ -236,7 +236,8 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
     /** Opens the session. The opening is committed and applied on this manager before the agent is welcomed. */
     private void open(Hello hello) throws InterruptedException {
         ClusterState state = applied.current();
-        Optional<Status> rejection = SessionAdmission.check(hello, caller, state, sessions.leadership());
+        Optional<Status> rejection =
+                SessionAdmission.check(hello, caller, state, sessions.leadership(), sessions.refusals());
         if (rejection.isPresent()) {
             if (SessionAdmission.isAuthentic(hello, caller)) {
                 clones.onRejected(hello);

@@ -13,6 +13,7 @@ import dev.mure.manager.state.store.StateDelta;
 import dev.mure.node.RestartingLoop;
 import dev.mure.v1.AgentQuery;
 import dev.mure.v1.AgentResponse;
+import dev.mure.v1.DivergenceReport;
 import io.grpc.Status;
 import io.grpc.StatusException;
 import java.time.Duration;
@@ -22,6 +23,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.UnaryOperator;
 import org.slf4j.Logger;
@@ -57,16 +59,18 @@ public final class Dispatcher implements AgentQueries, AutoCloseable {
      * Creates a dispatcher, which serves agents after {@link #start}.
      *
      * @param managerId this manager's node id
+     * @param refusals receives the agents that are refused because of what they have applied; must not block
      * @param routing extends the queries to this manager's agents to those of all managers
      * @param ids the source of session ids
      * @param nanoTime monotonic time in nanoseconds
      */
     public Dispatcher(String managerId, AppliedState applied, KnownLeader leadership, AgentReporter reports,
-            UnaryOperator<AgentQueries> routing, IdSource ids, LongSupplier nanoTime) {
+            Consumer<DivergenceReport> refusals, UnaryOperator<AgentQueries> routing, IdSource ids,
+            LongSupplier nanoTime) {
         this.applied = applied;
         this.ids = ids;
         this.reports = new ReportQueue(managerId, reports, nanoTime, clockWakeUps::release);
-        sessions = new SessionRegistry(managerId, applied, leadership, this.reports, nanoTime);
+        sessions = new SessionRegistry(managerId, applied, leadership, this.reports, refusals, nanoTime);
         clones = new CloneDetector(managerId, applied, routing.apply(this), reports);
         changes = applied.subscribe("dispatcher", _ -> true);
         routeChanges = applied.subscribe("routes", _ -> true);

@@ -8,6 +8,7 @@ import dev.mure.manager.planning.traffic.CompatiblePorts;
 import dev.mure.manager.planning.traffic.DomainReadiness;
 import dev.mure.manager.planning.traffic.HeldStops;
 import dev.mure.manager.planning.traffic.TaskTargets;
+import dev.mure.manager.state.history.History;
 import dev.mure.manager.state.limits.MessageChunks;
 import dev.mure.manager.state.spec.ExpandedSpec;
 import dev.mure.manager.state.spec.TaskName;
@@ -171,7 +172,8 @@ final class NodeAssignments {
     private static Assignments.Builder newMessage(ClusterState state) {
         return Assignments.newBuilder()
                 .setClusterEpoch(state.cluster().map(Cluster::getEpoch).orElse(0L))
-                .setAppliedIndex(state.index());
+                .setAppliedIndex(state.index())
+                .setLeadershipId(History.leadershipOf(state));
     }
 
     /**

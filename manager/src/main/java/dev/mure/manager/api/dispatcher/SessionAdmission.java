@@ -5,15 +5,20 @@ import dev.mure.manager.api.common.KnownLeader;
 import dev.mure.manager.api.common.Statuses;
 import dev.mure.manager.planning.RefusedAgents;
 import dev.mure.manager.planning.storage.PredecessorNodes;
+import dev.mure.manager.state.history.History;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.NodeSessions;
 import dev.mure.v1.Cluster;
+import dev.mure.v1.DivergenceReport;
 import dev.mure.v1.Hello;
+import dev.mure.v1.HistoryPosition;
 import dev.mure.v1.Neighbour;
 import dev.mure.v1.Node;
+import dev.mure.v1.RunningTask;
 import io.grpc.Status;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 
 /** Decides whether this manager can currently serve an agent. */
 final class SessionAdmission {
@@ -23,6 +28,7 @@ final class SessionAdmission {
     /** The maximum number of ids that still fits into one report. */
     private static final int MAX_HELD = 10_000;
     private static final int MAX_NEIGHBOURS = 1_000;
+    private static final String OLDER_STATE = "this manager's state is older than the agent's last assignments";
 
     private SessionAdmission() {}
 
@@ -31,16 +37,22 @@ final class SessionAdmission {
         return checkWellFormed(hello).isEmpty() && checkIdentity(hello, caller).isEmpty();
     }
 
-    /** Returns the status with which to reject the agent; empty if the agent is admitted. */
-    static Optional<Status> check(Hello hello, Caller caller, ClusterState state, KnownLeader leadership) {
+    /**
+     * Returns the status with which to reject the agent; empty if the agent is admitted.
+     *
+     * @param refusals receives the agent if it is rejected because of what it has applied
+     */
+    static Optional<Status> check(Hello hello, Caller caller, ClusterState state, KnownLeader leadership,
+            Consumer<DivergenceReport> refusals) {
         return checkWellFormed(hello)
                 .or(() -> checkIdentity(hello, caller))
                 .or(() -> checkCluster(hello, state))
                 .or(() -> checkNotRemoved(hello, state))
                 .or(() -> checkNotRefused(hello, state))
                 .or(() -> checkNoDuplicateAgent(hello, state))
+                .or(() -> checkHistory(hello, state, refusals))
                 .or(() -> checkPredecessors(hello, state))
-                .or(() -> checkManagerReady(hello, state, leadership));
+                .or(() -> checkManagerReady(state, leadership));
     }
 
     /** Returns the ids of the agent's tasks that are missing from this manager's state. */
@@ -147,13 +159,40 @@ final class SessionAdmission {
                 : Optional.empty();
     }
 
-    private static Optional<Status> checkManagerReady(Hello hello, ClusterState state, KnownLeader leadership) {
-        long epoch = state.cluster().map(Cluster::getEpoch).orElse(0L);
-        boolean behind = hello.getClusterEpoch() > epoch
-                || (hello.getClusterEpoch() == epoch && hello.getAppliedIndex() > state.index());
-        if (state.cluster().isEmpty() || behind) {
-            return Optional
-                    .of(SessionRegistry.tryAnother("this manager's state is older than the agent's last assignments"));
+    /** The status is retryable, so that the agent keeps its tasks and keeps calling, whatever its release. */
+    private static Optional<Status> checkHistory(Hello hello, ClusterState state, Consumer<DivergenceReport> refusals) {
+        HistoryPosition position = HistoryPosition.newBuilder()
+                .setEpoch(hello.getClusterEpoch())
+                .setIndex(hello.getAppliedIndex())
+                .setLeadershipId(hello.getLeadershipId())
+                .build();
+        History.Verdict verdict = History.ofAgent(state, hello.getNodeId(), position);
+        if (verdict == History.Verdict.CONSISTENT) {
+            return Optional.empty();
+        }
+        refusals.accept(DivergenceReport.newBuilder()
+                .setNodeId(hello.getNodeId())
+                .setNodeName(hello.getNodeName())
+                .setPosition(position)
+                .addAllTasks(runningTasks(hello, state))
+                .build());
+        return Optional.of(verdict == History.Verdict.AHEAD
+                ? SessionRegistry.tryAnother(OLDER_STATE)
+                : Status.UNAVAILABLE.withDescription("this agent has changes that the cluster has lost; its tasks keep"
+                        + " running: see 'mure explain' on a manager"));
+    }
+
+    /** An older agent names only the tasks that have a container; those that the state lacks may be running. */
+    private static List<RunningTask> runningTasks(Hello hello, ClusterState state) {
+        if (hello.getLeadershipId() != 0 || hello.getRunningTasksCount() > 0) {
+            return hello.getRunningTasksList().stream().limit(MAX_HELD).toList();
+        }
+        return unknownTasks(hello, state).stream().map(id -> RunningTask.newBuilder().setTaskId(id).build()).toList();
+    }
+
+    private static Optional<Status> checkManagerReady(ClusterState state, KnownLeader leadership) {
+        if (state.cluster().isEmpty()) {
+            return Optional.of(SessionRegistry.tryAnother(OLDER_STATE));
         }
         return leadership.leaderId().isEmpty()
                 ? Optional.of(SessionRegistry.tryAnother("this manager has no known leader"))

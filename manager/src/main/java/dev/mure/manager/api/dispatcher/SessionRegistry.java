@@ -7,6 +7,7 @@ import dev.mure.manager.planning.ServiceLogins;
 import dev.mure.manager.state.limits.Limits;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.StateDelta;
+import dev.mure.v1.DivergenceReport;
 import dev.mure.v1.Node;
 import dev.mure.v1.Session;
 import dev.mure.v1.SessionLost;
@@ -24,6 +25,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 
@@ -40,6 +42,7 @@ final class SessionRegistry {
     private final AppliedState applied;
     private final KnownLeader leadership;
     private final ReportQueue reports;
+    private final Consumer<DivergenceReport> refusals;
     private final LongSupplier nanoTime;
     private final RouteCache routes = new RouteCache();
     private final SessionTiming timing = new SessionTiming();
@@ -61,11 +64,13 @@ final class SessionRegistry {
     private long seenIndex;
 
     SessionRegistry(String managerId, AppliedState applied, KnownLeader leadership, ReportQueue reports,
+            Consumer<DivergenceReport> refusals,
             LongSupplier nanoTime) {
         this.managerId = managerId;
         this.applied = applied;
         this.leadership = leadership;
         this.reports = reports;
+        this.refusals = refusals;
         this.nanoTime = nanoTime;
         leaderSeenNanos = nanoTime.getAsLong();
     }
@@ -90,6 +95,10 @@ final class SessionRegistry {
 
     KnownLeader leadership() {
         return leadership;
+    }
+
+    Consumer<DivergenceReport> refusals() {
+        return refusals;
     }
 
     SessionTiming timing() {

@@ -109,7 +109,8 @@ public final class LeaderClient {
      * Forwards the current caller's request, unless it has fields that the leader does not support and would silently
      * store.
      */
-    <Q, R> Outcome<R> forward(MethodDescriptor<Q, R> method, Q request, Duration timeout) throws InterruptedException {
+    public <Q, R> Outcome<R> forward(MethodDescriptor<Q, R> method, Q request, Duration timeout)
+            throws InterruptedException {
         // Resolve the leader only once, because the next leader may have a lower feature level.
         Optional<String> address = address();
         if (address.isEmpty()) {

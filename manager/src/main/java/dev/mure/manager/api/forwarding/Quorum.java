@@ -1,5 +1,6 @@
 package dev.mure.manager.api.forwarding;
 
+import dev.mure.manager.state.history.ManagerHistories;
 import java.time.Instant;
 import java.util.Optional;
 
@@ -25,4 +26,14 @@ public interface Quorum {
 
     /** True if the given manager responds, but its log stays behind the leader's without advancing. */
     boolean isStalled(String nodeId);
+
+    /** Returns the histories of the managers, which show those that are diverged. */
+    default ManagerHistories histories() {
+        return ManagerHistories.NONE;
+    }
+
+    /** True if enough managers respond to elect a leader, once the diverged ones have replaced their state. */
+    default boolean isPossibleWithDiverged() {
+        return lossReason().isEmpty();
+    }
 }

@@ -7,7 +7,9 @@ import dev.mure.manager.planning.judging.FailingRevisions;
 import dev.mure.manager.planning.schedule.ScheduledRuns;
 import dev.mure.manager.replication.raft.RaftMember;
 import dev.mure.manager.replication.raft.disk.DiskUsage;
+import dev.mure.manager.state.history.LostHistory;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.DivergedNode;
 import dev.mure.v1.Node;
 import dev.mure.v1.NodeState;
 import dev.mure.v1.Rollout;
@@ -62,6 +64,13 @@ public final class StateMetrics {
                 "service", callback -> collectLastResults(state.get(), callback));
         metrics.gauges("mure_job_next_run_timestamp_seconds", "When a scheduled job is due next, Unix time.",
                 "service", callback -> collectDueTimes(state.get(), callback));
+    }
+
+    /** Registers the metric of lost history, which needs no leader. */
+    public static void registerHistory(Metrics metrics, RaftMember member) {
+        metrics.gauge("mure_diverged_nodes", "Nodes that have changes which the cluster has lost.",
+                () -> (double) LostHistory.of(member.feed().current(), member.histories().current()).nodes().stream()
+                        .map(DivergedNode::getNodeId).distinct().count());
     }
 
     /** Registers the disk usage metrics. Values that cannot be read are omitted. */

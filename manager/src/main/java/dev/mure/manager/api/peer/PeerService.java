@@ -15,6 +15,7 @@ import dev.mure.manager.replication.encryption.KeyRing;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decisions;
+import dev.mure.manager.replication.leader.DivergenceReports;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.Deadline;
@@ -24,6 +25,8 @@ import dev.mure.v1.AdmitManagerResponse;
 import dev.mure.v1.AskAgentRequest;
 import dev.mure.v1.AskAgentResponse;
 import dev.mure.v1.Cluster;
+import dev.mure.v1.CopyStateRequest;
+import dev.mure.v1.CopyStateResponse;
 import dev.mure.v1.DescribeClusterRequest;
 import dev.mure.v1.DescribeClusterResponse;
 import dev.mure.v1.GetDataKeysRequest;
@@ -38,6 +41,8 @@ import dev.mure.v1.Node;
 import dev.mure.v1.PeerGrpc;
 import dev.mure.v1.ReleaseManagerRequest;
 import dev.mure.v1.ReleaseManagerResponse;
+import dev.mure.v1.ReportDivergenceRequest;
+import dev.mure.v1.ReportDivergenceResponse;
 import dev.mure.v1.ReportRequest;
 import dev.mure.v1.ReportResponse;
 import io.grpc.stub.StreamObserver;
@@ -63,6 +68,8 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
     private final Supplier<KeyRing> keys;
     private final AgentQueries agents;
     private final LeaderReporter reporter;
+    private final DivergenceReports divergenceReports;
+    private final StateCopySender stateCopies;
 
     /**
      * Creates the service of one manager.
@@ -71,7 +78,8 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
      * @param agents queries the agents whose sessions this manager holds
      */
     public PeerService(Decisions decisions, AppliedState state, ReadIndex readIndex, Membership membership,
-            Supplier<KeyRing> keys, AgentQueries agents, LeaderReporter reporter) {
+            Supplier<KeyRing> keys, AgentQueries agents, LeaderReporter reporter, DivergenceReports divergenceReports,
+            StateCopySender stateCopies) {
         this.decisions = decisions;
         this.state = state;
         this.readIndex = readIndex;
@@ -79,6 +87,8 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
         this.keys = keys;
         this.agents = agents;
         this.reporter = reporter;
+        this.divergenceReports = divergenceReports;
+        this.stateCopies = stateCopies;
     }
 
     @Override
@@ -186,6 +196,20 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
         UnaryHandler.respond(out, () -> AskAgentResponse.newBuilder()
                 .setResponse(agents.query(request.getNodeId(), request.getQuery(), LeaderForwarding.timeLeft()))
                 .build());
+    }
+
+    @Override
+    public void reportDivergence(ReportDivergenceRequest request, StreamObserver<ReportDivergenceResponse> out) {
+        UnaryHandler.respond(out, () -> {
+            RequestChecks.require(!request.getAgent().getNodeId().isEmpty(), "a refused agent must have a node id");
+            divergenceReports.record(request.getAgent());
+            return ReportDivergenceResponse.getDefaultInstance();
+        });
+    }
+
+    @Override
+    public void copyState(CopyStateRequest request, StreamObserver<CopyStateResponse> out) {
+        stateCopies.open(request, out);
     }
 
     private Cluster cluster() throws RejectedException {

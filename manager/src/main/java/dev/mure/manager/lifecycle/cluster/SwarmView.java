@@ -8,11 +8,14 @@ import dev.mure.manager.api.enrolment.RootViews;
 import dev.mure.manager.api.forwarding.Quorum;
 import dev.mure.manager.replication.raft.RaftMember;
 import dev.mure.manager.replication.raft.voters.Voter;
+import dev.mure.manager.state.history.LostHistory;
+import dev.mure.manager.state.history.ManagerHistories;
 import dev.mure.manager.state.spec.HostAccessPolicy;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.trust.CertificateAuthority;
 import dev.mure.v1.Cluster;
 import dev.mure.v1.GetSwarmStatusResponse;
+import dev.mure.v1.ManagerHistory;
 import dev.mure.v1.ManagerStatus;
 import dev.mure.v1.Node;
 import java.time.Instant;
@@ -52,12 +55,14 @@ public final class SwarmView implements DescribeSwarm.LocalView {
         ClusterState state = member.feed().current();
         String leaderId = leadership.leaderId().orElse("");
         Map<String, Long> lag = member.lag();
-        List<ManagerStatus> managers = managers(state, leaderId, lag);
+        ManagerHistories histories = quorum.histories();
+        List<ManagerStatus> managers = markDiverged(managers(state, leaderId, lag), histories);
         GetSwarmStatusResponse.Builder response = GetSwarmStatusResponse.newBuilder()
                 .setClusterId(member.identity().clusterId())
                 .setLeaderId(leaderId)
                 .setTerm(leadership.term())
                 .addAllManagers(managers)
+                .addAllDiverged(LostHistory.of(state, histories).nodes())
                 .setNeeded(QuorumLoss.quorumSize((int) managers.stream().filter(ManagerStatus::getVoter).count()))
                 .setOnline(
                         (int) managers.stream().filter(manager -> manager.getVoter() && manager.getReachable()).count())
@@ -72,6 +77,15 @@ public final class SwarmView implements DescribeSwarm.LocalView {
         member.leaderSince().ifPresent(since -> response.setLeaderSince(ProtoTime.toTimestamp(since)));
         quorum.leaderlessSince().ifPresent(since -> response.setNoLeaderSince(ProtoTime.toTimestamp(since)));
         return response.build();
+    }
+
+    private static List<ManagerStatus> markDiverged(List<ManagerStatus> managers, ManagerHistories histories) {
+        List<String> diverged = histories.diverged().stream().map(ManagerHistory::getRaftPeerId).toList();
+        return managers.stream()
+                .map(manager -> diverged.contains(manager.getRaftPeerId())
+                        ? manager.toBuilder().setDiverged(true).setReachable(false).clearLag().build()
+                        : manager)
+                .toList();
     }
 
     private static Duration certificateLifetime(ClusterState state) {

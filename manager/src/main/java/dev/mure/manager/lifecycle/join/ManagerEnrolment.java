@@ -7,6 +7,7 @@ import dev.mure.manager.lifecycle.start.ManagerOptions;
 import dev.mure.manager.lifecycle.start.StartupException;
 import dev.mure.manager.lifecycle.unlock.StoredKeys;
 import dev.mure.manager.replication.encryption.DataKeys;
+import dev.mure.manager.replication.encryption.UnlockKey;
 import dev.mure.manager.replication.raft.disk.RaftIdentity;
 import dev.mure.node.DataDirectory;
 import dev.mure.node.RandomId;
@@ -61,19 +62,21 @@ public final class ManagerEnrolment {
      *
      * @param existing this manager's Raft identity, if it already belongs to a cluster
      * @param promoted the credentials of a node that was just promoted
+    * @param unlockKey unlocks the data keys of an existing manager
      */
-    public Enrolled enrol(Optional<RaftIdentity> existing, Optional<Credentials> promoted)
-            throws StartupException, IOException, InterruptedException {
+    public Enrolled enrol(Optional<RaftIdentity> existing, Optional<Credentials> promoted,
+            Optional<UnlockKey> unlockKey) throws StartupException, IOException, InterruptedException {
         if (promoted.isPresent()) {
             return withKeys(promoted.get());
         }
-        return existing.isPresent() ? resume(existing.get()) : createOrJoin();
+        return existing.isPresent() ? resume(existing.get(), unlockKey) : createOrJoin();
     }
 
     /** Loads the credentials and keys of a manager that already belongs to a cluster. */
-    private Enrolled resume(RaftIdentity identity) throws StartupException, IOException, InterruptedException {
+    private Enrolled resume(RaftIdentity identity, Optional<UnlockKey> unlockKey)
+            throws StartupException, IOException, InterruptedException {
         DataKeys keys = new StoredKeys(directory, random)
-                .await(identity.clusterId(), options.unlockKey(),
+                .await(identity.clusterId(), unlockKey,
                         new HttpApiServer.Socket(options.socketPath(), options.socketGroup()));
         return new Enrolled(loadCredentials(), keys);
     }

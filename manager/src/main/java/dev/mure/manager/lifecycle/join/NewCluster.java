@@ -14,6 +14,7 @@ import dev.mure.manager.replication.leader.Decisions;
 import dev.mure.manager.replication.leader.NotLeadingException;
 import dev.mure.manager.replication.leader.OutcomeUnknownException;
 import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.history.History;
 import dev.mure.node.DataDirectory;
 import dev.mure.trust.AuthorityFile;
 import dev.mure.trust.CertificateAuthority;
@@ -111,20 +112,27 @@ public final class NewCluster {
     }
 
     private Decision<Boolean> initializeIfAbsent(CertificateAuthority authority, Credentials founder, int dataKeyId) {
-        List<Mutation> mutations = List.of(
-                Mutation.newBuilder().setPutCluster(settings(authority, founder.identity().clusterId())
-                        .setEncryption(encryption(dataKeyId))).build(),
-                Mutation.newBuilder()
-                        .setEnrolNode(EnrolNode.newBuilder()
-                                .setNodeId(founder.identity().nodeId())
-                                .setName(nodeName)
-                                .setEnrolment(NodeEnrolment.newBuilder()
-                                        .setRole(CertificateRole.CERTIFICATE_ROLE_MANAGER)
-                                        .setKeyDigest(ByteString.copyFrom(founder.keyDigest()))))
-                        .build());
-        return (pending, now) -> pending.cluster().isPresent()
-                ? DecisionResult.unchanged(false)
-                : new DecisionResult<>(mutations, Optional.empty(), true);
+        Cluster cluster =
+                settings(authority, founder.identity().clusterId()).setEncryption(encryption(dataKeyId)).build();
+        Mutation enrolment = Mutation.newBuilder()
+                .setEnrolNode(EnrolNode.newBuilder()
+                        .setNodeId(founder.identity().nodeId())
+                        .setName(nodeName)
+                        .setEnrolment(NodeEnrolment.newBuilder()
+                                .setRole(CertificateRole.CERTIFICATE_ROLE_MANAGER)
+                                .setKeyDigest(ByteString.copyFrom(founder.keyDigest()))))
+                .build();
+        long leadershipId = random.nextLong();
+        return (pending, now) -> {
+            if (pending.cluster().isPresent()) {
+                return DecisionResult.unchanged(false);
+            }
+            // The first leader had no cluster in which to record its leadership.
+            Mutation creation = Mutation.newBuilder()
+                    .setPutCluster(History.withLeadership(cluster, leadershipId, pending.index() + 1))
+                    .build();
+            return new DecisionResult<>(List.of(creation, enrolment), Optional.empty(), true);
+        };
     }
 
     private ClusterEncryption.Builder encryption(int dataKeyId) {

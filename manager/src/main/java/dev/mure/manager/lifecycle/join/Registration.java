@@ -55,6 +55,8 @@ public record Registration(ManagerOptions options, String nodeId, RaftMember mem
                         .setMureVersion(MureVersion.CURRENT)
                         .setFeatureLevel(FeatureLevel.CURRENT))
                 .build();
+        // The replayed state may show that no leader is needed, which a diverged manager never gets.
+        member.histories().awaitReplay();
         // A sole voter always calls itself at its advertised address, because the host may no longer have that address.
         if (isVoter() && member.voters().size() > 1 && RaftMembership.isRegistered(member.feed().current(), request)) {
             Thread.ofVirtual().name("reregistration").start(() -> admitOnceOutdated(request));
@@ -71,6 +73,11 @@ public record Registration(ManagerOptions options, String nodeId, RaftMember mem
         try {
             new JoinableCluster(channels, targets).admit(request, keys, ADMISSION_TIMEOUT, member.fatalError());
         } catch (StartupException e) {
+            if (isVoter() && !member.fatalError().isDone() && !member.histories().current().conflicting().isEmpty()) {
+                // It has to keep running, so that the loss can be accepted.
+                log.warn("Not registered, because the managers' histories conflict: {}", e.getMessage());
+                return;
+            }
             if (isVoter() && member.voters().size() == 1) {
                 throw new StartupException(Statuses.message(e) + "; if this machine has another address than "
                         + options.advertise() + " now, move the manager with 'mure manager recover"

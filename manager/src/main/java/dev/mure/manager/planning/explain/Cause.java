@@ -3,6 +3,7 @@ package dev.mure.manager.planning.explain;
 import dev.mure.manager.planning.NodeUnavailability;
 import dev.mure.manager.planning.scheduler.RejectedNode;
 import dev.mure.manager.planning.storage.RemovalFence;
+import dev.mure.manager.state.history.LostHistory;
 import dev.mure.v1.Domain;
 import dev.mure.v1.DomainView;
 import dev.mure.v1.MachineRange;
@@ -41,6 +42,14 @@ sealed interface Cause {
         }
     }
 
+    /** Nodes have applied entries that the cluster lacks. */
+    record HistoryLost(LostHistory lost) implements Cause {
+        @Override
+        public ProblemKind problem() {
+            return ProblemKind.HISTORY_LOST;
+        }
+    }
+
     /** A manager does not respond, and the others continue without it. */
     record UnreachableManager(Node node, Instant since) implements Cause {
         @Override
@@ -71,6 +80,7 @@ sealed interface Cause {
         public ProblemKind problem() {
             return switch (reason.kind()) {
                 case DOWN -> ProblemKind.NODE_DOWN;
+                case HELD -> ProblemKind.HISTORY_LOST;
                 case ENGINE -> ProblemKind.ENGINE_TROUBLE;
                 case DRAINED, PAUSED -> ProblemKind.NODES_NOT_IN_USE;
             };

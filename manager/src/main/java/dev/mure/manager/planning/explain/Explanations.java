@@ -3,6 +3,7 @@ package dev.mure.manager.planning.explain;
 import dev.mure.manager.planning.NodeUnavailability;
 import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.SlotId;
+import dev.mure.manager.state.history.LostHistory;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Explanation;
@@ -132,7 +133,10 @@ public final class Explanations {
                         .map(since -> new Cause.Leaderless(ProblemKind.NO_LEADER,
                                 "the cluster has had no leader since " + since)));
         Optional<Cause> root = managers.invalidRootDates().map(Cause.RootNotValid::new);
-        return Stream.of(leaderless, root)
+        LostHistory lost = LostHistory.of(state, managers.histories());
+        Optional<Cause> history = lost.isEmpty() ? Optional.empty() : Optional.of(new Cause.HistoryLost(lost));
+        // A diverged manager has no leader only because it is diverged.
+        return Stream.of(history, leaderless.filter(_ -> lost.prevailingManager().isEmpty()), root)
                 .flatMap(Optional::stream)
                 .map(cause -> new Finding(Subject.CLUSTER, "", "cluster", cause))
                 .toList();

@@ -11,6 +11,7 @@ import dev.mure.manager.planning.schedule.ScheduledRuns;
 import dev.mure.manager.planning.scheduler.FailingNodes;
 import dev.mure.manager.planning.scheduler.RejectedNode;
 import dev.mure.manager.planning.scheduler.ResourceShortage;
+import dev.mure.manager.state.history.LostHistory;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.node.template.GoDuration;
@@ -86,6 +87,7 @@ final class FindingText {
     private String summary(Cause cause) {
         return switch (cause) {
             case Cause.Leaderless(ProblemKind _, String description) -> description;
+            case Cause.HistoryLost(LostHistory lost) -> LostHistoryText.summary(lost);
             case Cause.FailingDomain failing -> FailingDomains.summary(failing);
             case Cause.RootNotValid(String validity) -> "its root certificate is valid only from " + validity
                     + ": a clock was wrong when it was created";
@@ -176,6 +178,7 @@ final class FindingText {
 
     private List<String> details(Cause cause) {
         return switch (cause) {
+            case Cause.HistoryLost(LostHistory lost) -> LostHistoryText.details(lost);
             case Cause.FailingDomain _,Cause.ProbeRedirected _ -> List.of();
             case Cause.Leaderless _,Cause.UnreachableManager _,Cause.ConflictingRoute _,Cause.NoEligibleNodes _,Cause.DataUnavailable _,Cause.NodeDown _,Cause.SlowStart _ ->
                     List.of();

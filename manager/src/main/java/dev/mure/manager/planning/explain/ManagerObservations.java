@@ -1,5 +1,6 @@
 package dev.mure.manager.planning.explain;
 
+import dev.mure.manager.state.history.ManagerHistories;
 import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
@@ -16,7 +17,8 @@ import java.util.Set;
  * @param stalled the node ids of the unreachable managers that do respond, but do not advance
  */
 public record ManagerObservations(Optional<String> quorumLost, Optional<Instant> leaderlessSince,
-        Map<String, Instant> unreachableSince, Optional<String> invalidRootDates, Set<String> stalled) {
+        Map<String, Instant> unreachableSince, Optional<String> invalidRootDates, Set<String> stalled,
+        ManagerHistories histories) {
 
     /** All managers are reachable, and there is a leader. */
     public static final ManagerObservations HEALTHY =
@@ -28,9 +30,10 @@ public record ManagerObservations(Optional<String> quorumLost, Optional<Instant>
         stalled = Set.copyOf(stalled);
     }
 
-    /** Creates observations without stalled managers. */
+    /** Creates observations without stalled or diverged managers. */
     public ManagerObservations(Optional<String> quorumLost, Optional<Instant> leaderlessSince,
             Map<String, Instant> unreachableSince, Optional<String> invalidRootDates) {
-        this(quorumLost, leaderlessSince, unreachableSince, invalidRootDates, Set.of());
+        this(quorumLost, leaderlessSince, unreachableSince, invalidRootDates, Set.of(), ManagerHistories.NONE);
     }
+
 }

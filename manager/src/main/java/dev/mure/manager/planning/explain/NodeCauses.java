@@ -11,6 +11,7 @@ import dev.mure.manager.planning.RolloutStates;
 import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.SlotId;
 import dev.mure.manager.planning.scheduler.FailingNodes;
+import dev.mure.manager.state.history.History;
 import dev.mure.manager.state.spec.TaskNetworks;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
@@ -49,7 +50,8 @@ final class NodeCauses {
         Optional<NodeUnavailability> unavailability = node.hasDescription() && !node.getLeaving()
                 ? NodeUnavailability.of(node).filter(reason -> switch (reason.kind()) {
                     case DOWN, ENGINE -> true;
-                    case DRAINED, PAUSED -> false;
+                    // Lost history is reported once, for the cluster.
+                    case DRAINED, PAUSED, HELD -> false;
                 })
                 : Optional.empty();
         List<RefusedAgent> refused = RefusedAgents.calling(node, nowMillis);
@@ -58,7 +60,7 @@ final class NodeCauses {
         }
         unavailability.ifPresent(reason -> causes.add(new Cause.UnavailableNode(node, reason)));
         Optional<Instant> unreachableSince = Optional.ofNullable(managers.unreachableSince().get(node.getId()));
-        if (unavailability.isEmpty()) {
+        if (unavailability.isEmpty() && !isDivergedManager(node)) {
             unreachableSince.ifPresent(since -> causes.add(managers.stalled().contains(node.getId())
                     ? new Cause.StalledManager(node, since)
                     : new Cause.UnreachableManager(node, since)));
@@ -75,6 +77,12 @@ final class NodeCauses {
             causes.addAll(outdatedNetworks(node));
         }
         return causes;
+    }
+
+    private boolean isDivergedManager(Node node) {
+        return managers.histories().conflicting().stream()
+                .anyMatch(peer -> peer.getRaftPeerId().equals(node.getManager().getRaftPeerId())
+                        && !History.hasAccepted(managers.histories().own(), peer));
     }
 
     private List<Cause> conflictingRoutes(Node node) {

@@ -5,7 +5,7 @@ import java.util.Locale;
 /** The kinds of problem that can be explained. Each has an entry in docs/troubleshooting.md. */
 public enum ProblemKind {
     // Problems of the managers.
-    QUORUM_LOST, NO_LEADER, MANAGER_SILENT, MANAGER_STALLED, ROOT_OUT_OF_TIME,
+    QUORUM_LOST, NO_LEADER, HISTORY_LOST, MANAGER_SILENT, MANAGER_STALLED, ROOT_OUT_OF_TIME,
     // Problems of a node.
     NODE_DOWN, ENGINE_TROUBLE, NODE_DRAINING, NODE_AVOIDED, NODE_CLONED, NETWORK_CUT_OFF, NETWORK_OUTDATED,
     // A task cannot be scheduled.

@@ -9,6 +9,7 @@ import dev.mure.manager.planning.scheduler.ClusterCapacity;
 import dev.mure.manager.planning.scheduler.RejectedNode;
 import dev.mure.manager.planning.scheduler.ResourceShortage;
 import dev.mure.manager.planning.storage.DataLocator;
+import dev.mure.manager.state.history.LostHistory;
 import dev.mure.manager.state.spec.ExpandedSpec;
 import dev.mure.manager.state.spec.NodeReference;
 import dev.mure.manager.state.store.ClusterState;
@@ -81,6 +82,7 @@ final class Remediation {
             case Cause.Leaderless(ProblemKind problem, String _) -> problem == ProblemKind.QUORUM_LOST
                     ? new Advice("start the missing managers again", "systemctl start mure-manager")
                     : new Advice("wait a moment; if no leader is elected, check the managers", "mure swarm status");
+            case Cause.HistoryLost(LostHistory lost) -> LostHistoryText.advice(lost);
             case Cause.RootNotValid _ ->
                     new Advice("rotate it once the managers' clocks are correct", "mure swarm ca --rotate");
             case Cause.UnreachableManager(Node node, var _) ->
@@ -193,6 +195,7 @@ final class Remediation {
                             + ", start the container engine; restarting a hung engine stops its containers unless it"
                             + " has live-restore",
                     "systemctl start docker");
+            case HELD -> LostHistoryText.ACCEPT;
             case DOWN -> new Advice("on " + name + ", start the agent again; if the machine is gone for good,"
                     + " 'mure node rm " + ShellQuoting.quote(name) + "'", "systemctl start mure-agent");
         };
@@ -209,7 +212,7 @@ final class Remediation {
                 .max(Comparator.comparing(closed -> switch (closed.reason().kind()) {
                     case PAUSED -> 3;
                     case DRAINED -> 2;
-                    case ENGINE -> 1;
+                    case ENGINE, HELD -> 1;
                     case DOWN -> 0;
                 }))
                 .map(closed -> adviseOnNode(closed.node(), closed.reason()))

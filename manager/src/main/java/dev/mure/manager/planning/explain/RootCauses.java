@@ -9,6 +9,7 @@ import dev.mure.manager.planning.OutageMessage;
 import dev.mure.manager.planning.RolloutStates;
 import dev.mure.manager.planning.scheduler.ClusterCapacity;
 import dev.mure.manager.planning.scheduler.RejectedNode;
+import dev.mure.manager.state.history.LostHistory;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.DomainProblem;
 import dev.mure.v1.Explanation.Subject;
@@ -40,6 +41,7 @@ final class RootCauses {
     Optional<Timestamp> since(Cause cause) {
         return switch (cause) {
             case Cause.Leaderless _ -> managers.leaderlessSince().map(ProtoTime::toTimestamp);
+            case Cause.HistoryLost(LostHistory lost) -> LostHistoryText.since(lost);
             case Cause.UnreachableManager(var _, Instant since) -> Optional.of(ProtoTime.toTimestamp(since));
             case Cause.StalledManager(var _, Instant since) -> Optional.of(ProtoTime.toTimestamp(since));
             case Cause.ClonedNode _ -> Optional.empty();

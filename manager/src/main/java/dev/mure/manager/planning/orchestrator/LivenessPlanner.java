@@ -1,6 +1,7 @@
 package dev.mure.manager.planning.orchestrator;
 
 import dev.mure.manager.planning.Changes;
+import dev.mure.manager.planning.HeldNodes;
 import dev.mure.manager.planning.OutageMessage;
 import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.Planner;
@@ -104,9 +105,10 @@ final class LivenessPlanner implements Planner {
         return state.nodes().stream().filter(LivenessPlanner::isAwaited);
     }
 
-    /** True if the node has lost its session, but is not marked down yet. */
+    /** True if the node has lost its session, but is not marked down yet. A held node's agent is still calling. */
     private static boolean isAwaited(Node node) {
-        return node.getSession().getLostClockMillis() != 0 && node.getState() != NodeState.NODE_STATE_DOWN;
+        return node.getSession().getLostClockMillis() != 0 && node.getState() != NodeState.NODE_STATE_DOWN
+                && !HeldNodes.isHeld(node);
     }
 
     private static long deadlineMillis(ClusterState state, Session session) {

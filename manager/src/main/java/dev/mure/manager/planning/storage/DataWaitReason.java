@@ -77,7 +77,7 @@ public final class DataWaitReason {
                 ? Optional.of("which left the cluster")
                 : NodeUnavailability.of(existing.get()).map(unavailability -> switch (unavailability.kind()) {
                     case DOWN -> unavailability.description();
-                    case DRAINED, PAUSED -> "which is " + unavailability.description();
+                    case DRAINED, PAUSED, HELD -> "which is " + unavailability.description();
                     case ENGINE -> "where " + unavailability.description();
                 });
     }

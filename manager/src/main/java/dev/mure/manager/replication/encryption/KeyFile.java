@@ -12,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.Base64;
+import java.util.List;
 import java.util.Optional;
 import java.util.Properties;
 import java.util.random.RandomGenerator;
@@ -25,6 +26,10 @@ import javax.crypto.spec.SecretKeySpec;
  */
 public final class KeyFile {
 
+    private static final String FILE = "data-keys";
+    private static final String KEK_FILE = "data-keys.kek";
+    /** The names of the files in the data directory. */
+    public static final List<String> FILES = List.of(FILE, KEK_FILE);
     private static final String PURPOSE = "mure key file";
 
     private final Path file;
@@ -41,8 +46,8 @@ public final class KeyFile {
      * @param random a cryptographically secure source of keys
      */
     public KeyFile(DataDirectory node, RandomGenerator random) {
-        file = node.resolve("data-keys");
-        kekFile = node.resolve("data-keys.kek");
+        file = node.resolve(FILE);
+        kekFile = node.resolve(KEK_FILE);
         this.random = random;
     }
 
@@ -58,8 +63,13 @@ public final class KeyFile {
 
     /** Stores the keys of a new cluster, unlocked. They are durable when this method returns. */
     public DataKeys create(KeyRing ring) throws IOException {
-        write(ring, KeyLock.NONE);
-        return new DataKeys(ring, KeyLock.NONE, this::write, random);
+        return create(ring, KeyLock.NONE);
+    }
+
+    /** Stores keys under a lock. They are durable when this method returns. */
+    public DataKeys create(KeyRing ring, KeyLock lock) throws IOException {
+        write(ring, lock);
+        return new DataKeys(ring, lock, this::write, random);
     }
 
     /**

@@ -9,6 +9,7 @@ import dev.mure.manager.replication.raft.voters.Voter;
 import dev.mure.manager.replication.raft.workarounds.PeerTls;
 import dev.mure.node.Deadline;
 import dev.mure.node.DurableFiles;
+import dev.mure.v1.ManagerHistory;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -93,6 +94,16 @@ public final class ForcedRecovery {
             Optional<String> leader = member.leaderPeerId();
             if (member.fatalError().isDone()) {
                 throw new RaftStartException(member.fatalError().join().message());
+            }
+            // A diverged member hears from the leader only until the two have compared their histories.
+            if (leader.isPresent()) {
+                member.histories().awaitComparable(leader.get(), LEADER_DISCOVERY_TIMEOUT, LEADER_DISCOVERY_TIMEOUT);
+            }
+            for (ManagerHistory other : member.histories().current().conflicting()) {
+                if (other.getHasLeader() || leader.isPresent()) {
+                    throw new RaftStartException("the other managers have a leader, and lack changes that this one has:"
+                            + " to recover those, stop all other managers first");
+                }
             }
             if (leader.isPresent()) {
                 throw new RaftStartException(leader.get() + " leads the cluster: there is nothing to recover");

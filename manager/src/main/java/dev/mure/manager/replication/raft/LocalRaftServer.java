@@ -1,5 +1,6 @@
 package dev.mure.manager.replication.raft;
 
+import dev.mure.manager.replication.raft.history.HistoryGate;
 import dev.mure.manager.replication.raft.voters.PeerResponses;
 import dev.mure.manager.replication.raft.voters.Voter;
 import dev.mure.manager.replication.raft.voters.Voters;
@@ -8,6 +9,7 @@ import dev.mure.manager.replication.raft.workarounds.FollowerCommits;
 import dev.mure.manager.replication.raft.workarounds.PeerNameResolver;
 import dev.mure.manager.replication.raft.workarounds.PeerTimeouts;
 import dev.mure.node.Deadline;
+import dev.mure.v1.ManagerHistory;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -245,15 +247,24 @@ final class LocalRaftServer implements AutoCloseable {
     }
 
     /**
-     * Opens the connection to a peer, if there is none, and announces this member's election timeout. Blocks until the
-     * response arrives.
+     * Opens the connection to a peer, if there is none, and announces this member's election timeout and history.
+     * Blocks until the response arrives.
      *
-     * @throws IOException almost always, because a ping is a request for a nonexistent group
+     * @return the peer's history
+     * @throws IOException also from a peer that reports no history, because a ping is a request for a nonexistent group
      */
-    void ping(String peerId) throws IOException {
+    Optional<ManagerHistory> ping(String peerId, ManagerHistory history) throws IOException {
         Duration electionTimeout = Duration.ofMillis(division.properties().minRpcTimeoutMs());
-        RaftProtos.RequestVoteReplyProto _ =
-                server.getServerRpc().requestVote(PeerTimeouts.ping(peerId(), peerId, electionTimeout));
+        return HistoryGate.historyIn(server.getServerRpc()
+                .requestVote(HistoryGate.attach(PeerTimeouts.ping(peerId(), peerId, electionTimeout), history)));
+    }
+
+    /** Returns the entry with this index, if it is in the log or is the last one of the snapshot. */
+    Optional<TermIndex> entryAt(long index) {
+        return Optional.ofNullable(division.getRaftLog().getTermIndex(index))
+                .or(() -> Optional.ofNullable(division.getStateMachine().getLatestSnapshot())
+                        .map(SnapshotInfo::getTermIndex)
+                        .filter(last -> last.getIndex() == index));
     }
 
     /**

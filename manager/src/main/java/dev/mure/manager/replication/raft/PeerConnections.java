@@ -1,5 +1,6 @@
 package dev.mure.manager.replication.raft;
 
+import dev.mure.manager.replication.raft.history.PeerHistories;
 import dev.mure.manager.replication.raft.voters.Voter;
 import dev.mure.manager.replication.raft.workarounds.PeerOnlyFilter;
 import dev.mure.manager.replication.raft.workarounds.PeerRpc;
@@ -30,6 +31,7 @@ final class PeerConnections implements AutoCloseable {
     private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(10);
 
     private final LocalRaftServer server;
+    private final PeerHistories histories;
     private final Runnable onRemoved;
     /** The keep-alive thread of each peer. */
     private final Map<String, Thread> threads = new ConcurrentHashMap<>();
@@ -44,8 +46,9 @@ final class PeerConnections implements AutoCloseable {
      *
      * @param onRemoved called when a peer reports that this member was removed
      */
-    PeerConnections(LocalRaftServer server, Runnable onRemoved) {
+    PeerConnections(LocalRaftServer server, PeerHistories histories, Runnable onRemoved) {
         this.server = server;
+        this.histories = histories;
         this.onRemoved = onRemoved;
     }
 
@@ -103,11 +106,11 @@ final class PeerConnections implements AutoCloseable {
         return threads.computeIfPresent(peer, (id, thread) -> otherVoters().contains(id) ? thread : null) != null;
     }
 
-    /** Returns true if the peer responded. The expected response is an error about an unknown group. */
+    /** Returns true if the peer responded. An older release responds with an error about an unknown group. */
     private boolean ping(String peer) {
         long startNanos = System.nanoTime();
         try {
-            server.ping(peer);
+            histories.record(peer, server.ping(peer, histories.own()));
         } catch (IOException | RuntimeException e) {
             if (PeerOnlyFilter.isRemovedError(e)) {
                 onRemoved.run();
@@ -117,6 +120,8 @@ final class PeerConnections implements AutoCloseable {
                     server.reconnect(peer, e);
                 }
                 return false;
+            } else {
+                histories.recordNoHistory(peer);
             }
         }
         lastResponseNanos.put(peer, System.nanoTime());

@@ -1,5 +1,7 @@
 package dev.mure.manager.replication.raft;
 
+import com.google.protobuf.ByteString;
+import dev.mure.manager.replication.encryption.DataKeys;
 import dev.mure.manager.replication.encryption.LogCipher;
 import dev.mure.manager.replication.raft.disk.AppliedIndexFile;
 import dev.mure.manager.replication.raft.disk.DiskUsage;
@@ -12,6 +14,8 @@ import dev.mure.manager.replication.raft.disk.RecoveryMarker;
 import dev.mure.manager.replication.raft.disk.SnapshotDirectory;
 import dev.mure.manager.replication.raft.disk.VotersFile;
 import dev.mure.manager.replication.raft.feed.StateFeed;
+import dev.mure.manager.replication.raft.history.HistoryGate;
+import dev.mure.manager.replication.raft.history.PeerHistories;
 import dev.mure.manager.replication.raft.voters.FollowerProgress;
 import dev.mure.manager.replication.raft.voters.PeerResponses;
 import dev.mure.manager.replication.raft.voters.Voter;
@@ -21,7 +25,9 @@ import dev.mure.manager.replication.raft.workarounds.PeerRpc;
 import dev.mure.manager.replication.raft.workarounds.PeerTimeouts;
 import dev.mure.manager.replication.raft.workarounds.RecipientCheck;
 import dev.mure.manager.state.store.Applier;
+import dev.mure.manager.state.store.ClusterState;
 import dev.mure.node.Deadline;
+import dev.mure.v1.StateCopyHeader;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -41,6 +47,7 @@ import java.util.concurrent.atomic.LongAdder;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.grpc.GrpcConfigKeys;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftGroup;
@@ -63,6 +70,8 @@ public final class RaftMember implements AutoCloseable {
     private static final String REMOVED_MESSAGE =
             "the other managers removed this one: to rejoin it needs an empty data directory";
     private static final Duration SELF_SHUTDOWN_TIMEOUT = Duration.ofSeconds(5);
+    /** Bounds the time for which the leader's entries wait for the replay of the log. */
+    private static final Duration REPLAY_TIMEOUT = Duration.ofMinutes(1);
 
     private final RaftIdentity identity;
     private final RaftSettings settings;
@@ -70,6 +79,8 @@ public final class RaftMember implements AutoCloseable {
     private final FatalErrorSignal fatalSignal = new FatalErrorSignal();
     private final LongAdder leaderChanges = new LongAdder();
     private final PeerTimeouts peerTimeouts = new PeerTimeouts();
+    private final PeerHistories histories;
+    private final DataKeys keys;
     private final FollowerProgress progress = new FollowerProgress();
     private final EntryCodec codec;
     private final StateFeed feed;
@@ -101,13 +112,16 @@ public final class RaftMember implements AutoCloseable {
                         environment.nanoTime());
         RaftProperties properties = RatisProperties.of(settings);
         environment.tuning().accept(properties);
+        keys = environment.keys();
+        appliedIndex = AppliedIndexFile.open(settings, identity);
+        histories = new PeerHistories(new HistoryMember(appliedIndex.recorded().getIndex()), System::nanoTime);
         Parameters parameters = new Parameters();
         FollowerCommits followerCommits = new FollowerCommits();
         PeerRpc.configure(properties, parameters, peerTimeouts, followerCommits);
         GrpcConfigKeys.Server.setServicesCustomizer(parameters, new ConnectionCloseNotifier(this::onConnectionClosed,
-                new RecipientCheck(identity.peerId(), peerTimeouts.recorder(environment.services()))));
+                new RecipientCheck(identity.peerId(),
+                        peerTimeouts.recorder(new HistoryGate(histories, environment.services())))));
         environment.tls().ifPresent(tls -> GrpcConfigKeys.TLS.setConf(parameters, tls.config()));
-        appliedIndex = AppliedIndexFile.open(settings, identity);
         server = LocalRaftServer.build(RaftPeerId.valueOf(identity.peerId()),
                 RaftGroup.valueOf(RaftGroupId.valueOf(identity.groupId()), initialMembers),
                 new ReplicatedState(Applier::apply, codec, environment.keys(), feed, snapshotDirectory, snapshotWriter,
@@ -119,7 +133,8 @@ public final class RaftMember implements AutoCloseable {
         earlyElection = new EarlyElection(server);
         supervisor = new RaftSupervisor(server, feed, appliedIndex, fatalSignal,
                 settings.electionTimeoutMax().multipliedBy(LEADERLESS_ELECTION_TIMEOUTS));
-        connections = new PeerConnections(server, () -> fatalSignal.raise(FatalReason.Kind.REMOVED, REMOVED_MESSAGE));
+        connections = new PeerConnections(server, histories,
+                () -> fatalSignal.raise(FatalReason.Kind.REMOVED, REMOVED_MESSAGE));
         membership = new VoterChanges(server, this::stalledVoters);
     }
 
@@ -240,6 +255,36 @@ public final class RaftMember implements AutoCloseable {
     /** Returns the current leader, as known to this member. */
     public Optional<String> leaderPeerId() {
         return server.leaderPeerId();
+    }
+
+    /** Returns the histories of this and the other members. */
+    public PeerHistories histories() {
+        return histories;
+    }
+
+    /**
+     * Returns the applied state for another voter to continue from.
+     *
+     * @throws IOException if that member is not a voter, or the state is changing in a way that prevents a copy
+     */
+    public StateCopy copyFor(String peerId) throws IOException {
+        StateFeed.Applied applied = feed.applied();
+        Optional<TermIndex> entry = server.entryAt(applied.logIndex());
+        Optional<LogEntryProto> configuration = VotersFile.configuration(settings, identity)
+                .filter(stored -> stored.getIndex() <= applied.logIndex());
+        if (entry.isEmpty() || configuration.isEmpty()) {
+            throw new IOException("this manager is still applying its log");
+        }
+        if (!isVoter(peerId)) {
+            throw new IOException(peerId + " is not a manager in this history: empty its data directory and join it");
+        }
+        return new StateCopy(StateCopyHeader.newBuilder()
+                .setSnapshot(applied.state().snapshotHeader()
+                        .setRaftTerm(entry.get().getTerm())
+                        .setRaftIndex(entry.get().getIndex()))
+                .setConfiguration(ByteString.copyFrom(configuration.get().toByteArray()))
+                .setKeys(keys.ring().toProto())
+                .build(), applied.state());
     }
 
     /** Returns the feed of the applied state. */
@@ -432,6 +477,7 @@ public final class RaftMember implements AutoCloseable {
             return;
         }
         fatalSignal.suppress();
+        histories.close();
         awaitSelfShutdown();
         earlyElection.close();
         leadership.close();
@@ -483,6 +529,51 @@ public final class RaftMember implements AutoCloseable {
         }
     }
 
+    /** This member, as the exchange of histories sees it. */
+    private final class HistoryMember implements PeerHistories.Member {
+        private final long appliedBeforeStart;
+        private final Deadline replayDeadline = Deadline.after(REPLAY_TIMEOUT);
+
+        HistoryMember(long appliedBeforeStart) {
+            this.appliedBeforeStart = appliedBeforeStart;
+        }
+
+        @Override
+        public String peerId() {
+            return identity.peerId();
+        }
+
+        @Override
+        public ClusterState state() {
+            return feed.current();
+        }
+
+        @Override
+        public boolean isReplaying() {
+            return feed.logIndex() < appliedBeforeStart && !replayDeadline.isExpired();
+        }
+
+        @Override
+        public boolean hasLeader() {
+            return leaderPeerId().isPresent();
+        }
+
+        @Override
+        public boolean isVoter(String peerId) {
+            return RaftMember.this.isVoter(peerId);
+        }
+
+        @Override
+        public boolean isRecoveryPending() {
+            return RaftMember.this.isRecoveryPending();
+        }
+
+        @Override
+        public void pingPeers() {
+            connections.wakeUp();
+        }
+    }
+
     /** Dispatches the state machine's callbacks to the affected components. */
     private final class Observer implements ReplicatedState.Observer {
         @Override
@@ -495,6 +586,8 @@ public final class RaftMember implements AutoCloseable {
             leaderChanges.increment();
             leadership.onLeaderFound();
             connections.refresh();
+            // A new leader may be about to continue another history than this member's.
+            connections.wakeUp();
         }
 
         @Override

@@ -3,9 +3,11 @@ package dev.mure.manager.state.events;
 import com.google.protobuf.util.Timestamps;
 import dev.mure.docker.DockerText;
 import dev.mure.docker.NodeDocument;
+import dev.mure.manager.state.history.History;
 import dev.mure.manager.state.spec.ServiceDomain;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.StateDelta;
+import dev.mure.v1.DivergedNode;
 import dev.mure.v1.DomainCertificate;
 import dev.mure.v1.Event;
 import dev.mure.v1.Label;
@@ -20,9 +22,11 @@ import dev.mure.v1.ServerCertificate;
 import dev.mure.v1.Service;
 import dev.mure.v1.TrafficVerdict;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 
 /**
@@ -38,6 +42,7 @@ record EventDeriver(ClusterState before, ClusterState after, String author) {
     private static final String UPDATE = "update";
     private static final String REMOVE = "remove";
     private static final String DOMAIN_FAILING = "domain-failing";
+    private static final String HISTORY_LOST = "history-lost";
 
     /**
      * Returns the events.
@@ -49,6 +54,9 @@ record EventDeriver(ClusterState before, ClusterState after, String author) {
         delta.objects().forEach(id -> ofObject(id).ifPresent(events::add));
         delta.objects().forEach(id -> ofCertificate(id).ifPresent(events::add));
         delta.nodes().forEach(id -> ofNode(id).ifPresent(events::add));
+        if (delta.cluster()) {
+            events.addAll(ofLostHistory());
+        }
         delta.services().forEach(id -> ofService(id).ifPresent(events::add));
         delta.services().forEach(id -> after.service(id).ifPresent(service -> events.addAll(ofFailedRuns(service))));
         delta.services().forEach(id -> after.service(id).ifPresent(service -> events.addAll(ofRequests(service))));
@@ -178,6 +186,42 @@ record EventDeriver(ClusterState before, ClusterState after, String author) {
         return specChanged || attributes.size() > 1
                 ? Optional.of(event("node", UPDATE, id, attributes))
                 : Optional.empty();
+    }
+
+    /** Returns an event for each node that has begun or ceased to count as diverged. */
+    private List<Event> ofLostHistory() {
+        List<Event> events = new ArrayList<>();
+        for (DivergedNode node : divergedOnlyIn(after, before)) {
+            Map<String, String> attributes = nameAttributes(node.getNodeName());
+            putIfChanged(attributes, "problem", "none", HISTORY_LOST);
+            attributes.put("problem.message", "its " + (History.isManager(node) ? "manager" : "agent")
+                    + " has changes that the cluster has lost: recover them from a manager that has them, or accept"
+                    + " the loss; see 'mure explain'");
+            events.add(event("node", UPDATE, node.getNodeId(), attributes));
+        }
+        Set<String> resolved = new HashSet<>();
+        for (DivergedNode node : divergedOnlyIn(before, after)) {
+            if (resolved.add(node.getNodeId())) {
+                Map<String, String> attributes = nameAttributes(node.getNodeName());
+                putIfChanged(attributes, "problem", HISTORY_LOST, "none");
+                events.add(event("node", UPDATE, node.getNodeId(), attributes));
+            }
+        }
+        return events;
+    }
+
+    private static List<DivergedNode> divergedOnlyIn(ClusterState state, ClusterState other) {
+        Set<List<String>> inOther = new HashSet<>();
+        for (DivergedNode node : History.diverged(other)) {
+            inOther.add(List.of(node.getNodeId(), node.getRaftPeerId()));
+        }
+        List<DivergedNode> nodes = new ArrayList<>();
+        for (DivergedNode node : History.diverged(state)) {
+            if (!inOther.contains(List.of(node.getNodeId(), node.getRaftPeerId()))) {
+                nodes.add(node);
+            }
+        }
+        return nodes;
     }
 
     private static String role(Node node) {

@@ -22,6 +22,7 @@ import dev.mure.manager.api.control.service.ServiceCalls;
 import dev.mure.manager.api.control.service.ServiceWatches;
 import dev.mure.manager.api.control.stack.StackCalls;
 import dev.mure.manager.api.control.swarm.DescribeSwarm;
+import dev.mure.manager.api.control.swarm.LostHistoryCalls;
 import dev.mure.manager.api.control.swarm.SwarmCalls;
 import dev.mure.manager.api.control.trust.ClientCertificates;
 import dev.mure.manager.api.control.trust.EncryptionKeys;
@@ -43,12 +44,16 @@ import dev.mure.manager.api.grpc.GrpcServer;
 import dev.mure.manager.api.grpc.RequestLimits;
 import dev.mure.manager.api.peer.LeaderReporter;
 import dev.mure.manager.api.peer.PeerService;
+import dev.mure.manager.api.peer.StateCopySender;
 import dev.mure.manager.api.streams.AgentStreams;
 import dev.mure.manager.planning.IdSource;
 import dev.mure.manager.replication.encryption.KeyRing;
+import dev.mure.manager.replication.leader.DivergenceReports;
 import dev.mure.manager.replication.leader.NotLeadingException;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.replication.leader.RouteAcks;
+import dev.mure.manager.replication.raft.history.PeerHistories;
+import dev.mure.manager.state.store.ClusterState;
 import dev.mure.trust.NodeRole;
 import dev.mure.trust.NodeTls;
 import dev.mure.trust.grpc.GrpcTls;
@@ -102,6 +107,8 @@ public final class InMemoryManager implements AutoCloseable {
     public final FakeLeadership leadership = new FakeLeadership();
     public final FakeQuorum quorum = new FakeQuorum();
     public final FakeLeaveActions leaveActions;
+    public final DivergenceReports divergenceReports = new DivergenceReports(System::nanoTime);
+    public final PeerHistories histories;
     public final ByteString keyDigest;
     public final Set<String> voters = ConcurrentHashMap.newKeySet();
     public final List<AdmitManagerRequest> admitted = new ArrayList<>();
@@ -142,6 +149,41 @@ public final class InMemoryManager implements AutoCloseable {
         public boolean isInContactWith(String nodeId) {
             return !nodeId.equals("silent");
         }
+    }
+
+    private final class FakeMember implements PeerHistories.Member {
+        @Override
+        public String peerId() {
+            return id + "-1";
+        }
+
+        @Override
+        public ClusterState state() {
+            return state.current();
+        }
+
+        @Override
+        public boolean isReplaying() {
+            return false;
+        }
+
+        @Override
+        public boolean hasLeader() {
+            return leadership.leader.isPresent();
+        }
+
+        @Override
+        public boolean isVoter(String peerId) {
+            return voters.contains(peerId);
+        }
+
+        @Override
+        public boolean isRecoveryPending() {
+            return false;
+        }
+
+        @Override
+        public void pingPeers() {}
     }
 
     /** Records the actions of a manager that leaves the cluster. */
@@ -286,6 +328,7 @@ public final class InMemoryManager implements AutoCloseable {
             }
         };
         leaveActions = new FakeLeaveActions();
+        histories = new PeerHistories(new FakeMember(), System::nanoTime);
         LeaveSwarm leave = new LeaveSwarm(ReleaseManagerRequest.newBuilder().setClusterId(CLUSTER_ID).setNodeId(id)
                 .setRaftPeerId(id + "-1").build(), leaveActions, decisions, state, leaderClient, quorum);
         AgentStreams streams = new AgentStreams(id, state, this::queryAgent, ids);
@@ -306,9 +349,12 @@ public final class InMemoryManager implements AutoCloseable {
                         new ClientCertificates(TRUST.random, InstantSource.system()),
                         new EncryptionKeys(() -> KEYS, new Random(2))),
                 new StreamCalls(state, streams), events, overview,
+                new LostHistoryCalls(decisions, state, leaderClient, quorum, histories, divergenceReports),
                 new ExplainCalls(reads, state::nowMillis, quorum));
         PeerService peer = new PeerService(decisions, state, readIndex, membership,
-                () -> KEYS, this::queryAgent, reporter);
+                () -> KEYS, this::queryAgent, reporter, divergenceReports, new StateCopySender(_ -> {
+                    throw new IOException("this manager has no log");
+                }));
         LeaderForwarding forwarding =
                 new LeaderForwarding(decisions, leaderClient, leaderChanges, quorum, leaderTimeout);
         services = List.of(ServerInterceptors.intercept(control, forwarding, new RequestLimits()),

@@ -322,7 +322,7 @@ class RolloutWritesTest {
 
     /**
      * Methods that are not forwarded although their names do not mark them as reads: they concern the called manager
-     * itself, or only read.
+     * itself, only read, or forward themselves because they must also work without a leader.
      */
     private static final Set<String> LOCAL_METHODS = Set.of(ControlGrpc.getLeaveSwarmMethod().getFullMethodName(),
             ControlGrpc.getUnlockManagerMethod().getFullMethodName(),
@@ -330,6 +330,8 @@ class RolloutWritesTest {
             ControlGrpc.getExplainMethod().getFullMethodName(), ControlGrpc.getReadLogsMethod().getFullMethodName(),
             ControlGrpc.getExecMethod().getFullMethodName(), ControlGrpc.getForwardMethod().getFullMethodName(),
             ControlGrpc.getUploadImageMethod().getFullMethodName(),
+            ControlGrpc.getAcceptLostHistoryMethod().getFullMethodName(),
+            ControlGrpc.getPlanLostHistoryMethod().getFullMethodName(),
             ControlGrpc.getCheckHostPathsMethod().getFullMethodName(),
             ControlGrpc.getExportStackMethod().getFullMethodName(),
             ControlGrpc.getPlanImportMethod().getFullMethodName());

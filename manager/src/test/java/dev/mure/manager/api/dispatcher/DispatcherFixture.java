@@ -11,6 +11,7 @@ import dev.mure.manager.api.common.TestCallers;
 import dev.mure.v1.AgentStreamMessage;
 import dev.mure.v1.Cluster;
 import dev.mure.v1.DesiredState;
+import dev.mure.v1.DivergenceReport;
 import dev.mure.v1.ManagerRole;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.Node;
@@ -53,6 +54,7 @@ abstract class DispatcherFixture {
     final FakeLeadership leadership = new FakeLeadership();
     final AtomicLong nanos = new AtomicLong();
     final List<ReportRequest> reportRequests = new CopyOnWriteArrayList<>();
+    final List<DivergenceReport> refusals = new CopyOnWriteArrayList<>();
     final AtomicInteger failuresToInject = new AtomicInteger();
     volatile CountDownLatch reportGate = new CountDownLatch(0);
     Dispatcher dispatcher;
@@ -74,7 +76,7 @@ abstract class DispatcherFixture {
             return committingReporter.report(request, timeout);
         };
         AtomicInteger lastSessionId = new AtomicInteger();
-        dispatcher = new Dispatcher("m1", state, leadership, reporter, local -> local,
+        dispatcher = new Dispatcher("m1", state, leadership, reporter, refusals::add, local -> local,
                 () -> "s" + lastSessionId.incrementAndGet(),
                 nanos::get);
         dispatcher.startWithoutClock();

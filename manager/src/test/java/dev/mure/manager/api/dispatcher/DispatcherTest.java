@@ -5,12 +5,15 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.awaitility.Awaitility.await;
 
 import dev.mure.manager.api.common.LocalAgentReporter;
+import dev.mure.manager.state.history.History;
 import dev.mure.manager.state.limits.Limits;
 import dev.mure.v1.AgentMessage;
 import dev.mure.v1.AgentQuery;
 import dev.mure.v1.AgentResponse;
 import dev.mure.v1.Assignment;
 import dev.mure.v1.Assignments;
+import dev.mure.v1.Cluster;
+import dev.mure.v1.DivergenceReport;
 import dev.mure.v1.Heartbeat;
 import dev.mure.v1.Hello;
 import dev.mure.v1.LookUpImage;
@@ -20,6 +23,7 @@ import dev.mure.v1.Node;
 import dev.mure.v1.NodeState;
 import dev.mure.v1.OpenSession;
 import dev.mure.v1.Revision;
+import dev.mure.v1.RunningTask;
 import dev.mure.v1.SetNodeState;
 import dev.mure.v1.TaskState;
 import io.grpc.ManagedChannel;
@@ -264,7 +268,8 @@ class DispatcherTest extends DispatcherFixture {
         createService("web");
         createTask("t1", "n1");
         Dispatcher second =
-                new Dispatcher("m2", state, leadership, LocalAgentReporter.to(decisions), local -> local, () -> "other",
+                new Dispatcher("m2", state, leadership, LocalAgentReporter.to(decisions), refusals::add, local -> local,
+                        () -> "other",
                         nanos::get);
         second.startWithoutClock();
         String name = InProcessServerBuilder.generateName();
@@ -351,6 +356,26 @@ class DispatcherTest extends DispatcherFixture {
                 .hello(Hello.newBuilder().setNodeId("n2").setClusterId(CLUSTER).setClusterEpoch(0)
                         .setAppliedIndex(1_000_000))) {
             recovered.awaitWelcome();
+        }
+    }
+
+    @Test
+    void refusesAndReportsAnAgentThatHasAppliedLostHistory() throws Exception {
+        long fork = state.current().index() + 1;
+        Cluster cluster = History.withLeadership(state.current().cluster().orElseThrow(), 11, 1);
+        state.apply(Mutation.newBuilder().setPutCluster(History.withLeadership(cluster, 13, fork)).build());
+        Hello.Builder hello = Hello.newBuilder().setNodeId("n1").setClusterEpoch(1).setLeadershipId(11)
+                .addHeldTaskIds("newer").addRunningTasks(RunningTask.newBuilder().setTaskId("newer"));
+
+        try (FakeAgent diverged = new FakeAgent(channel).hello(hello.setAppliedIndex(fork))) {
+            assertThat(diverged.awaitClosed().getCode()).isEqualTo(Status.Code.UNAVAILABLE);
+            assertThat(diverged.awaitClosed().getDescription()).contains("the cluster has lost");
+        }
+        assertThat(refusals).singleElement().extracting(DivergenceReport::getTasksCount).isEqualTo(1);
+        assertThat(state.current().task("newer")).as("not marked for removal").isEmpty();
+
+        try (FakeAgent wasOff = new FakeAgent(channel).hello(hello.setAppliedIndex(fork - 1))) {
+            assertThat(wasOff.awaitWelcome().getLeadershipId()).isEqualTo(13);
         }
     }
 

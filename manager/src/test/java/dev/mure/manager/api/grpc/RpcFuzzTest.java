@@ -77,7 +77,7 @@ class RpcFuzzTest {
                 .setPutNode(PutNode.newBuilder().setId("n1").setAvailability(Node.Availability.ACTIVE))
                 .build());
         dispatcher = new Dispatcher("m1", manager.state, manager.leadership,
-                LocalAgentReporter.to(new ImmediateDecisions(manager.state)), local -> local, () -> "s1",
+                LocalAgentReporter.to(new ImmediateDecisions(manager.state)), _ -> {}, local -> local, () -> "s1",
                 System::nanoTime);
         dispatcher.start();
         String name = InProcessServerBuilder.generateName();

@@ -17,6 +17,7 @@ import dev.mure.manager.state.store.ApplyResult;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Batch;
 import dev.mure.v1.Cluster;
+import dev.mure.v1.Leadership;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.NoOpRecord;
 import dev.mure.v1.Node;
@@ -110,7 +111,11 @@ class LeaderLoopTest {
             return Plan.EMPTY;
         });
         ProposedBatch leaderElectedEntry = proposals.take();
-        assertThat(leaderElectedEntry.batch().getTransactions(0).getMutations(0).hasLeaderElected()).isTrue();
+        List<Mutation> first = leaderElectedEntry.batch().getTransactions(0).getMutationsList();
+        assertThat(first.getFirst().getPutCluster().getHistory().getLeadershipsList())
+                .containsExactly(Leadership.newBuilder().setId(77).setFirstIndex(applied.index() + 1).build());
+        assertThat(first.getLast().hasLeaderElected()).isTrue();
+        assertThat(leaderElectedEntry.batch().getFeatureLevel()).isEqualTo(1);
 
         Future<String> _ = commitAsync(put("n1"));
         assertThat(plannedNodes.take()).containsExactly("n1");
@@ -404,7 +409,7 @@ class LeaderLoopTest {
     }
 
     private void startLeading(Planner... planners) {
-        leadership.startTerm(() -> new LeaderLoop(7, this::submit, applied, clock::get,
+        leadership.startTerm(() -> new LeaderLoop(7, 77, this::submit, applied, clock::get,
                 Timestamp::getDefaultInstance, new PlanningRound(List.of(planners)), steppedDown::countDown));
     }
 

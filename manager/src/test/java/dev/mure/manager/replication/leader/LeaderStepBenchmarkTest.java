@@ -72,7 +72,7 @@ class LeaderStepBenchmarkTest {
         AtomicLong ids = new AtomicLong();
         TermDecisions leadership = new TermDecisions();
         try (ExecutorService log = Executors.newSingleThreadExecutor()) {
-            leadership.startTerm(() -> new LeaderLoop(1,
+            leadership.startTerm(() -> new LeaderLoop(1, 1,
                     _ -> CompletableFuture.supplyAsync(() -> new CommitOutcome.Applied(List.of(), 0), log),
                     initialState, timer::startStep, Timestamp::getDefaultInstance,
                     new PlanningRound(Planners.inOrder(() -> "new" + ids.incrementAndGet())), () -> {}));

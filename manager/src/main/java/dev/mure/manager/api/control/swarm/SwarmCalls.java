@@ -54,7 +54,7 @@ public final class SwarmCalls implements ControlMethods.MethodGroup {
     }
 
     private static Cluster.Builder redact(Cluster cluster, boolean forDocker) {
-        Cluster.Builder redacted = cluster.toBuilder().clearTrust().clearEncryption();
+        Cluster.Builder redacted = cluster.toBuilder().clearTrust().clearEncryption().clearHistory();
         return forDocker ? redacted : redacted.clearSentSettings().clearImportedSwarmId();
     }
 }

@@ -20,7 +20,7 @@ public final class AppliedIndexFile implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(AppliedIndexFile.class);
 
-    private static final String FILE = "raft-applied";
+    static final String FILE = "raft-applied";
     private static final int BYTES = 2 * Long.BYTES + Integer.BYTES;
 
     private final RandomAccessFile file;

@@ -29,6 +29,10 @@ public record RaftIdentity(String clusterId, UUID groupId, String peerId) {
     /** Marker file, written before the log is created and deleted after the identity is written. */
     private static final String CREATION_MARKER = "raft-identity.forming";
 
+    /** The names of a member's files in the data directory; the identity is the last. */
+    public static final List<String> MEMBER_FILES =
+            List.of(RaftSettings.RAFT_DIR, AppliedIndexFile.FILE, VotersFile.FILE, FILE);
+
     /** Generates the identity of a new member. */
     public static RaftIdentity generate(String clusterId, UUID groupId, String nodeId) {
         long incarnation = new SecureRandom().nextLong() & Long.MAX_VALUE;

@@ -53,6 +53,11 @@ public record RaftSettings(Path dataDir, String bindHost, int port, String adver
                 Comparators.max(commitTimeout, max), snapshots);
     }
 
+    public RaftSettings withDataDir(Path directory) {
+        return new RaftSettings(directory, bindHost, port, advertisedAddress, electionTimeoutMin, electionTimeoutMax,
+                commitTimeout, snapshots);
+    }
+
     public RaftSettings withCommitTimeout(Duration timeout) {
         return new RaftSettings(dataDir, bindHost, port, advertisedAddress, electionTimeoutMin, electionTimeoutMax,
                 timeout,

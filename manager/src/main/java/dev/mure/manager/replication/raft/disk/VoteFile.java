@@ -32,7 +32,7 @@ public final class VoteFile {
     }
 
     /** Returns the highest term that this member has seen; 0 if none. */
-    static long readTerm(Path file) throws IOException {
+    public static long readTerm(Path file) throws IOException {
         Properties properties = new Properties();
         try {
             properties.load(new StringReader(Files.readString(file, StandardCharsets.UTF_8)));

@@ -27,7 +27,7 @@ public final class VotersFile {
 
     private static final Logger log = LoggerFactory.getLogger(VotersFile.class);
 
-    private static final String FILE = "raft-voters";
+    static final String FILE = "raft-voters";
 
     private VotersFile() {}
 
@@ -84,9 +84,14 @@ public final class VotersFile {
      * Returns the members in Ratis' file; empty if this member has not been admitted yet. Call after {@link #repair}.
      */
     public static List<RaftPeer> members(RaftSettings settings, RaftIdentity identity) throws IOException {
-        return parse(readIfExists(ratisPath(settings, identity)))
-                .map(entry -> ProtoUtils.toRaftPeers(entry.getConfigurationEntry().getPeersList()))
-                .orElse(List.of());
+        return configuration(settings, identity)
+                .map(entry -> ProtoUtils.toRaftPeers(entry.getConfigurationEntry().getPeersList())).orElse(List.of());
+    }
+
+    /** Returns the entry in Ratis' file: the latest membership that this member has applied. */
+    public static Optional<LogEntryProto> configuration(RaftSettings settings, RaftIdentity identity)
+            throws IOException {
+        return parse(readIfExists(ratisPath(settings, identity)));
     }
 
     /**

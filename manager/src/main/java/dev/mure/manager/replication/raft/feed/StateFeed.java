@@ -35,6 +35,9 @@ public final class StateFeed {
         }
     }
 
+    /** A state, and the log index of the last entry that was applied to it. */
+    public record Applied(ClusterState state, long logIndex) {}
+
     private final LongSupplier nanoTime;
     private final Set<Subscription> subscriptions = ConcurrentHashMap.newKeySet();
     private final ReentrantLock lock = new ReentrantLock();
@@ -55,6 +58,12 @@ public final class StateFeed {
     /** Returns the latest applied state. */
     public ClusterState current() {
         return position.state;
+    }
+
+    /** Returns {@link #current} and {@link #logIndex} as of the same moment. */
+    public Applied applied() {
+        Position latest = position;
+        return new Applied(latest.state, latest.logIndex);
     }
 
     /**

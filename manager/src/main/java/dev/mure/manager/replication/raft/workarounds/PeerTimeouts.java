@@ -44,6 +44,10 @@ public final class PeerTimeouts {
         return RequestVoteRequestProto.newBuilder().setServerRequest(header).setPreVote(true).build();
     }
 
+    public static boolean isPing(RaftRpcRequestProto header) {
+        return header.getRaftGroupId().equals(NO_GROUP);
+    }
+
     /** Returns a peer's minimum election timeout. */
     Duration of(String peerId) {
         return announced.getOrDefault(peerId, UNANNOUNCED);
@@ -61,7 +65,7 @@ public final class PeerTimeouts {
 
     /** Records the timeout in a request's header, if the request is a ping. */
     void record(RaftRpcRequestProto header) {
-        if (header.getRaftGroupId().equals(NO_GROUP)) {
+        if (isPing(header)) {
             announced.put(header.getRequestorId().toStringUtf8(),
                     header.getTimeoutMs() > 0 ? Duration.ofMillis(header.getTimeoutMs()) : UNANNOUNCED);
         }

@@ -1,0 +1,76 @@
+package dev.mure.manager.planning.explain;
+
+import com.google.protobuf.Timestamp;
+import com.google.protobuf.util.Timestamps;
+import dev.mure.manager.state.history.LostHistory;
+import dev.mure.v1.DivergedNode;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/** Describes lost history, and the ways on. */
+final class LostHistoryText {
+
+    private static final int MAX_NAMES = 6;
+    private static final String PLAN_COMMAND = "mure swarm accept-loss --plan";
+    private static final String PROCEDURE = "'History was lost' in the on-call guide";
+
+    /** Also applies to a task that waits for a held node. */
+    static final Remediation.Advice ACCEPT = new Remediation.Advice(
+            "see what accepting the loss would stop, then run this without --plan", PLAN_COMMAND);
+
+    private LostHistoryText() {}
+
+    static String summary(LostHistory lost) {
+        return lost.prevailingManager()
+                .map(other -> "history was lost: this manager has committed changes that " + other
+                        + " lacks, and takes no part in the cluster")
+                .orElse("history was lost: nodes have committed changes that the cluster lacks, as after reverting"
+                        + " managers to a snapshot");
+    }
+
+    static List<String> details(LostHistory lost) {
+        List<String> details = new ArrayList<>();
+        if (!lost.agents().isEmpty()) {
+            details.add("agents that keep their tasks and get no new ones: " + names(lost.agents()));
+        }
+        if (!lost.managers().isEmpty()) {
+            details.add("managers that keep their data and are not online: " + names(lost.managers()));
+        }
+        Optional<DivergedNode> newest = lost.newestManager();
+        if (newest.isEmpty()) {
+            details.add("no manager is known to have the lost changes; start any that is off before you accept");
+            return details;
+        }
+        List<DivergedNode> newer =
+                lost.agents().stream().filter(agent -> LostHistory.BY_POSITION.compare(agent, newest.get()) > 0)
+                        .toList();
+        if (lost.prevailingManager().isEmpty()) {
+            details.add(newest.get().getNodeName() + " has the newest state"
+                    + (newer.isEmpty() ? "" : ", but lacks some of the changes on " + names(newer)));
+        }
+        return details;
+    }
+
+    static Remediation.Advice advice(LostHistory lost) {
+        if (lost.prevailingManager().isPresent()) {
+            return new Remediation.Advice("on " + lost.prevailingManager().get() + ", see the ways on", "mure explain");
+        }
+        return lost.newestManager()
+                .map(newest -> new Remediation.Advice("stop all managers and run 'mure manager recover"
+                        + " --force-new-cluster' on " + newest.getNodeName() + " (" + PROCEDURE + "), or "
+                        + ACCEPT.text(), PLAN_COMMAND))
+                .orElse(ACCEPT);
+    }
+
+    static Optional<Timestamp> since(LostHistory lost) {
+        return lost.nodes().stream().filter(DivergedNode::hasSince).map(DivergedNode::getSince)
+                .min(Timestamps.comparator());
+    }
+
+    private static String names(List<DivergedNode> nodes) {
+        String shown = nodes.stream().limit(MAX_NAMES).map(DivergedNode::getNodeName).collect(Collectors.joining(", "));
+        return nodes.size() > MAX_NAMES ? shown + " and " + (nodes.size() - MAX_NAMES) + " more" : shown;
+    }
+}

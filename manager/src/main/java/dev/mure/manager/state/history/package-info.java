@@ -1,0 +1,5 @@
+/** Decides whether a node has applied entries that a state's history lacks. Pure. */
+@NullMarked
+package dev.mure.manager.state.history;
+
+import org.jspecify.annotations.NullMarked;

@@ -84,7 +84,7 @@ record ManagerDirectory(DataDirectory data, String nodeId, RaftSettings raft, Se
      * Discards the identity of a member that was never admitted. No other member has recorded it, so the next start
      * joins from scratch, with whatever options it is given.
      */
-    void discardFailedJoin() throws RaftStartException, IOException {
+    void discardJoinIfFailed() throws RaftStartException, IOException {
         Optional<RaftIdentity> identity = RaftIdentity.load(raft);
         if (identity.isPresent() && !identity.get().isAdmitted(raft)) {
             RaftIdentity.deleteArchive(archive(identity.get()));

@@ -52,9 +52,9 @@ import org.slf4j.LoggerFactory;
  * StandingBy  → Starting | Exited
  * Starting    → Registering
  * Registering → Serving | Demoted
- * Serving     → VoteLost | Replacing | Left | Failed
+ * Serving     → NotAVoter | Replacing | Left | Failed
  * Replacing   → Starting
- * VoteLost    → Demoted | Left | Failed
+ * NotAVoter   → Demoted | Left | Failed
  * Demoted     → Inspecting
  * Left        → Exited
  * Failed      → Exited
@@ -78,7 +78,7 @@ final class ManagerProcess {
             List<String> managers, Optional<UnlockKey> unlockKey) implements State {}
     private record Registering(Running manager, boolean createdCluster) implements State {}
     private record Serving(Running manager) implements State {}
-    private record VoteLost(Running manager) implements State {}
+    private record NotAVoter(Running manager) implements State {}
     /** The manager has applied lost history, and an operator has accepted the loss. */
     private record Replacing(Running manager, StateCopy copy) implements State {}
 
@@ -119,7 +119,7 @@ final class ManagerProcess {
                     case Starting starting -> state = start(starting);
                     case Registering(var manager, var createdCluster) -> state = register(manager, createdCluster);
                     case Serving(var manager) -> state = serve(manager);
-                    case VoteLost(var manager) -> state = findOutWhyVoteWasLost(manager);
+                    case NotAVoter(var manager) -> state = findOutWhyNotAVoter(manager);
                     case Replacing(var manager, var copy) -> state = replaceState(manager, copy);
                     case Demoted(var manager) -> state = becomeWorker(manager);
                     case Left(var manager) -> state = cleanUpAfterLeaving(manager);
@@ -144,9 +144,10 @@ final class ManagerProcess {
         new CredentialFile(directory.data()).writeHosts(options.hosts());
         StandbyManager standby = new StandbyManager(options, directory.data(), directory.nodeId(), random);
         new StateReplacement(directory.data()).finish();
-        directory.discardFailedJoin();
+        directory.discardJoinIfFailed();
         Optional<RaftIdentity> identity = RaftIdentity.load(directory.raft());
         if (identity.isPresent() && ManagerCertificate.hasWorkerCertificate(directory.data())) {
+            // A demotion was interrupted after the certificate had been replaced.
             directory.convertToStandby(identity.get(), standby.managers());
             return new StandingBy(standby);
         }
@@ -162,7 +163,7 @@ final class ManagerProcess {
         if (promoted.isPresent()) {
             return new Starting(Optional.empty(), promoted, standby.managers(), options.unlockKey());
         }
-        // The start after a promotion lacks the options that only the first start is given.
+        // The agent will start this process again without options, so they are saved for that start.
         lastStart.write(directory.data());
         return new Exited(0);
     }
@@ -226,7 +227,7 @@ final class ManagerProcess {
                 return new Demoted(manager);
             }
             manager.server().stop();
-            directory.discardFailedJoin();
+            directory.discardJoinIfFailed();
             throw manager.server().keyRejected().isDone() ? keyRejectedError(manager) : e;
         }
         // Not done at promotion: if the process exits before this line, the next start needs the file to resume the
@@ -253,7 +254,7 @@ final class ManagerProcess {
         }
         if (fatalError.isDone()) {
             FatalReason reason = fatalError.join();
-            return reason.kind() == FatalReason.Kind.REMOVED ? new VoteLost(manager) : new Failed(reason);
+            return reason.kind() == FatalReason.Kind.REMOVED ? new NotAVoter(manager) : new Failed(reason);
         }
         if (replacement.isDone()) {
             return new Replacing(manager, replacement.join());
@@ -277,10 +278,11 @@ final class ManagerProcess {
     }
 
     /** Polls the other managers, because Raft does not say whether this one was demoted, was removed, or is leaving. */
-    private static State findOutWhyVoteWasLost(Running manager) throws InterruptedException {
+    private static State findOutWhyNotAVoter(Running manager) throws InterruptedException {
         Deadline deadline = Deadline.after(LEAVE_TIMEOUT);
         while (!manager.server().departed().isDone() && !deadline.isExpired()) {
             Registration.Role role = manager.registration().queryRole();
+            // A node that was promoted again in the meantime still has to join from scratch.
             if (role == Registration.Role.WORKER || role == Registration.Role.PROMOTED) {
                 return new Demoted(manager);
             }

@@ -197,9 +197,9 @@ final class ManagerServer {
         final FeatureLevelQuery managerLevels =
                 new FeatureLevelQuery(member.peerId(), member::voters, member.feed(), termProbe);
         final Quorum quorum = new HistoryAwareQuorum(peerHealth, member.histories()::current, member::voters);
-        /** Commits decisions while this manager is the leader. */
+        /** Commits decisions while this manager is the leader, without a check of the features that they use. */
         final TermDecisions leadership = new TermDecisions();
-        /** The same, but only with features that all managers support. */
+        /** The same for clients' requests: only with features that all managers support. */
         final Decisions decisions = new FeatureLevelGate(leadership, managerLevels);
         final RaftMembership membership = new RaftMembership(member, decisions);
         /** Calls the leader while this manager is a follower. */
@@ -324,8 +324,8 @@ final class ManagerServer {
 
     /**
      * Shuts down in an order that leaves no caller waiting. Leadership is transferred first, while the servers still
-     * forward requests to the next leader. Then the servers stop after completing the requests in flight, then the
-     * background work, and Raft last. A concurrent call blocks until the shutdown is complete.
+     * forward requests to the next leader. Then the background work and the watches end, the servers stop after
+     * completing the requests in flight, and Raft stops last, which also ends the leader's tasks. A concurrent call blocks until the shutdown is complete.
      */
     synchronized void stop() throws InterruptedException {
         if (stopping) {

@@ -48,7 +48,7 @@ class ComposeValidationTest {
             x-mure: {job_timeout: 5ms, schedule: {cron: "@daily"}} | x-mure.job_timeout: must be at least 1s
             x-mure: {update: {canary_wait: 5s}}            | x-mure.update.canary_wait: there is no canary to wait for: give canary or shares as well
             x-mure: {update: {shares: [10%]}}              | x-mure.update.shares: only the requests to a domain
-            deploy: {labels: {mure.domain.1: "a.lan:80"}}  | deploy.labels.mure.domain.1: label "mure.domain.1": no public
+            deploy: {labels: {mure.domain.1: "*.a.com:80"}} | deploy.labels.mure.domain.1: label "mure.domain.1": a wildcard
             x-mure: {task: {container: {health: {probe: {http_path: up}}}}} | x-mure.task.container.health.probe.http_path: "up" is not a path
             """)
     void namesTheKeyInsteadOfTheFlag(String line, String message) {

@@ -16,12 +16,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests pushes with the host's git, and the ways around HTTP/2 for clients that upload badly with it. */
+@Tag("ci")
 class GitPushTest extends HttpProxyFixture {
     @TempDir
     Path directory;

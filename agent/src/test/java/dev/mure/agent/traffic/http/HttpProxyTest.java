@@ -52,6 +52,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests requests to a domain over real sockets, with the task on another node. */
+@Tag("ci")
 class HttpProxyTest extends HttpProxyFixture {
 
     @ParameterizedTest

@@ -25,12 +25,14 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests what load balancers and monitors in front of a node do differently from browsers. */
+@Tag("ci")
 class LoadBalancerClientTest extends HttpProxyFixture {
     private static final String HEALTH = "/.well-known/mure/health";
     private static final String REQUEST = "GET / HTTP/1.0\r\nHost: localhost\r\n\r\n";

@@ -12,6 +12,7 @@ import java.util.SplittableRandom;
 import java.util.function.DoubleUnaryOperator;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -21,6 +22,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Measures the false alarms and detection times of the traffic watch, which docs/rolling-updates.md states. Requests
  * arrive independently. The new revision serves from second 0, and the old one for the ten minutes before.
  */
+@Tag("ci")
 class BaselineRuleSimulationTest {
 
     private static final double[] RATES = {0.2, 1, 10, 100};

@@ -6,12 +6,14 @@ import dev.mure.node.Directories;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Puts a follower's data directory back to an old copy, while the leader stays. */
 @Timeout(120)
+@Tag("ci")
 class RestoredFollowerTest {
 
     @TempDir

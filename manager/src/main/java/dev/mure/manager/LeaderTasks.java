@@ -160,7 +160,8 @@ final class LeaderTasks implements LeadershipListener {
         try {
             newCluster.completeBootstrap(keys, decisions, BOOTSTRAP_TIMEOUT);
             if (member.isRecoveryPending()) {
-                decisions.commit(PostRecovery.decision(member.peerId(), member.hasMoved()), BOOTSTRAP_TIMEOUT);
+                decisions.commit(PostRecovery.decision(member.peerId(), member.hasMoved(), Instant.now()),
+                        BOOTSTRAP_TIMEOUT);
                 member.clearRecoveryMarker();
                 log.warn("Cluster recovered with this manager as its only member");
             }

@@ -216,7 +216,8 @@ final class ManagerServer {
     /** The components that hold the sessions of this manager's agents, and that query the agents of any manager. */
     private final class AgentAccess {
         final RouteAcks routeAcks = new RouteAcks();
-        final DivergenceReports divergenceReports = new DivergenceReports(System::nanoTime);
+        final DivergenceReports divergenceReports =
+                new DivergenceReports(() -> member.voters().size(), System::nanoTime);
         final LeaderReporter reporter =
                 new LeaderReporter(cluster.leadership.withoutConfirmation(), cluster.leader, routeAcks);
         final Dispatcher dispatcher = new Dispatcher(nodeId, cluster.state,

@@ -114,6 +114,7 @@ class LostHistoryIT {
         m3.kill();
         m1.process().start();
         awaitOutput(m2, List.of("swarm", "status"), "1 of 3 managers online", "Diverged", "Leader:  none");
+        awaitOutput(m1, List.of("explain"), "none is known to have the newest state", "m2 is at index");
         awaitOutput(m2, List.of("swarm", "accept-loss", "--plan"), "new.1", "join again: m1");
 
         assertThat(run(m2, "swarm", "accept-loss")).contains("The loss is accepted.");

@@ -58,8 +58,8 @@ class RecoverIT {
         cluster.awaitReady();
 
         await("the manager reports the recovery").atMost(ClusterHarness.CONVERGENCE_TIMEOUT).untilAsserted(
-                () -> assertThat(cluster.reader().cluster().getCluster()).extracting(Cluster::getId, Cluster::getEpoch)
-                        .containsExactly(before.getId(), before.getEpoch() + 1));
+                () -> assertThat(cluster.reader().cluster().getCluster().getEpoch()).isGreaterThan(before.getEpoch()));
+        assertThat(cluster.reader().cluster().getCluster().getId()).isEqualTo(before.getId());
         assertThat(service.processes()).as("processes that should be unaffected").isEqualTo(running);
         cluster.addManager("--join", survivor.address()).process().start();
         cluster.awaitReady();

@@ -21,6 +21,11 @@ public final class HeldNodes {
         return node.getMessage().equals(MESSAGE) && !NodeSessions.isConnected(node);
     }
 
+    /** The test for work that needs the node's agent: a held node is READY, but its agent gets no assignments. */
+    public static boolean isReadyAndNotHeld(Node node) {
+        return node.getState() == NodeState.NODE_STATE_READY && !isHeld(node);
+    }
+
     public static Mutation hold(String nodeId) {
         return ready(nodeId, MESSAGE);
     }

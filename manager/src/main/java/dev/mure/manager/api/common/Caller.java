@@ -44,6 +44,9 @@ public record Caller(Kind kind, String nodeId, String operator) {
 
     public static final Context.Key<Caller> CONTEXT_KEY = Context.keyWithDefault("mure-caller", NOBODY);
 
+    /** True in a call that an authenticated manager has forwarded. */
+    public static final Context.Key<Boolean> FORWARDED_KEY = Context.keyWithDefault("mure-forwarded", false);
+
     /** Creates a caller without an operator name. */
     public Caller(Kind kind, String nodeId) {
         this(kind, nodeId, "");

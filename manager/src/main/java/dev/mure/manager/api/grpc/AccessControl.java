@@ -79,7 +79,7 @@ public final class AccessControl implements ServerInterceptor {
             @Override
             public <Q, R> ServerCall.Listener<Q> interceptCall(ServerCall<Q, R> call, Metadata headers,
                     ServerCallHandler<Q, R> next) {
-                return authorize(callerFromHeader(headers).orElse(Caller.NOBODY), call, headers, next);
+                return authorize(callerFromHeader(headers).orElse(Caller.NOBODY), false, call, headers, next);
             }
         };
     }
@@ -134,14 +134,19 @@ public final class AccessControl implements ServerInterceptor {
         Optional<Status> rejection = checkLimits(call, peer).or(() -> checkOperatorCertificate(peer))
                 .or(() -> checkNotRemoved(directCaller))
                 .or(() -> checkNotRemoved(caller));
-        return rejection.isPresent() ? reject(call, rejection.get()) : authorize(caller, call, headers, next);
+        if (rejection.isPresent()) {
+            return reject(call, rejection.get());
+        }
+        boolean forwarded = directCaller.kind() == Caller.Kind.MANAGER && headers.containsKey(LeaderClient.FORWARDED);
+        return authorize(caller, forwarded, call, headers, next);
     }
 
-    private static <Q, R> ServerCall.Listener<Q> authorize(Caller caller, ServerCall<Q, R> call, Metadata headers,
-            ServerCallHandler<Q, R> next) {
+    private static <Q, R> ServerCall.Listener<Q> authorize(Caller caller, boolean forwarded, ServerCall<Q, R> call,
+            Metadata headers, ServerCallHandler<Q, R> next) {
         String method = call.getMethodDescriptor().getFullMethodName();
         if (AccessTable.allows(caller.kind(), method)) {
-            return Contexts.interceptCall(Context.current().withValue(Caller.CONTEXT_KEY, caller), call, headers, next);
+            Context context = Context.current().withValues(Caller.CONTEXT_KEY, caller, Caller.FORWARDED_KEY, forwarded);
+            return Contexts.interceptCall(context, call, headers, next);
         }
         return reject(call, caller.kind() == Caller.Kind.NOBODY
                 ? Status.UNAUTHENTICATED.withDescription(method + " requires a certificate issued by this cluster")

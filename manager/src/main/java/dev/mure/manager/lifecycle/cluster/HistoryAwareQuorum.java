@@ -79,8 +79,11 @@ public final class HistoryAwareQuorum implements Quorum {
 
     private boolean isDiverged(String nodeId) {
         ManagerHistories managers = histories.get();
+        // A node that was demoted and promoted again has a new Raft id, and none of its former state.
         return managers.prevailing().isEmpty() && managers.conflicting().stream()
-                .anyMatch(peer -> History.nodeIdOf(peer.getRaftPeerId()).equals(nodeId));
+                .map(ManagerHistory::getRaftPeerId)
+                .filter(peerId -> History.nodeIdOf(peerId).equals(nodeId))
+                .anyMatch(peerId -> voters.get().stream().anyMatch(voter -> voter.peerId().equals(peerId)));
     }
 
     private boolean hasQuorumWithout(Set<String> peerIds) {

@@ -4,6 +4,7 @@ import dev.mure.manager.api.control.node.Demotion;
 import dev.mure.manager.planning.images.ImageCopies;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
+import dev.mure.manager.state.history.History;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Cluster;
 import dev.mure.v1.Mutation;
@@ -11,6 +12,7 @@ import dev.mure.v1.Node;
 import dev.mure.v1.NodeState;
 import dev.mure.v1.OpenSession;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -34,7 +36,7 @@ public final class PostRecovery {
      * @param moved true if the manager's address has changed; its agents must then be given the new address, and are
      *     waited for
      */
-    public static Decision<Boolean> decision(String self, boolean moved) {
+    public static Decision<Boolean> decision(String self, boolean moved, Instant wallTime) {
         return (pending, now) -> {
             ManagerRemoval removal = removeManagersExcept(pending, self, now);
             List<Mutation> mutations = new ArrayList<>(ImageCopies.clearAll(pending));
@@ -43,7 +45,8 @@ public final class PostRecovery {
                 mutations.addAll(detachSessions(pending));
             }
             removal.cluster()
-                    .map(cluster -> withNextEpoch(cluster, moved ? now + AGENT_RECONNECT_TIMEOUT.toMillis() : 0))
+                    .map(cluster -> withNextEpoch(cluster, wallTime,
+                            moved ? now + AGENT_RECONNECT_TIMEOUT.toMillis() : 0))
                     .ifPresent(next -> mutations.add(Mutation.newBuilder().setPutCluster(next).build()));
             return new DecisionResult<>(mutations, Optional.empty(), true);
         };
@@ -92,9 +95,9 @@ public final class PostRecovery {
         return new ManagerRemoval(mutations, cluster);
     }
 
-    private static Cluster withNextEpoch(Cluster cluster, long agentDeadlineMillis) {
+    private static Cluster withNextEpoch(Cluster cluster, Instant wallTime, long agentDeadlineMillis) {
         return cluster.toBuilder()
-                .setEpoch(cluster.getEpoch() + 1)
+                .setEpoch(History.nextEpoch(cluster.getEpoch(), wallTime))
                 .setAgentsAwaitedUntilClockMillis(
                         Math.max(cluster.getAgentsAwaitedUntilClockMillis(), agentDeadlineMillis))
                 .build();

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Timestamp;
 import dev.mure.manager.planning.images.ImageCopies;
 import dev.mure.manager.planning.schedule.ScheduledRuns;
+import dev.mure.manager.state.history.History;
 import dev.mure.manager.state.store.Applier;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.trust.Credentials;
@@ -54,7 +55,7 @@ final class RestoredCluster {
         Cluster previous = removal.cluster().orElseThrow();
         mutations.add(Mutation.newBuilder()
                 .setPutCluster(previous.toBuilder()
-                        .setEpoch(nextEpoch(previous.getEpoch(), now))
+                        .setEpoch(History.nextEpoch(previous.getEpoch(), now))
                         .setEncryption(withNewDataKey(previous.getEncryption(), saved.clockMillis()))
                         .setAgentsAwaitedUntilClockMillis(saved.clockMillis() + timeout.toMillis()))
                 .build());
@@ -89,14 +90,5 @@ final class RestoredCluster {
                 .setDataKeySinceClockMillis(clockMillis)
                 .setSettledDataKeyId(next)
                 .build();
-    }
-
-    /**
-     * Agents accept assignments only from the highest epoch that they have seen. The old cluster's epoch may have been
-     * raised after the backup, and the same backup may be restored twice; Unix time in seconds exceeds all of those
-     * epochs.
-     */
-    private static long nextEpoch(long saved, Instant now) {
-        return Math.max(saved + 1, now.getEpochSecond());
     }
 }

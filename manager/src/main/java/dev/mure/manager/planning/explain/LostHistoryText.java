@@ -23,6 +23,9 @@ final class LostHistoryText {
     private LostHistoryText() {}
 
     static String summary(LostHistory lost) {
+        if (lost.undecidedSelf().isPresent()) {
+            return "history was lost: managers have conflicting changes, and none is known to have the newest state";
+        }
         return lost.prevailingManager()
                 .map(other -> "history was lost: this manager has committed changes that " + other
                         + " lacks, and takes no part in the cluster")
@@ -35,8 +38,14 @@ final class LostHistoryText {
         if (!lost.agents().isEmpty()) {
             details.add("agents that keep their tasks and get no new ones: " + names(lost.agents()));
         }
-        if (!lost.managers().isEmpty()) {
-            details.add("managers that keep their data and are not online: " + names(lost.managers()));
+        if (lost.undecidedSelf().isPresent()) {
+            details.add(position(lost.undecidedSelf().get()) + " (this manager)");
+            lost.remainingManagers().forEach(manager -> details.add(position(manager)));
+            details.add("a higher index does not mean that a manager has the others' changes");
+            return details;
+        }
+        if (!lost.remainingManagers().isEmpty()) {
+            details.add("managers that keep their data and are not online: " + names(lost.remainingManagers()));
         }
         Optional<DivergedNode> newest = lost.newestManager();
         if (newest.isEmpty()) {
@@ -57,6 +66,11 @@ final class LostHistoryText {
         if (lost.prevailingManager().isPresent()) {
             return new Remediation.Advice("on " + lost.prevailingManager().get() + ", see the ways on", "mure explain");
         }
+        if (lost.undecidedSelf().isPresent()) {
+            return new Remediation.Advice("start every manager that is off; if this remains, run this on each manager,"
+                    + " and accept the loss on the one whose state you want to keep (" + PROCEDURE + ")",
+                    "mure service ls --stale");
+        }
         return lost.newestManager()
                 .map(newest -> new Remediation.Advice("stop all managers and run 'mure manager recover"
                         + " --force-new-cluster' on " + newest.getNodeName() + " (" + PROCEDURE + "), or "
@@ -67,6 +81,10 @@ final class LostHistoryText {
     static Optional<Timestamp> since(LostHistory lost) {
         return lost.nodes().stream().filter(DivergedNode::hasSince).map(DivergedNode::getSince)
                 .min(Timestamps.comparator());
+    }
+
+    private static String position(DivergedNode manager) {
+        return manager.getNodeName() + " is at index " + manager.getPosition().getIndex();
     }
 
     private static String names(List<DivergedNode> nodes) {

@@ -1,12 +1,11 @@
 package dev.mure.manager.planning.forecast;
 
 import dev.mure.manager.planning.EffectiveTaskState;
+import dev.mure.manager.planning.HeldNodes;
 import dev.mure.manager.planning.traffic.DelayedStops;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Mutation;
-import dev.mure.v1.Node;
-import dev.mure.v1.NodeState;
 import dev.mure.v1.ObserveTask;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
@@ -120,10 +119,7 @@ final class OptimisticAgents {
     }
 
     private static boolean isNodeReady(ClusterState state, Task task) {
-        return state.node(task.getNodeId())
-                .map(Node::getState)
-                .filter(nodeState -> nodeState == NodeState.NODE_STATE_READY)
-                .isPresent();
+        return state.node(task.getNodeId()).filter(HeldNodes::isReadyAndNotHeld).isPresent();
     }
 
     /** Returns the time of the next transition; empty if all agents are idle. */

@@ -15,6 +15,7 @@ import dev.mure.v1.DivergenceReport;
 import dev.mure.v1.ManagerHistory;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.Node;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -85,7 +86,7 @@ public final class DivergenceRecords {
      * Returns the mutations that accept the loss. The new epoch admits the agents, as after a forced recovery. Their
      * nodes stay held until then.
      */
-    public static List<Mutation> accept(ClusterState state, LostHistory lost) {
+    public static List<Mutation> accept(ClusterState state, LostHistory lost, Instant wallTime) {
         Cluster.Builder cluster = state.cluster().orElseThrow().toBuilder();
         long newestEpoch = cluster.getEpoch();
         for (DivergedNode node : lost.nodes()) {
@@ -96,7 +97,7 @@ public final class DivergenceRecords {
         // A manager that was off at an earlier acceptance still needs its record.
         List<DivergedNode> accepted = new ArrayList<>(cluster.getHistory().getAcceptedList());
         accepted.addAll(lost.managers());
-        cluster.setEpoch(newestEpoch + 1).getHistoryBuilder()
+        cluster.setEpoch(History.nextEpoch(newestEpoch, wallTime)).getHistoryBuilder()
                 .clearDiverged()
                 .clearDivergedEpoch()
                 .clearAccepted()

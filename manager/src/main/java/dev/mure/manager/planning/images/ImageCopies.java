@@ -1,5 +1,6 @@
 package dev.mure.manager.planning.images;
 
+import dev.mure.manager.planning.HeldNodes;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.ImageContent;
 import dev.mure.v1.ImageInventory;
@@ -7,7 +8,6 @@ import dev.mure.v1.Mutation;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.Node;
 import dev.mure.v1.NodeImages;
-import dev.mure.v1.NodeState;
 import dev.mure.v1.SetNodeImages;
 import java.util.Collections;
 import java.util.List;
@@ -26,9 +26,9 @@ public final class ImageCopies {
 
     private ImageCopies() {}
 
-    /** True if the node's agent has an image store, and the node is neither down nor leaving. */
+    /** True if the node's agent has an image store, and the node is not down, held or leaving. */
     public static boolean canStoreImages(Node node) {
-        return node.getState() == NodeState.NODE_STATE_READY && !node.getLeaving()
+        return HeldNodes.isReadyAndNotHeld(node) && !node.getLeaving()
                 && node.getDescription().getRuntime().equals("docker")
                 && node.getDescription().getFeatureLevel() >= FEATURE_LEVEL;
     }
@@ -56,14 +56,14 @@ public final class ImageCopies {
         return state.nodes().stream().filter(node -> isSource(node, digest)).toList();
     }
 
-    /** True if a node that is not down has a copy. */
+    /** True if a node that is neither down nor held has a copy. */
     public static boolean hasSource(ClusterState state, String digest) {
         return state.nodes().stream().anyMatch(node -> isSource(node, digest));
     }
 
-    /** True if the node has a copy and is not down. */
+    /** True if the node has a copy and is neither down nor held. */
     public static boolean isSource(Node node, String digest) {
-        return node.getState() == NodeState.NODE_STATE_READY && hasCopy(node, digest)
+        return HeldNodes.isReadyAndNotHeld(node) && hasCopy(node, digest)
                 && node.getDescription().getFeatureLevel() >= FEATURE_LEVEL;
     }
 

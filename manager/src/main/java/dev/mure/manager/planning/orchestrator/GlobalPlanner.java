@@ -3,6 +3,7 @@ package dev.mure.manager.planning.orchestrator;
 import dev.mure.manager.planning.Changes;
 import dev.mure.manager.planning.CurrentSpec;
 import dev.mure.manager.planning.Eviction;
+import dev.mure.manager.planning.HeldNodes;
 import dev.mure.manager.planning.IdSource;
 import dev.mure.manager.planning.NewTask;
 import dev.mure.manager.planning.Plan;
@@ -18,7 +19,6 @@ import dev.mure.spec.placement.Constraints;
 import dev.mure.spec.placement.Platforms;
 import dev.mure.spec.placement.RequiredDevices;
 import dev.mure.v1.Node;
-import dev.mure.v1.NodeState;
 import dev.mure.v1.Revision;
 import dev.mure.v1.Service;
 import dev.mure.v1.Task;
@@ -156,7 +156,7 @@ public final class GlobalPlanner implements Planner {
     }
 
     private static boolean mayGetSlot(Revision revision, Node node) {
-        return node.getState() == NodeState.NODE_STATE_READY && node.hasDescription()
+        return HeldNodes.isReadyAndNotHeld(node) && node.hasDescription()
                 && node.getAvailability() == Node.Availability.ACTIVE && matchesPlacement(revision, node)
                 && RequiredDevices.of(revision).isMetBy(node);
     }

@@ -3,6 +3,7 @@ package dev.mure.manager.planning.rollout;
 import dev.mure.manager.planning.CurrentSpec;
 import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.Eviction;
+import dev.mure.manager.planning.HeldNodes;
 import dev.mure.manager.planning.RolloutStates;
 import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.StateTime;
@@ -11,7 +12,6 @@ import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.Node;
-import dev.mure.v1.NodeState;
 import dev.mure.v1.Service;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
@@ -98,7 +98,7 @@ final class SlotTransition {
     private static boolean isUpdatable(ClusterState state, CurrentSpec target, Slot slot) {
         String pinnedNodeId = slot.tasks().getLast().getOnlyNodeId();
         return pinnedNodeId.isEmpty() || state.node(pinnedNodeId)
-                .filter(node -> node.getState() == NodeState.NODE_STATE_READY)
+                .filter(HeldNodes::isReadyAndNotHeld)
                 .filter(node -> node.getAvailability() == Node.Availability.ACTIVE
                         || slot.desiredTasks()
                                 .stream()

@@ -1,5 +1,6 @@
 package dev.mure.manager.planning.storage;
 
+import dev.mure.manager.planning.HeldNodes;
 import dev.mure.manager.state.spec.ExpandedSpec;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
@@ -33,11 +34,14 @@ public final class PredecessorNodes {
 
     private PredecessorNodes() {}
 
-    /** True if the node has lost its session but is not down yet, so it may return at any moment. */
+    /**
+     * True if the node has lost its session but is not down yet, so it may return at any moment. The agent of a held
+     * node is known to be running.
+     */
     public static boolean isDisconnected(ClusterState state, String nodeId) {
         return state.node(nodeId)
                 .filter(node -> node.getSession().getLostClockMillis() != 0
-                        && node.getState() != NodeState.NODE_STATE_DOWN)
+                        && node.getState() != NodeState.NODE_STATE_DOWN && !HeldNodes.isHeld(node))
                 .isPresent();
     }
 

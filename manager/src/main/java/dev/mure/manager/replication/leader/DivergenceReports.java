@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
+import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
 
 /**
@@ -15,19 +16,26 @@ import java.util.function.LongSupplier;
  */
 public final class DivergenceReports {
 
-    /** An agent has stopped calling after this time. As long as the grace period of an agent that restarts. */
-    static final Duration CALL_TIMEOUT = Duration.ofSeconds(15);
+    /** As long as the grace period of an agent that restarts. */
+    private static final Duration MIN_CALL_TIMEOUT = Duration.ofSeconds(15);
+    /** An attempt takes up to 6 s, and an agent may end one round and begin the next with the same manager. */
+    private static final Duration DELAY_PER_SILENT_MANAGER = Duration.ofSeconds(12);
+    /** The agent's pause between rounds, and the way of the report to the leader. */
+    private static final Duration DELAY_PER_ROUND = Duration.ofSeconds(5);
 
     private record Call(DivergenceReport agent, Deadline expiry) {}
 
     private final Map<String, Call> calls = new ConcurrentHashMap<>();
+    private final IntSupplier managers;
     private final LongSupplier nanoTime;
     private final Semaphore news = new Semaphore(0);
 
     /**
+     * @param managers the current number of managers
      * @param nanoTime monotonic time in nanoseconds
      */
-    public DivergenceReports(LongSupplier nanoTime) {
+    public DivergenceReports(IntSupplier managers, LongSupplier nanoTime) {
+        this.managers = managers;
         this.nanoTime = nanoTime;
     }
 
@@ -53,7 +61,11 @@ public final class DivergenceReports {
         news.acquire();
     }
 
+    /** Returns the time by which an agent that keeps calling has called again. */
     Deadline newCallTimeout() {
-        return Deadline.after(CALL_TIMEOUT, nanoTime);
+        // With more silent managers there is no leader, and so no release.
+        int silent = (managers.getAsInt() - 1) / 2;
+        Duration gap = DELAY_PER_SILENT_MANAGER.multipliedBy(silent).plus(DELAY_PER_ROUND);
+        return Deadline.after(gap.compareTo(MIN_CALL_TIMEOUT) > 0 ? gap : MIN_CALL_TIMEOUT, nanoTime);
     }
 }

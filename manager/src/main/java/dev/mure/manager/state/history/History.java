@@ -8,6 +8,7 @@ import dev.mure.v1.HistoryPosition;
 import dev.mure.v1.Leadership;
 import dev.mure.v1.ManagerHistory;
 import dev.mure.v1.Node;
+import java.time.Instant;
 import java.util.List;
 
 /**
@@ -67,6 +68,15 @@ public final class History {
             history.removeLeaderships(0);
         }
         return next.build();
+    }
+
+    /**
+     * Returns the epoch in which a truncated history continues. Agents accept assignments only from the highest epoch
+     * that they have seen, which may have begun in a history that this state lacks: in a recovery from another manager,
+     * or a restore of the same backup. Unix time in seconds exceeds all of those epochs.
+     */
+    public static long nextEpoch(long current, Instant now) {
+        return Math.max(current + 1, now.getEpochSecond());
     }
 
     /** Returns the nodes that are recorded as diverged. A new epoch, however it began, ends all records. */

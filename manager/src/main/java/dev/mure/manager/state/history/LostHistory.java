@@ -5,16 +5,21 @@ import dev.mure.v1.DivergedNode;
 import dev.mure.v1.ManagerHistory;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * A loss that no operator has accepted yet, as one manager sees it.
  *
  * @param nodes the agents and managers that have applied lost entries, ordered by name
  * @param prevailingManager if this manager is one of them, the name of a manager that is not
+ * @param undecidedSelf this manager, if it is unknown whether it or the others have the lost entries
+ * @param formerManagers the Raft ids among the nodes that are no longer in use, so that their data may be gone
  */
-public record LostHistory(List<DivergedNode> nodes, Optional<String> prevailingManager) {
+public record LostHistory(List<DivergedNode> nodes, Optional<String> prevailingManager,
+        Optional<DivergedNode> undecidedSelf, Set<String> formerManagers) {
 
     /** Orders positions from the oldest to the newest. */
     public static final Comparator<DivergedNode> BY_POSITION =
@@ -23,6 +28,7 @@ public record LostHistory(List<DivergedNode> nodes, Optional<String> prevailingM
 
     public LostHistory {
         nodes = List.copyOf(nodes);
+        formerManagers = Set.copyOf(formerManagers);
     }
 
     /** Combines the state's records with the conflicts that no leader has recorded. */
@@ -30,7 +36,7 @@ public record LostHistory(List<DivergedNode> nodes, Optional<String> prevailingM
         Optional<ManagerHistory> prevailing = managers.prevailing();
         if (prevailing.isPresent()) {
             return new LostHistory(List.of(History.asDiverged(state, managers.own())),
-                    Optional.of(History.asDiverged(state, prevailing.get()).getNodeName()));
+                    Optional.of(History.asDiverged(state, prevailing.get()).getNodeName()), Optional.empty(), Set.of());
         }
         List<DivergedNode> nodes = new ArrayList<>(History.diverged(state));
         for (ManagerHistory peer : managers.conflicting()) {
@@ -40,7 +46,21 @@ public record LostHistory(List<DivergedNode> nodes, Optional<String> prevailingM
             }
         }
         nodes.sort(Comparator.comparing(DivergedNode::getNodeName));
-        return new LostHistory(nodes, Optional.empty());
+        Set<String> former = new HashSet<>();
+        for (DivergedNode node : nodes) {
+            if (History.isManager(node) && !isInUse(state, managers, node)) {
+                former.add(node.getRaftPeerId());
+            }
+        }
+        Optional<DivergedNode> undecidedSelf =
+                managers.isUndecided() ? Optional.of(History.asDiverged(state, managers.own())) : Optional.empty();
+        return new LostHistory(nodes, Optional.empty(), undecidedSelf, former);
+    }
+
+    private static boolean isInUse(ClusterState state, ManagerHistories managers, DivergedNode manager) {
+        String peerId = manager.getRaftPeerId();
+        return state.node(manager.getNodeId()).filter(node -> node.getManager().getRaftPeerId().equals(peerId))
+                .isPresent() || managers.peers().stream().anyMatch(peer -> peer.getRaftPeerId().equals(peerId));
     }
 
     /** Returns a loss that also includes these managers, at these positions. */
@@ -51,7 +71,7 @@ public record LostHistory(List<DivergedNode> nodes, Optional<String> prevailingM
             all.add(manager);
         }
         all.sort(Comparator.comparing(DivergedNode::getNodeName));
-        return new LostHistory(all, prevailingManager);
+        return new LostHistory(all, prevailingManager, undecidedSelf, formerManagers);
     }
 
     public boolean isEmpty() {
@@ -66,8 +86,13 @@ public record LostHistory(List<DivergedNode> nodes, Optional<String> prevailingM
         return nodes.stream().filter(node -> !History.isManager(node)).toList();
     }
 
-    /** Returns the diverged manager that has the most of the lost history. */
+    /** Returns the diverged managers that still have their data. */
+    public List<DivergedNode> remainingManagers() {
+        return managers().stream().filter(manager -> !formerManagers.contains(manager.getRaftPeerId())).toList();
+    }
+
+    /** Returns the diverged manager that has the most of the lost history, if that is known. */
     public Optional<DivergedNode> newestManager() {
-        return managers().stream().max(BY_POSITION);
+        return undecidedSelf.isPresent() ? Optional.empty() : remainingManagers().stream().max(BY_POSITION);
     }
 }

@@ -30,9 +30,16 @@ public record ManagerHistories(ManagerHistory own, List<ManagerHistory> peers) {
             return Optional.empty();
         }
         return conflicting().stream()
-                .filter(peer -> peer.getHasLeader()
-                        || (History.knowsAsDiverged(peer, own) && !History.knowsAsDiverged(own, peer)))
+                .filter(peer -> !History.knowsAsDiverged(own, peer)
+                        && (peer.getHasLeader() || History.knowsAsDiverged(peer, own)))
                 .findFirst();
+    }
+
+    /** True if there is a conflict in which neither side is known to have the history that the cluster continued. */
+    public boolean isUndecided() {
+        return !own.getHasLeader() && prevailing().isEmpty()
+                && conflicting().stream()
+                        .anyMatch(peer -> History.knowsAsDiverged(own, peer) == History.knowsAsDiverged(peer, own));
     }
 
     /** Returns the managers that count as diverged, which may be this one. */

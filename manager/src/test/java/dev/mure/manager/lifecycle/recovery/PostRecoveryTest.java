@@ -12,13 +12,16 @@ import dev.mure.v1.Cluster;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.Node;
 import dev.mure.v1.Transaction;
+import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class PostRecoveryTest {
 
+    private static final Instant NOW = Instant.parse("2026-01-01T00:00:00Z");
+
     @Test
-    void incrementsTheEpochAndKeepsOnlyTheSurvivingManager() throws RejectedException {
+    void raisesTheEpochAndKeepsOnlyTheSurvivingManager() throws RejectedException {
         ClusterState before = apply(ClusterState.empty(), List.of(
                 Mutation.newBuilder().setPutCluster(Cluster.newBuilder().setId("c").setEpoch(4)).build(),
                 node("left"), manager("left"),
@@ -26,9 +29,10 @@ class PostRecoveryTest {
                 node("both"), manager("both"), session("both", "left"),
                 node("agent"), session("agent", "left")));
 
-        ClusterState after = apply(before, PostRecovery.decision("left-1", false).decide(before, 1).mutations());
+        ClusterState after = apply(before, PostRecovery.decision("left-1", false, NOW).decide(before, 1).mutations());
 
-        assertThat(after.cluster().orElseThrow().getEpoch()).isEqualTo(5);
+        assertThat(after.cluster().orElseThrow().getEpoch())
+                .as("above that of an earlier recovery from another manager").isEqualTo(NOW.getEpochSecond());
         assertThat(after.nodes()).extracting(Node::getId).containsExactly("agent", "both", "left");
         assertThat(after.nodes()).filteredOn(Node::hasManager).extracting(Node::getId).containsExactly("left");
         assertThat(after.node("both").orElseThrow().getSession())
@@ -41,13 +45,14 @@ class PostRecoveryTest {
                 Mutation.newBuilder().setPutCluster(Cluster.newBuilder().setId("c").setEpoch(4)).build(),
                 node("left"), manager("left"), node("agent"), session("agent", "left")));
 
-        ClusterState after = apply(before, PostRecovery.decision("left-1", true).decide(before, 1_000).mutations());
+        ClusterState after =
+                apply(before, PostRecovery.decision("left-1", true, NOW).decide(before, 1_000).mutations());
 
         assertThat(after.cluster().orElseThrow().getAgentsAwaitedUntilClockMillis()).isEqualTo(301_000);
         assertThat(after.node("agent").orElseThrow().getSession().getManagerId())
                 .as("a node that is no longer a manager")
                 .isEmpty();
-        assertThat(PostRecovery.decision("left-1", false).decide(before, 1_000).mutations()).hasSize(1);
+        assertThat(PostRecovery.decision("left-1", false, NOW).decide(before, 1_000).mutations()).hasSize(1);
     }
 
     private static ClusterState apply(ClusterState state, List<Mutation> mutations) {

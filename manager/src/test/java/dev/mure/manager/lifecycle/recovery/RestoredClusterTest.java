@@ -111,7 +111,7 @@ class RestoredClusterTest {
     void aForcedRecoveryAlsoClearsTheRecordedCopies() throws RejectedException {
         ClusterState state = new ImageScenario(3).push(1, "n1", "n2", "n3").cluster.state();
 
-        List<Mutation> mutations = PostRecovery.decision("m1", false).decide(state, 0).mutations();
+        List<Mutation> mutations = PostRecovery.decision("m1", false, NOW).decide(state, 0).mutations();
 
         ClusterState recovered =
                 Applier.applyAhead(state, Transaction.newBuilder().addAllMutations(mutations).build()).state();

@@ -4,10 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
 import dev.mure.features.NewFields;
+import dev.mure.manager.NodeMutations;
 import dev.mure.manager.planning.HeldNodes;
 import dev.mure.manager.planning.Scenario;
 import dev.mure.manager.planning.explain.Explanations;
 import dev.mure.manager.planning.explain.ManagerObservations;
+import dev.mure.manager.planning.storage.PredecessorNodes;
 import dev.mure.manager.state.history.History;
 import dev.mure.manager.state.history.LostHistory;
 import dev.mure.manager.state.history.ManagerHistories;
@@ -16,6 +18,7 @@ import dev.mure.v1.DivergedNode;
 import dev.mure.v1.DivergenceReport;
 import dev.mure.v1.Explanation;
 import dev.mure.v1.HistoryPosition;
+import dev.mure.v1.Leadership;
 import dev.mure.v1.LostHistoryPlan;
 import dev.mure.v1.ManagerHistory;
 import dev.mure.v1.Mutation;
@@ -24,11 +27,17 @@ import dev.mure.v1.NodeState;
 import dev.mure.v1.RunningTask;
 import dev.mure.v1.Task;
 import dev.mure.v1.Transaction;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class DivergenceRecordsTest {
+
+    private static final Instant NOW = Instant.parse("2026-01-01T00:00:00Z");
 
     private final Scenario web = Scenario.nodes(2).create("v1", 2).settle()
             .updateCluster(cluster -> History.withLeadership(cluster.build(), 1, 1).toBuilder());
@@ -122,7 +131,7 @@ class DivergenceRecordsTest {
         assertThat(lost().managers()).extracting(DivergedNode::getNodeName).containsExactly("n2");
         assertThat(planFor(peer)).isEmpty();
 
-        commit(DivergenceRecords.accept(web.state(), lost()));
+        commit(DivergenceRecords.accept(web.state(), lost(), NOW));
         assertThat(lost().isEmpty()).isTrue();
         assertThat(planFor(peer)).isEmpty();
         assertThat(History.hasAccepted(History.summarize(web.state(), "n1-1").build(), peer)).isTrue();
@@ -136,9 +145,10 @@ class DivergenceRecordsTest {
         List<Mutation> all = new ArrayList<>(plan(true, agent.build()));
         commit(all);
 
-        List<Mutation> acceptance = DivergenceRecords.accept(web.state(), lost());
+        List<Mutation> acceptance = DivergenceRecords.accept(web.state(), lost(), NOW);
         commit(acceptance);
 
+        assertThat(History.positionOf(web.state()).getEpoch()).isEqualTo(NOW.getEpochSecond());
         assertThat(History.ofAgent(web.state(), "n1", agent.getPosition())).isEqualTo(History.Verdict.CONSISTENT);
         assertThat(HeldNodes.isHeld(node("n1"))).as("until its agent is back").isTrue();
         all.addAll(acceptance);
@@ -148,6 +158,7 @@ class DivergenceRecordsTest {
     @Test
     void explainsTheLossOnceWithTheWaysOn() {
         web.sessionLost("n1");
+        web.commit(NodeMutations.manager("n2").toBuilder());
         ManagerHistory manager = managerAhead("n2-1");
         commit(plan(true, ahead("n1")));
         assertThat(explain()).singleElement().satisfies(found -> {
@@ -160,6 +171,68 @@ class DivergenceRecordsTest {
         assertThat(explain().getFirst().getDetailsList())
                 .contains("n2 has the newest state, but lacks some of the changes on n1");
         assertThat(explain().getFirst().getStep()).contains("'mure manager recover --force-new-cluster' on n2");
+    }
+
+    private Explanation explainLoss(ManagerHistory own, ManagerHistory... peers) {
+        ManagerObservations managers = new ManagerObservations(Optional.empty(), Optional.empty(), Map.of(),
+                Optional.empty(), Set.of(), new ManagerHistories(own, List.of(peers)));
+        return new Explanations(web.state(), web.now(), managers).all().getFirst();
+    }
+
+    @Test
+    void namesNoNewestManagerWhileNeitherSidePrevails() {
+        ManagerHistory own = History.summarize(web.state(), "n1-1").build();
+        ManagerHistory other = managerAhead("n2-1").toBuilder()
+                .addLeaderships(Leadership.newBuilder().setId(3).setFirstIndex(2)).build();
+
+        Explanation found = explainLoss(own, other);
+
+        assertThat(found.getDetailsList()).noneMatch(detail -> detail.contains("newest")).contains(
+                "n1 is at index " + own.getPosition().getIndex() + " (this manager)",
+                "n2 is at index " + other.getPosition().getIndex());
+        assertThat(found.getStep()).doesNotContain("recover");
+        assertThat(explainLoss(own.toBuilder().setHasLeader(true).build(), other).getDetailsList())
+                .contains("n2 has the newest state");
+    }
+
+    @Test
+    void aFormerManagerHasTheNewestStateOnlyWhileItPings() {
+        ManagerHistory former = managerAhead("n2-1");
+        commit(planFor(former));
+        ManagerHistory own = History.summarize(web.state(), "n1-1").setHasLeader(true).build();
+
+        assertThat(explainLoss(own, former).getDetailsList()).contains("n2 has the newest state");
+        assertThat(explainLoss(own).getDetailsList()).noneMatch(detail -> detail.contains("n2"));
+        assertThat(explainLoss(own).getStep()).doesNotContain("recover");
+    }
+
+    @Test
+    void aHeldNodeDoesNotKeepOutItsNeighbour() {
+        web.sessionLost("n1");
+        assertThat(PredecessorNodes.isDisconnected(web.state(), "n1")).isTrue();
+        commit(plan(true, ahead("n1")));
+        assertThat(PredecessorNodes.isDisconnected(web.state(), "n1")).isFalse();
+    }
+
+    @Test
+    void aGlobalServiceGetsNoTaskOnAHeldNode() {
+        Scenario global = Scenario.nodes(2).sessionLost("n1").commit(HeldNodes.hold("n1").toBuilder())
+                .createGlobal("v1").settleFor(5_000);
+
+        assertThat(global.state().tasksOfService(global.service().getId())).extracting(Task::getOnlyNodeId)
+                .containsExactly("n2");
+    }
+
+    @Test
+    void theUpdateOfAGlobalServiceSkipsAHeldNode() {
+        Scenario global = Scenario.nodes(2).createGlobal("v1").settleFor(5_000).sessionLost("n1")
+                .commit(HeldNodes.hold("n1").toBuilder());
+        List<Task> kept = List.copyOf(global.state().tasksOnNode("n1"));
+
+        global.update("v2").settleFor(60_000);
+
+        assertThat(global.state().tasksOnNode("n1")).isEqualTo(kept);
+        assertThat(global.countRunning("v2")).isEqualTo(1);
     }
 
     @Test

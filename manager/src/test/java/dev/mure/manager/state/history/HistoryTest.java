@@ -158,6 +158,22 @@ class HistoryTest {
     }
 
     @Test
+    void aManagerThatTheStateRecordsNeverPrevails() {
+        ManagerHistory diverged = manager("m1-1", state(70, A, 10)).toBuilder().setHasLeader(true).build();
+        ManagerHistory knowing = manager("m2-1", state(60, A, 10, B, 50)).toBuilder()
+                .addDiverged(History.asDiverged(ClusterState.empty(), diverged)).build();
+        ManagerHistories histories = new ManagerHistories(knowing, List.of(diverged));
+
+        assertThat(histories.diverged()).containsExactly(diverged);
+        assertThat(histories.isUndecided()).isFalse();
+
+        ManagerHistory recording =
+                diverged.toBuilder().addDiverged(History.asDiverged(ClusterState.empty(), knowing)).build();
+        assertThat(new ManagerHistories(knowing, List.of(recording)).isUndecided()).as("each records the other")
+                .isTrue();
+    }
+
+    @Test
     void aManagerReplacesOnlyTheVeryStateWhoseLossWasAccepted() {
         ManagerHistory diverged = manager("m1-1", state(70, A, 10));
         DivergedNode record = History.asDiverged(ClusterState.empty(), diverged);

@@ -2,6 +2,7 @@ package dev.mure.manager.api.control.stack;
 
 import dev.mure.manager.api.common.AgentQueries;
 import dev.mure.manager.operations.RequestChecks;
+import dev.mure.manager.planning.HeldNodes;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.spec.placement.Constraints;
@@ -11,7 +12,6 @@ import dev.mure.v1.CheckHostPathsResponse;
 import dev.mure.v1.HostPathCheck;
 import dev.mure.v1.Node;
 import dev.mure.v1.NodeSample;
-import dev.mure.v1.NodeState;
 import dev.mure.v1.PathList;
 import dev.mure.v1.Placement;
 import io.grpc.StatusException;
@@ -68,7 +68,7 @@ record HostPathQuery(AgentQueries agents, ClusterState state) {
     }
 
     private static boolean canRespond(Node node) {
-        return node.getState() == NodeState.NODE_STATE_READY
+        return HeldNodes.isReadyAndNotHeld(node)
                 && node.getDescription().getFeatureLevel() >= MIN_FEATURE_LEVEL;
     }
 

@@ -1,6 +1,7 @@
 package dev.mure.manager.api.control.swarm;
 
 import dev.mure.manager.api.common.AppliedState;
+import dev.mure.manager.api.common.Caller;
 import dev.mure.manager.api.common.IdempotentRequest;
 import dev.mure.manager.api.common.Statuses;
 import dev.mure.manager.api.control.ControlMethods;
@@ -36,6 +37,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 
@@ -85,6 +87,10 @@ public final class LostHistoryCalls implements ControlMethods.MethodGroup {
 
     private AcceptLostHistoryResponse accept(AcceptLostHistoryRequest request) throws RejectedException,
             NotLeadingException, OutcomeUnknownException, StatusException, InterruptedException {
+        if (request.getReplacedManagersCount() > 0 && !Caller.FORWARDED_KEY.get()) {
+            throw new RejectedException(RejectedException.Kind.INVALID,
+                    "replaced_managers is set only by a manager that forwards the request: leave it empty");
+        }
         Deadline deadline =
                 Deadline.after(LeaderForwarding.waitBudget(LEADER_WAIT_TIMEOUT, LeaderForwarding.timeLeft()));
         while (true) {
@@ -135,7 +141,7 @@ public final class LostHistoryCalls implements ControlMethods.MethodGroup {
         List<DivergenceReport> calling = refused.calling();
         Decision<AcceptLostHistoryResponse> decision = (pending, _) -> {
             LostHistory lost = requireLoss(pending, managers, !replaced.isEmpty()).with(replaced);
-            List<Mutation> mutations = DivergenceRecords.accept(pending, lost);
+            List<Mutation> mutations = DivergenceRecords.accept(pending, lost, Instant.now());
             return new DecisionResult<>(mutations, Optional.empty(), AcceptLostHistoryResponse.newBuilder()
                     .setPlan(AcceptancePlan.of(pending, lost, calling))
                     .setIndex(NextState.index(pending, mutations))

@@ -8,6 +8,7 @@ import dev.mure.v1.DivergedNode;
 import dev.mure.v1.ManagerHistory;
 import dev.mure.v1.Node;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -25,6 +26,8 @@ public final class PeerHistories {
     private static final Logger log = LoggerFactory.getLogger(PeerHistories.class);
     /** Long enough for the diverged managers to copy the state, restart and elect a leader. */
     private static final Duration ACCEPTANCE_TIMEOUT = Duration.ofMinutes(1);
+    /** A peer has stopped pinging after this time, which allows for one lost ping. */
+    private static final Duration REPORT_TIMEOUT = Duration.ofSeconds(15);
     private static final Duration POLL_INTERVAL = Duration.ofMillis(5);
 
     /** The member to which the histories belong. */
@@ -49,8 +52,9 @@ public final class PeerHistories {
 
     /**
      * @param history empty if the peer's release reports none
+     * @param historyExpiry when the history becomes old; a later report without one does not extend that
      */
-    private record Report(Optional<ManagerHistory> history, long nanos) {}
+    private record Report(Optional<ManagerHistory> history, Deadline historyExpiry, long nanos) {}
 
     private record Acceptance(List<DivergedNode> managers, Deadline expiry) {}
 
@@ -89,16 +93,28 @@ public final class PeerHistories {
                 .build();
     }
 
-    /** Returns all histories, except those of former members from before a recovery or an accepted loss. */
+    /**
+     * Returns the histories of the voters, and of the other managers that keep pinging, unless those are from before a
+     * recovery or an accepted loss.
+     */
     public ManagerHistories current() {
         ManagerHistory own = own();
-        return new ManagerHistories(own, reports.values().stream()
-                .flatMap(report -> report.history().stream())
-                .filter(peer -> member.isVoter(peer.getRaftPeerId())
-                        || (peer.getPosition().getEpoch() >= own.getPosition().getEpoch()
-                                && !member.isRecoveryPending()))
-                .sorted(Comparator.comparing(ManagerHistory::getRaftPeerId))
-                .toList());
+        List<ManagerHistory> peers = new ArrayList<>();
+        for (Report report : reports.values()) {
+            if (report.history().isEmpty()) {
+                continue;
+            }
+            ManagerHistory peer = report.history().get();
+            boolean recent = !report.historyExpiry().isExpired();
+            boolean superseded = peer.getPosition().getEpoch() < own.getPosition().getEpoch()
+                    || member.isRecoveryPending();
+            if (member.isVoter(peer.getRaftPeerId()) || (recent && !superseded)) {
+                // A silent peer still has its position, but may no longer have a leader.
+                peers.add(recent ? peer : peer.toBuilder().clearHasLeader().build());
+            }
+        }
+        peers.sort(Comparator.comparing(ManagerHistory::getRaftPeerId));
+        return new ManagerHistories(own, peers);
     }
 
     /**
@@ -107,7 +123,7 @@ public final class PeerHistories {
      * @param history empty if the peer's release reports none
      */
     public void record(String peerId, Optional<ManagerHistory> history) {
-        reports.put(peerId, new Report(history, nanoTime.getAsLong()));
+        reports.put(peerId, newReport(history));
         History.Verdict verdict =
                 history.map(peer -> History.ofManager(own(), peer)).orElse(History.Verdict.CONSISTENT);
         if (verdict != History.Verdict.LOST) {
@@ -123,8 +139,8 @@ public final class PeerHistories {
 
     /** Records that a peer did not report its history when asked. A history that it reported earlier stays known. */
     public void recordNoHistory(String peerId) {
-        reports.merge(peerId, new Report(Optional.empty(), nanoTime.getAsLong()),
-                (old, latest) -> new Report(old.history(), latest.nanos()));
+        reports.merge(peerId, newReport(Optional.empty()),
+                (old, latest) -> new Report(old.history(), old.historyExpiry(), latest.nanos()));
     }
 
     /** Tells the peers soon, because this member's history has changed in a way that they must act on. */
@@ -189,6 +205,10 @@ public final class PeerHistories {
             }
             Thread.sleep(POLL_INTERVAL);
         }
+    }
+
+    private Report newReport(Optional<ManagerHistory> history) {
+        return new Report(history, Deadline.after(REPORT_TIMEOUT, nanoTime), nanoTime.getAsLong());
     }
 
     private boolean isFresh(String peerId, Duration maxAge) {

@@ -201,6 +201,10 @@ final class LocalRaftServer implements AutoCloseable {
         return indexes;
     }
 
+    boolean isReceivingSnapshot(String peerId) {
+        return followerCommits.isReceivingSnapshot(peerId);
+    }
+
     Voters voters() {
         RaftConfiguration configuration = division.getRaftConf();
         return new Voters(voters(configuration.getCurrentPeers()), voters(configuration.getPreviousPeers()),

@@ -395,7 +395,7 @@ public final class RaftMember implements AutoCloseable {
 
     /** Samples the progress of a voter after a probe of its process, for {@link #stalledVoters}. */
     public void sampleProgress(String peerId, boolean processResponds) {
-        if (processResponds && openTerm().isPresent()) {
+        if (processResponds && openTerm().isPresent() && !server.isReceivingSnapshot(peerId)) {
             progress.sample(peerId, currentTerm(), server.commitIndexes().getOrDefault(peerId, -1L), commitIndex(),
                     System.nanoTime());
         } else {

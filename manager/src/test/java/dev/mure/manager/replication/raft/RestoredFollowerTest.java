@@ -1,5 +1,6 @@
 package dev.mure.manager.replication.raft;
 
+import static org.awaitility.Awaitility.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.node.Directories;
@@ -10,6 +11,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import java.time.Duration;
+import org.junit.jupiter.api.Tag;
+import dev.mure.manager.replication.raft.voters.FollowerProgress;
+import dev.mure.manager.replication.raft.disk.SnapshotPolicy;
 
 /** Puts a follower's data directory back to an old copy, while the leader stays. */
 @Timeout(120)
@@ -76,8 +81,68 @@ class RestoredFollowerTest {
         }
     }
 
+    @Test
+    void replacesTheUncommittedEntriesThatItHadAsADeposedLeader() throws Exception {
+        try (TestCluster cluster = TestCluster.of(dir, 3)) {
+            cluster.awaitConvergence();
+            RaftMember deposed = cluster.leader();
+            LeaderTerm term = deposed.openTerm().orElseThrow();
+            long common = deposed.lastIndex();
+            cluster.network().isolate(deposed.peerId());
+            var _ = term.submit(TestCluster.put(term, "a", "uncommitted"));
+            var _ = term.submit(TestCluster.put(term, "b", "uncommitted"));
+            TestCluster.awaitTrue("both entries are in its log", () -> deposed.lastIndex() >= common + 2);
+            stopAndCopy(cluster, deposed);
+            for (int i = 0; i < 5; i++) {
+                cluster.commitWithRetry("n" + i, "later");
+            }
+            cluster.network().heal();
+            RaftMember follower = cluster.restart(deposed);
+            restoreData(cluster, follower);
+
+            cluster.restart(follower);
+
+            cluster.awaitConvergence();
+        }
+    }
+
+    @Test
+    @Tag("ci")
+    void isNotStalledDuringALongSnapshotTransfer() throws Exception {
+        SnapshotPolicy frequent = new SnapshotPolicy(10, 64 << 10, Duration.ofHours(1), 1, 2);
+        try (TestCluster cluster = new TestCluster(dir,
+                settings -> TestCluster.withLongTimeouts(settings).withSnapshots(frequent), _ -> {}).grow(3)) {
+            RaftMember leader = cluster.leader();
+            RaftMember follower = cluster.followers().getFirst();
+            cluster.stop(follower);
+            for (int i = 0; i < 20; i++) {
+                cluster.commit("large" + i, "x".repeat(60_000));
+            }
+            cluster.writeUntilPurged(leader, leader.lastIndex());
+            cluster.network().throttleSnapshots(50_000);
+            RaftMember restarted = cluster.restart(follower);
+            String peerId = restarted.peerId();
+            TestCluster.awaitTrue("the follower responds",
+                    () -> leader.reachableVoters(Duration.ofSeconds(1)).contains(peerId));
+
+            await().during(FollowerProgress.STALL_TIMEOUT.plusSeconds(1)).atMost(TestCluster.TIMEOUT)
+                    .failFast(() -> !leader.stalledVoters().isEmpty()).until(() -> {
+                        leader.sampleProgress(peerId, true);
+                        return restarted.feed().current().index() < leader.feed().current().index();
+                    });
+
+            cluster.network().throttleSnapshots(Long.MAX_VALUE);
+            cluster.awaitConvergence();
+        }
+    }
+
     private RaftMember copyDataAside(TestCluster cluster, RaftMember follower) throws Exception {
         cluster.awaitConvergence();
+        stopAndCopy(cluster, follower);
+        return cluster.restart(follower);
+    }
+
+    private void stopAndCopy(TestCluster cluster, RaftMember follower) throws Exception {
         Path data = cluster.settingsOf(follower).dataDir();
         cluster.stop(follower);
         try (Stream<Path> files = Files.walk(data)) {
@@ -85,7 +150,6 @@ class RestoredFollowerTest {
                 Files.copy(file, dir.resolve("copy").resolve(data.relativize(file)));
             }
         }
-        return cluster.restart(follower);
     }
 
     /** Stops the follower once the leader knows that it has everything, and puts the copy in place. */

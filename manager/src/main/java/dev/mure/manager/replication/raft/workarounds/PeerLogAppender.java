@@ -30,6 +30,7 @@ final class PeerLogAppender extends GrpcLogAppender {
 
     private final LatchedSignal signal = new LatchedSignal(this);
     private final PeerTimeouts timeouts;
+    private final FollowerCommits commits;
     /** The highest commit index that the follower has been sent and has recorded, or will record. */
     private volatile long sentCommitIndex = RaftLog.INVALID_LOG_INDEX;
     /** The {@link System#nanoTime} of this appender's first request to the follower; empty before that. */
@@ -39,8 +40,10 @@ final class PeerLogAppender extends GrpcLogAppender {
 
     private record Contradiction(long acknowledgedIndex, long requestedIndex) {}
 
-    PeerLogAppender(RaftServer.Division server, LeaderState leader, FollowerInfo follower, PeerTimeouts timeouts) {
-        super(server, leader, follower);
+    PeerLogAppender(RaftServer.Division server, LeaderState leader, FollowerInfo follower, PeerTimeouts timeouts,
+            FollowerCommits commits) {
+        super(server, commits.observe(leader, follower), follower);
+        this.commits = commits;
         this.timeouts = timeouts;
     }
 
@@ -120,6 +123,7 @@ final class PeerLogAppender extends GrpcLogAppender {
     @Override
     public @Nullable AppendEntriesRequestProto newAppendEntriesRequest(long callId, boolean heartbeat)
             throws RaftLogIOException {
+        commits.onSnapshotEnded(getFollower());
         AppendEntriesRequestProto request = super.newAppendEntriesRequest(callId, heartbeat);
         if (request != null) {
             // A pure liveness heartbeat, sent while an entry is in flight, carries no commit index.
@@ -157,9 +161,9 @@ final class PeerLogAppender extends GrpcLogAppender {
             if (contradiction.equals(lastContradiction)) {
                 log.warn("Log of follower {} has become shorter: it acknowledged entry {}, but now requests entry {};"
                         + " resending", getFollowerId(), acknowledged, replyNextIndex);
-                // The only method that lowers the match index. 0 is the initial snapshot index.
+                // The only method that lowers the match index. It stays at 0 until the follower acknowledges entries:
+                // the end of its log may conflict with the leader's, and Ratis never resends below the match index.
                 getFollower().setSnapshotIndex(0);
-                boolean _ = getFollower().updateMatchIndex(replyNextIndex - 1);
             }
             lastContradiction = contradiction;
         }
@@ -173,6 +177,7 @@ final class PeerLogAppender extends GrpcLogAppender {
      */
     @Override
     public Iterable<InstallSnapshotRequestProto> newInstallSnapshotRequests(String requestId, SnapshotInfo snapshot) {
+        commits.onSnapshotStarted(getFollower());
         Iterable<InstallSnapshotRequestProto> chunks = super.newInstallSnapshotRequests(requestId, snapshot);
         return () -> new ChunkIterator(chunks.iterator());
     }

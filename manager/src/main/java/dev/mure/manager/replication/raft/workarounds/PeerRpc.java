@@ -55,7 +55,7 @@ public final class PeerRpc implements RpcType {
         return new GrpcFactory(parameters) {
             @Override
             public LogAppender newLogAppender(RaftServer.Division server, LeaderState state, FollowerInfo follower) {
-                return new PeerLogAppender(server, commits.observe(state, follower), follower, timeouts);
+                return new PeerLogAppender(server, state, follower, timeouts, commits);
             }
         };
     }

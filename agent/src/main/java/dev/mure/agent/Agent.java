@@ -144,7 +144,7 @@ final class Agent {
         try (runtime;
                 cluster;
                 TaskNetworking networks =
-                        new TaskNetworking(engineNetworks, nodeId, stateDirectory.resolve("mesh-key"));
+                        new TaskNetworking(engineNetworks, nodeId, StateDirectory.meshKeyFile(stateDirectory, nodeId));
                 PushedImageStore pushedImages = new PushedImageStore(stateDirectory, runtime.imageLoader());
                 TaskRegistry tasks = new TaskRegistry(nodeId, runtime, networks, pushedImages, outbox,
                         SupervisionSettings.defaults(), cluster.record().isCleanedUp(nodeId),
@@ -192,7 +192,7 @@ final class Agent {
                     new RouteAssembler(ingress, networks, overlays),
                     address -> dial(sslContext, address), settings, new Random(),
                     desired -> onDesiredState(desired, renewal, leaver), engine::problem, networks::containers);
-            Thread renewalThread = renewal.start();
+            Thread renewalThread = renewal.start(session::ownsNode);
             Optional<Thread> starterThread =
                     managerStarter.map(starter -> Thread.ofVirtual().name("manager-starter")
                             .start(new RestartingLoop(starter::run, log::error)));

@@ -5,6 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import dev.mure.node.DurableFiles;
 
 /**
  * The directory for an agent's private state. An agent that runs as root alongside an unprivileged manager must not use
@@ -35,5 +36,23 @@ final class StateDirectory {
                 PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
         Files.setPosixFilePermissions(target, PosixFilePermissions.fromString("rwx------"));
         return target;
+    }
+
+    /**
+     * Returns the file for the node's WireGuard key, after deleting a key that belongs to another node id. The state
+     * directory can outlive the data directory, and a rejoined clone would attract its original's traffic. A key
+     * without a recorded owner is kept.
+     */
+    static Path meshKeyFile(Path state, String nodeId) throws IOException {
+        Path key = state.resolve("mesh-key");
+        Path owner = state.resolve("mesh-key-owner");
+        if (Files.exists(owner)) {
+            if (Files.readString(owner).strip().equals(nodeId)) {
+                return key;
+            }
+            Files.deleteIfExists(key);
+        }
+        DurableFiles.replace(owner, nodeId + "\n");
+        return key;
     }
 }

@@ -15,6 +15,19 @@ class StateDirectoryTest {
     Path data;
 
     @Test
+    void theMeshKeyIsKeptUntilTheNodeIdChanges() throws IOException {
+        Files.writeString(data.resolve("mesh-key"), "old");
+        assertThat(StateDirectory.meshKeyFile(data, "n1")).as("no owner is recorded yet").hasContent("old");
+        assertThat(StateDirectory.meshKeyFile(data, "n1")).hasContent("old");
+
+        Path key = StateDirectory.meshKeyFile(data, "n2");
+        assertThat(key).doesNotExist();
+
+        Files.writeString(key, "new");
+        assertThat(StateDirectory.meshKeyFile(data, "n2")).hasContent("new");
+    }
+
+    @Test
     void migratesExistingStateFromTheDataDirectory() throws IOException {
         Path state = data.resolveSibling(data.getFileName() + "-agent");
         Files.createDirectories(data.resolve("agent/process/task"));

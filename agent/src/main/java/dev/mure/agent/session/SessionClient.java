@@ -84,6 +84,7 @@ public final class SessionClient {
     private final Supplier<String> nodeProblem;
     private final Supplier<Optional<AttachedContainers>> containers;
     private final ManagerSelector managerSelector;
+    private volatile boolean ownsNode;
 
     // Accessed only by the thread that calls run().
     private int failedAttempts;
@@ -142,6 +143,9 @@ public final class SessionClient {
                     throw new WrongClusterException(
                             "manager " + manager + " rejects this node: " + e.reason());
                 }
+                if (e.isRefusedAsClone()) {
+                    ownsNode = false;
+                }
                 if (e.isRefusedAsClone() && cluster.record().refusedAs(nodeId).isEmpty()) {
                     // After a restart, nothing else would distinguish this agent from the one that has the node.
                     cluster.update(record -> record.withRefusal(nodeId, description.get().getProcess()));
@@ -153,6 +157,11 @@ public final class SessionClient {
             }
             backOff();
         }
+    }
+
+    /** True if a manager has admitted this process, and none has refused it as a clone since. Thread-safe. */
+    public boolean ownsNode() {
+        return ownsNode;
     }
 
     private void adoptIfJoined() throws ContainerRuntimeException, InterruptedException {
@@ -187,6 +196,7 @@ public final class SessionClient {
             stream.send(AgentMessage.newBuilder().setHello(hello).build(), settings.welcomeTimeout());
             Welcome welcome = awaitWelcome(stream);
             cluster.update(record -> record.withRefusal(nodeId, ""));
+            ownsNode = true;
             joinCluster(manager, welcome.getClusterId());
             log.info("Session {} with manager {}", welcome.getSessionId(), manager);
             managerSelector.onConnected(manager);

@@ -21,6 +21,7 @@ import java.util.random.RandomGenerator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
+import java.util.function.BooleanSupplier;
 
 /**
  * Renews a node's certificate before it expires, and immediately if it differs from the desired credentials, lacks a
@@ -81,10 +82,22 @@ public final class CredentialRenewal {
 
     /** Starts the loop on its own thread, which runs until it is interrupted. */
     public Thread start() {
+        return start(() -> true);
+    }
+
+    /**
+     * Starts the loop for a process that may be a clone. A renewal replaces the key that the cluster has recorded for
+     * the node, without which the original could not rejoin. An invalid certificate is still reissued, which changes
+     * no key.
+     *
+     * @param ownsNode true while this process is known to be the node
+     */
+    public Thread start(BooleanSupplier ownsNode) {
         return Thread.ofVirtual().name("certificate-renewal").start(() -> {
             try {
                 while (true) {
-                    boolean _ = wakeUps.tryAcquire(step(Instant.now()).toMillis(), TimeUnit.MILLISECONDS);
+                    Duration delay = step(Instant.now(), ownsNode.getAsBoolean());
+                    boolean _ = wakeUps.tryAcquire(delay.toMillis(), TimeUnit.MILLISECONDS);
                     wakeUps.drainPermits();
                 }
             } catch (InterruptedException e) {
@@ -127,20 +140,24 @@ public final class CredentialRenewal {
         return rootStatus().filter(root -> root.needsConfirmation(tls.credentials())).isPresent();
     }
 
-    /** Performs any work that is due, and returns the delay until the next check. */
     Duration step(Instant now) throws InterruptedException {
+        return step(now, true);
+    }
+
+    /** Performs any work that is due, and returns the delay until the next check. */
+    Duration step(Instant now, boolean ownsNode) throws InterruptedException {
         try {
             reloadFromDisk();
             Instant due = RenewalTime.of(tls.credentials().certificate(), jitter);
-            if ((!now.isBefore(due) || !matchesDesired() || !isValidAt(now)
-                    || (lacksNames() && !isBackingOff(namesRetryAt, now)))
-                    && !isBackingOff(retryAt, now)) {
+            boolean outdated =
+                    !now.isBefore(due) || !matchesDesired() || (lacksNames() && !isBackingOff(namesRetryAt, now));
+            if (((outdated && ownsNode) || !isValidAt(now)) && !isBackingOff(retryAt, now)) {
                 renew(now);
             }
             if (shouldDropOutgoingRoot()) {
                 dropOutgoingRoot();
             }
-            if (needsConfirmation()) {
+            if (ownsNode && needsConfirmation()) {
                 confirmRoot();
             }
         } catch (UnknownKeyException e) {

@@ -111,6 +111,25 @@ class CredentialRenewalTest {
         assertThat(renewal.keyRejected()).isNotDone();
     }
 
+    @Test
+    void aPossibleCloneRenewsOnlyOnceItHasTheNode() throws Exception {
+        CredentialRenewal renewal = renewal(due);
+        renewal.step(due, false);
+        assertThat(requestCount).hasValue(0);
+
+        renewal.step(due, true);
+        assertThat(tls.credentials().key()).isNotEqualTo(initial.key());
+    }
+
+    /** Without a valid certificate, it could not learn that it has been given the node. */
+    @Test
+    void aPossibleCloneGetsAnExpiredCertificateReissuedForTheSameKey() throws Exception {
+        Instant afterExpiry = issued.plus(Duration.ofDays(100));
+        lockedOutRenewal(afterExpiry, initial.keyDigest()).step(afterExpiry, false);
+        assertThat(tls.credentials().isValidAt(afterExpiry)).isTrue();
+        assertThat(tls.credentials().key()).isEqualTo(initial.key());
+    }
+
     /** The cluster has recorded the next key, but the node never received the response. */
     @Test
     void resumesAnInterruptedRenewal() throws Exception {

@@ -1,11 +1,11 @@
 package dev.mure.agent;
 
+import dev.mure.node.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
-import dev.mure.node.DurableFiles;
 
 /**
  * The directory for an agent's private state. An agent that runs as root alongside an unprivileged manager must not use

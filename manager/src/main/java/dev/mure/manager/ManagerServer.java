@@ -168,7 +168,7 @@ final class ManagerServer {
                 new ProposalMetrics(metrics, cluster.leadership, System::nanoTime)::instrument, keys,
                 cluster.leaderChanges, agents.routeAcks, agents.divergenceReports, agents.traffic::count, random);
         autolock = new Autolock(member.feed(), keys);
-        cloneCheck = CloneCheck.watch(options, member, channels);
+        cloneCheck = CloneCheck.watch(options, nodeId, member, channels);
         EnrolmentService enrolment = new EnrolmentService(cluster.decisions, random, InstantSource.system());
         renewal = new ManagerRenewal(directory, tls, cluster.state, cluster.leadership::isLeader, enrolment,
                 () -> channels.to(options.grpcAddress()), otherManagers, random);

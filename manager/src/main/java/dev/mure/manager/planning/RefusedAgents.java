@@ -83,6 +83,29 @@ public final class RefusedAgents {
         return mutations;
     }
 
+    /**
+     * Forgets the node's refused agents, for a state whose latest history is lost: one of them may have been given the
+     * node since. Agents that are still refused say so themselves.
+     */
+    public static Optional<Mutation> clear(Node node) {
+        return node.getEnrolment().getRefusedAgentsCount() == 0
+                ? Optional.empty()
+                : Optional.of(enrol(node, withoutRefusals(node).getEnrolment()));
+    }
+
+    public static Node withoutRefusals(Node node) {
+        return node.toBuilder().setEnrolment(node.getEnrolment().toBuilder().clearRefusedAgents()).build();
+    }
+
+    /**
+     * Returns the steps that turn a clone into a new node. With the copied containers, it would count as the original's
+     * reinstalled machine, and take over its volumes if the original is down.
+     */
+    public static String rejoinAdvice(String nodeId, String dataDirectory) {
+        return "stop the agent, remove the copied containers with 'docker ps -aq --filter label=dev.mure.node=" + nodeId
+                + " | xargs -r docker rm -f', empty " + dataDirectory + " and join as a new node";
+    }
+
     public static RefusedAgent describe(String agentId, NodeDescription description) {
         return RefusedAgent.newBuilder().setId(agentId).setHostname(description.getHostname())
                 .setAddress(description.getTrafficAddress()).build();

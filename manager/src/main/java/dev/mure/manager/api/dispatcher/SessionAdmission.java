@@ -103,8 +103,8 @@ final class SessionAdmission {
                 .map(Node::getDescription)
                 .map(other -> SessionRegistry.tryAnother("another agent with this data directory is running on "
                         + other.getHostname()
-                        + ": if this directory is a copy of that agent's, stop this agent, empty the directory and"
-                        + " join as a new node; else"));
+                        + ": if this machine is a clone of that one, "
+                        + RefusedAgents.rejoinAdvice(hello.getNodeId(), "the directory") + "; else"));
     }
 
     static boolean isDuplicate(Hello hello, Node node) {
@@ -118,8 +118,9 @@ final class SessionAdmission {
         return state.node(hello.getNodeId())
                 .filter(node -> isRefused(hello, node))
                 .map(node -> Status.ALREADY_EXISTS.withDescription("node " + node.getName()
-                        + " belongs to another agent with a copy of this data directory: stop this agent, empty the"
-                        + " directory and join as a new node, or give the node to this agent with 'mure node update"
+                        + " belongs to another agent with a copy of this data directory: "
+                        + RefusedAgents.rejoinAdvice(node.getId(), "the directory")
+                        + ", or give the node to this agent with 'mure node update"
                         + " --agent " + agentId(hello) + " " + node.getId() + "'"));
     }
 

@@ -1,6 +1,7 @@
 package dev.mure.manager.lifecycle.recovery;
 
 import dev.mure.manager.api.control.node.Demotion;
+import dev.mure.manager.planning.RefusedAgents;
 import dev.mure.manager.planning.images.ImageCopies;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
@@ -77,7 +78,7 @@ public final class PostRecovery {
     record ManagerRemoval(List<Mutation> mutations, Optional<Cluster> cluster) {}
 
     /**
-     * Removes all managers except the one with the given Raft id.
+     * Removes all managers except the one with the given Raft id, and forgets all refused agents.
      *
      * @param now state time
      */
@@ -87,9 +88,11 @@ public final class PostRecovery {
         for (Node node : state.nodes()) {
             if (node.hasManager() && !node.getManager().getRaftPeerId().equals(raftPeerId)) {
                 mutations.addAll(node.hasSession()
-                        ? Demotion.of(node)
+                        ? Demotion.of(RefusedAgents.withoutRefusals(node))
                         : List.of(Mutation.newBuilder().setForgetNode(node.getId()).build()));
                 cluster = cluster.map(current -> Demotion.withKeysRevoked(current, node, now));
+            } else {
+                RefusedAgents.clear(node).ifPresent(mutations::add);
             }
         }
         return new ManagerRemoval(mutations, cluster);

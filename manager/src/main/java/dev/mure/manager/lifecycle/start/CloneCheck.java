@@ -2,8 +2,10 @@ package dev.mure.manager.lifecycle.start;
 
 import dev.mure.manager.api.forwarding.ManagerChannels;
 import dev.mure.manager.api.peer.PeerService;
+import dev.mure.manager.planning.RefusedAgents;
 import dev.mure.manager.replication.raft.FatalReason;
 import dev.mure.manager.replication.raft.RaftMember;
+import dev.mure.node.Deadline;
 import dev.mure.trust.Credentials;
 import dev.mure.trust.NodeIdentity;
 import dev.mure.trust.NodeTls;
@@ -12,6 +14,7 @@ import dev.mure.v1.GetTermResponse;
 import dev.mure.v1.PeerGrpc;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Proxy;
 import java.net.Socket;
@@ -19,7 +22,11 @@ import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.SSLSocketFactory;
@@ -37,6 +44,8 @@ public final class CloneCheck {
 
     /** Short, because a start waits this long if the address drops packets. A local address refuses immediately. */
     private static final int CONNECT_TIMEOUT_MILLIS = 200;
+    /** Limits the wait for the resolver and the network at startup. The handshake's own CPU time does not count. */
+    private static final Duration STARTUP_TIMEOUT = Duration.ofSeconds(1);
     private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(5);
     private static final Duration RETRY_INTERVAL = Duration.ofSeconds(3);
 
@@ -47,14 +56,26 @@ public final class CloneCheck {
      * listens, votes or requests a certificate. The TLS handshake suffices, so this works with any release, and even if
      * the given credentials have expired.
      */
-    public static void requireAbsent(ManagerOptions options, Credentials stored) throws StartupException {
+    public static void requireAbsent(ManagerOptions options, Credentials stored)
+            throws StartupException, InterruptedException {
+        requireAbsent(options, stored, () -> InetAddress.getByName(options.advertise()));
+    }
+
+    static void requireAbsent(ManagerOptions options, Credentials stored, Callable<InetAddress> resolver)
+            throws StartupException, InterruptedException {
+        Deadline deadline = Deadline.after(STARTUP_TIMEOUT);
+        // A lookup has no timeout and cannot be interrupted.
+        FutureTask<InetAddress> lookup = new FutureTask<>(resolver);
+        Thread.ofPlatform().daemon().name("clone-check-lookup").start(lookup);
         try (Socket connection = new Socket(Proxy.NO_PROXY)) {
-            connection.connect(new InetSocketAddress(options.advertise(), options.grpcPort()), CONNECT_TIMEOUT_MILLIS);
-            connection.setSoTimeout((int) RESPONSE_TIMEOUT.toMillis());
+            InetAddress address = lookup.get(STARTUP_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+            connection.connect(new InetSocketAddress(address, options.grpcPort()), CONNECT_TIMEOUT_MILLIS);
+            connection.setSoTimeout((int) Math.max(1, deadline.remaining().toMillis()));
             if (serverNodeId(connection, stored).equals(stored.identity().nodeId())) {
-                throw new StartupException(message(options), FatalReason.Kind.CLONED.exitCode());
+                throw new StartupException(message(options, stored.identity().nodeId()),
+                        FatalReason.Kind.CLONED.exitCode());
             }
-        } catch (IOException | CertificateException e) {
+        } catch (IOException | CertificateException | ExecutionException | TimeoutException e) {
             log.debug("No other manager answers at {}: {}", options.grpcAddress(), e.toString());
         }
     }
@@ -74,7 +95,7 @@ public final class CloneCheck {
      * Keeps calling the advertised address in the background, because the original may have been down at startup. Fails
      * the member if another process answers as it, and stops once this process has answered.
      */
-    public static Thread watch(ManagerOptions options, RaftMember member, ManagerChannels channels) {
+    public static Thread watch(ManagerOptions options, String nodeId, RaftMember member, ManagerChannels channels) {
         return Thread.ofVirtual().name("clone-check").unstarted(() -> {
             try {
                 Optional<GetTermResponse> response = Optional.empty();
@@ -83,7 +104,7 @@ public final class CloneCheck {
                     response = call(options.grpcAddress(), channels);
                 }
                 if (!response.orElseThrow().getProcess().equals(PeerService.PROCESS_ID)) {
-                    member.fail(FatalReason.Kind.CLONED, message(options));
+                    member.fail(FatalReason.Kind.CLONED, message(options, nodeId));
                 }
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
@@ -102,8 +123,8 @@ public final class CloneCheck {
         }
     }
 
-    private static String message(ManagerOptions options) {
+    private static String message(ManagerOptions options, String nodeId) {
         return "this machine is a clone: manager " + options.name() + " already runs at " + options.grpcAddress()
-                + ". Stop the agent here, empty " + options.dataDir() + ", and join as a new node";
+                + ". On this machine, " + RefusedAgents.rejoinAdvice(nodeId, options.dataDir().toString());
     }
 }

@@ -3,6 +3,7 @@ package dev.mure.manager.planning.explain;
 import dev.mure.docker.StackLabel;
 import dev.mure.manager.planning.NodeUnavailability;
 import dev.mure.manager.planning.PlacementFailure;
+import dev.mure.manager.planning.RefusedAgents;
 import dev.mure.manager.planning.judging.Deployments;
 import dev.mure.manager.planning.rollout.Rollback;
 import dev.mure.manager.planning.scheduler.ClusterCapacity;
@@ -91,10 +92,11 @@ final class Remediation {
                     + ", check the disk, that the leader can reach " + node.getManager().getRaftAddress()
                     + ", and the manager's log", "journalctl -u mure-manager -n 30 --no-pager");
             case Cause.ClonedNode(Node node, var refused) -> new Advice(
-                    "on the refused machine, stop the agent, empty its data directory and join as a new node; if that"
-                            + " machine should be the node instead, stop the other one and run 'mure node update --agent "
+                    "on the refused machine, " + RefusedAgents.rejoinAdvice(node.getId(), "its data directory")
+                            + "; if that machine should be the node instead, run 'mure node update --agent "
                             + ShellQuoting.quote(refused.getFirst().getId()) + " "
-                            + ShellQuoting.quote(NodeReference.of(state, node)) + "'",
+                            + ShellQuoting.quote(NodeReference.of(state, node))
+                            + "' while the other one runs, and stop that one once it is refused",
                     "");
             case Cause.UnavailableNode(Node node, NodeUnavailability reason) -> adviseOnNode(node, reason);
             case Cause.Draining(Node _, var tasks) -> tasks.stream()

@@ -31,7 +31,9 @@ class ClonedAgentTest extends DispatcherFixture {
             detect(original, "p2");
             assertThat(explain(state.nowMillis())).singleElement().satisfies(explanation -> {
                 assertThat(explanation.getCause()).isEqualTo("node-cloned");
-                assertThat(explanation.getStep()).contains("'mure node update --agent p2 host-n1'");
+                assertThat(explanation.getStep()).containsSubsequence(
+                        "'docker ps -aq --filter label=dev.mure.node=n1 | xargs -r docker rm -f'", "join as a new node",
+                        "'mure node update --agent p2 host-n1'", "stop that one once it is refused");
             });
             assertThat(explain(state.nowMillis() + 45_000)).as("once the clone has stopped calling").isEmpty();
         }

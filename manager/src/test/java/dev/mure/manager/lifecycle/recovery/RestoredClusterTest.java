@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Timestamp;
 import dev.mure.manager.api.common.InMemoryManager;
+import dev.mure.manager.planning.RefusedAgents;
 import dev.mure.manager.planning.Scenario;
 import dev.mure.manager.planning.images.ImageCopies;
 import dev.mure.manager.planning.images.ImageScenario;
@@ -18,8 +19,11 @@ import dev.mure.trust.Credentials;
 import dev.mure.trust.NodeRole;
 import dev.mure.v1.Cluster;
 import dev.mure.v1.ClusterEncryption;
+import dev.mure.v1.EnrolNode;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.Node;
+import dev.mure.v1.NodeEnrolment;
+import dev.mure.v1.RefusedAgent;
 import dev.mure.v1.Schedule;
 import dev.mure.v1.ScheduleStatus;
 import dev.mure.v1.ScheduledRun;
@@ -116,6 +120,22 @@ class RestoredClusterTest {
         ClusterState recovered =
                 Applier.applyAhead(state, Transaction.newBuilder().addAllMutations(mutations).build()).state();
         assertThat(ImageCopies.sources(recovered, ImageScenario.digest(1))).isEmpty();
+    }
+
+    /** Since the backup, the refused agent may have been given the node, and the other one remembers its refusal. */
+    @Test
+    void forgetsRefusedAgents() {
+        Transaction.Builder refusals = Transaction.newBuilder();
+        for (String id : List.of("agent", "both")) {
+            refusals.addMutations(Mutation.newBuilder().setEnrolNode(EnrolNode.newBuilder().setNodeId(id)
+                    .setEnrolment(NodeEnrolment.newBuilder().addRefusedAgents(RefusedAgent.newBuilder().setId("x")))));
+        }
+        ClusterState backup = Applier.applyAhead(backupState(1), refusals.build()).state();
+        assertThat(backup.nodes()).filteredOn(node -> RefusedAgents.isRefused(node, "x", false)).hasSize(2);
+
+        ClusterState restored = RestoredCluster.of(backup, FOUNDER, "host", NOW, Duration.ZERO);
+
+        assertThat(restored.nodes()).noneMatch(node -> RefusedAgents.isRefused(node, "x", false));
     }
 
     private static long restoredEpoch(ClusterState backup, Instant now) {

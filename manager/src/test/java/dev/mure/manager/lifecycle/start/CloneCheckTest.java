@@ -15,12 +15,15 @@ import io.grpc.Server;
 import io.grpc.netty.NettyServerBuilder;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 /** Runs the check at startup against a real gRPC server. */
 class CloneCheckTest {
@@ -30,6 +33,7 @@ class CloneCheckTest {
     private final SecureRandom random = new SecureRandom();
     private final String nodeId = RandomId.next(random);
     private final Instant longAgo = Instant.now().minus(CertificateAuthority.NODE_LIFETIME).minusSeconds(1);
+    private final Credentials stored = credentials(nodeId, Instant.now());
     private final int port = FreePorts.next();
     private final ManagerOptions options = new ManagerOptions(Path.of("data"), "m1", Optional.empty(), LOOPBACK, port,
             1,
@@ -50,6 +54,25 @@ class CloneCheckTest {
                     .as("another manager has the address").doesNotThrowAnyException();
         } finally {
             original.shutdownNow();
+        }
+    }
+
+    @Test
+    @Timeout(4)
+    void givesUpOnAServerThatStaysSilent() throws Exception {
+        try (ServerSocket _ = new ServerSocket(port, 1, InetAddress.ofLiteral(LOOPBACK))) {
+            assertThatCode(() -> CloneCheck.requireAbsent(options, stored)).doesNotThrowAnyException();
+        }
+    }
+
+    @Test
+    @Timeout(4)
+    void givesUpOnALookupThatHangs() {
+        CompletableFuture<InetAddress> answer = new CompletableFuture<>();
+        try {
+            assertThatCode(() -> CloneCheck.requireAbsent(options, stored, answer::join)).doesNotThrowAnyException();
+        } finally {
+            answer.cancel(false);
         }
     }
 

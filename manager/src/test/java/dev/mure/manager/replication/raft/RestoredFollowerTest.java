@@ -1,20 +1,19 @@
 package dev.mure.manager.replication.raft;
 
-import static org.awaitility.Awaitility.await;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
+import dev.mure.manager.replication.raft.disk.SnapshotPolicy;
+import dev.mure.manager.replication.raft.voters.FollowerProgress;
 import dev.mure.node.Directories;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import java.time.Duration;
-import org.junit.jupiter.api.Tag;
-import dev.mure.manager.replication.raft.voters.FollowerProgress;
-import dev.mure.manager.replication.raft.disk.SnapshotPolicy;
 
 /** Puts a follower's data directory back to an old copy, while the leader stays. */
 @Timeout(120)

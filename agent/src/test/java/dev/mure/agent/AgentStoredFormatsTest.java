@@ -25,8 +25,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Checks that the on-disk data of released agent versions can be read in full. {@code format-1.zip} was created by
- * {@code store.sh} in the manager's tests.
+ * Checks that the on-disk data of released agent versions can be read in full. The samples were created by the
+ * {@code store} scripts in the manager's tests.
  */
 class AgentStoredFormatsTest {
 
@@ -61,6 +61,18 @@ class AgentStoredFormatsTest {
             assertThat(images.takeInventoryChange().orElseThrow().getDigestsList())
                     .containsExactly("sha256:84cab3e75fdcbc851320b79fa6e9cf86aa3c61d4f8567969be29942b3d1c7c8b");
         }
+    }
+
+    @Test
+    void opensTheHistoryPositionAndTheMeshKeyOfLevel14() throws Exception {
+        unpack("level-14.zip");
+        Path state = directory.resolve("agent");
+
+        try (ClusterFile file = ClusterFile.open(state)) {
+            assertThat(file.record().leadershipId()).isEqualTo(-8395428069201610111L);
+        }
+        assertThat(StateDirectory.meshKeyFile(state, "jm8m4uvbmdkbjma10pr1m9is0")).exists();
+        assertThat(StateDirectory.meshKeyFile(state, NODE)).doesNotExist();
     }
 
     private void unpack(String name) throws IOException {

@@ -28,14 +28,18 @@ import dev.mure.trust.NodeRole;
 import dev.mure.trust.NodeTls;
 import dev.mure.trust.ServerCredentials;
 import dev.mure.v1.ContainerSpec;
+import dev.mure.v1.Domain;
 import dev.mure.v1.DomainProblem;
+import dev.mure.v1.DomainSettings;
 import dev.mure.v1.Event;
 import dev.mure.v1.ImageOrigin;
 import dev.mure.v1.Label;
+import dev.mure.v1.Leadership;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.NamedObject.KindCase;
 import dev.mure.v1.Network;
 import dev.mure.v1.Node;
+import dev.mure.v1.PushedImage;
 import dev.mure.v1.Revision;
 import dev.mure.v1.Service;
 import dev.mure.v1.Share;
@@ -235,6 +239,33 @@ class ManagerStoredFormatsTest {
                 .flatExtracting(task -> task.getStatus().getContainer().getClosedPortsList()).contains(8080);
         assertThat(saved.records().toList()).flatExtracting(SnapshotRecord::getNoOpsList)
                 .extracting(noOp -> noOp.getRejection().getMessage()).contains("service missing not found");
+        assertThat(saved.records().toList()).allSatisfy(
+                object -> assertThat(UnknownFields.findFirst("it", object)).isEmpty());
+    }
+
+    @Test
+    void readsABackupOfLevel14() throws Exception {
+        ClusterState saved = readBackup("level-14.mure");
+
+        assertThat(saved.featureLevel()).isEqualTo(14);
+        assertThat(saved.cluster().orElseThrow().getHistory().getLeadershipsList())
+                .extracting(Leadership::getId).containsExactly(-8395428069201610111L);
+        assertThat(saved.cluster().orElseThrow().getPruneImagesAfter().getSeconds()).isEqualTo(86_400);
+        PushedImage unused = PushedImages.newest(saved, "unused:latest").orElseThrow().getImage();
+        assertThat(unused.hasPushedClockMillis() && unused.hasUnusedSinceClockMillis()).isTrue();
+        assertThat(unused.getContent().getHealthCheck()).isTrue();
+        DomainSettings settings = CertificateSource.settings(saved);
+        assertThat(settings.getProxyProtocol()).isTrue();
+        assertThat(settings.getAcmeEabKeyId()).isEqualTo("sample");
+        assertThat(CertificateObjects.account(saved, settings.getAcmeDirectory()).orElseThrow().getExternalKey()
+                .getKey().toStringUtf8()).isEqualTo("sample-key-that-protects-nothing!");
+        assertThat(saved.serviceByName("web").orElseThrow().getEndpoint().getDomainsList())
+                .extracting(Domain::getAllowPreflight, Domain::getHttp1Only).containsExactly(tuple(true, true));
+        assertThat(container(saved, "web").getHealth().getProbe().getHttpHost()).isEqualTo("shop.internal");
+        assertThat(saved.serviceByName("nightly").orElseThrow().getSchedule().getCron()).isEqualTo("@daily");
+        Service hangs = saved.serviceByName("hangs").orElseThrow();
+        assertThat(hangs.getJob().getTimeout().getSeconds()).isEqualTo(2);
+        assertThat(hangs.getRunTimer().getError()).startsWith("timed out after 2s");
         assertThat(saved.records().toList()).allSatisfy(
                 object -> assertThat(UnknownFields.findFirst("it", object)).isEmpty());
     }

@@ -100,8 +100,9 @@ record StepApplier(TransactionBuilder transaction, IdSource ids, StackRolloutOrB
         ServiceVersion.Builder target =
                 current.toBuilder().setSpec(consumers.withCurrentVersions(current.getSpec())).clearMessage()
                         .setRevision(step.getBefore().getRevision()); // The revision that `restore` returns to.
-        // If the owner has updated the service since this step, returning to that revision would undo the update.
-        if (StackStates.isRollback(rollout) && service.getRevision() == step.getRevision()) {
+        // If the owner has updated the service since, returning to that revision would undo the update.
+        boolean hasRevisionFromThisStep = service.getRevision() == step.getRevision();
+        if (StackStates.isRollback(rollout) && hasRevisionFromThisStep) {
             new ServiceChanges(transaction).restore(service, target.build(), rollbackReason());
         } else {
             new ServiceChanges(transaction).update(service, target.build(), false);

@@ -23,12 +23,14 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs the schedule and the ACME client against a model of Let's Encrypt, over days of simulated time. */
+@Tag("ci")
 class AcmeStepsTest {
 
     private static final Duration MINUTE = Duration.ofMinutes(1);

@@ -325,7 +325,13 @@ public final class LeaderLoop implements AutoCloseable {
         }
         inFlightPermits.acquire();
         lastCommit = batchLog.submit(entry.batch())
-                .whenComplete((_, _) -> inFlightPermits.release())
+                .whenComplete((outcome, error) -> {
+                    // Any other outcome closes the loop. If it woke first, it would claim a waiting decision, whose
+                    // caller would then be told that the outcome is unknown.
+                    if (outcome instanceof CommitOutcome.Applied || error != null) {
+                        inFlightPermits.release();
+                    }
+                })
                 .thenAccept(outcome -> onOutcome(entry, outcome));
     }
 

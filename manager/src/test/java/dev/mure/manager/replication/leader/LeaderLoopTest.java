@@ -43,6 +43,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -288,6 +289,25 @@ class LeaderLoopTest {
         assertThatThrownBy(first::get).cause().isInstanceOf(OutcomeUnknownException.class);
         assertThatThrownBy(second::get).cause().isInstanceOf(OutcomeUnknownException.class);
         assertThat(steppedDown.await(10, TimeUnit.SECONDS)).isTrue();
+    }
+
+    @RepeatedTest(10)
+    void aRequestThatWaitsBehindAnUnknownOutcomeIsKnownToHaveNoEffect() throws Exception {
+        startLeading();
+        Future<String> _ = commitAsync(put("n1"));
+        ProposedBatch entry = proposals.take();
+        Future<String> _ = commitAsync(put("n2"));
+        ProposedBatch _ = proposals.take();
+        List<Future<String>> waiting = List.of(commitAsync(put("n3")), commitAsync(put("n4")));
+        // The other one is dequeued, and waits for an in-flight entry to complete.
+        await().pollInterval(Duration.ofMillis(1)).atMost(TIMEOUT).until(() -> leadership.queueSize() == 1);
+
+        entry.outcome().complete(new CommitOutcome.Unknown(new IllegalStateException("connection lost")));
+
+        for (Future<String> response : waiting) {
+            assertThatThrownBy(response::get).cause().isInstanceOf(NotLeadingException.class);
+        }
+        assertThat(proposals).isEmpty();
     }
 
     @Test

@@ -57,6 +57,8 @@ public record Registration(ManagerOptions options, String nodeId, RaftMember mem
                 .build();
         // The replayed state may show that no leader is needed, which a diverged manager never gets.
         member.histories().awaitReplay();
+        // The others may know only a position from the middle of the replay.
+        member.histories().announce();
         // A sole voter always calls itself at its advertised address, because the host may no longer have that address.
         if (isVoter() && member.voters().size() > 1 && RaftMembership.isRegistered(member.feed().current(), request)) {
             Thread.ofVirtual().name("reregistration").start(() -> admitOnceOutdated(request));

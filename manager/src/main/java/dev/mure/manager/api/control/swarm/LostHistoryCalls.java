@@ -29,6 +29,7 @@ import dev.mure.v1.AcceptLostHistoryResponse;
 import dev.mure.v1.ControlGrpc;
 import dev.mure.v1.DivergedNode;
 import dev.mure.v1.DivergenceReport;
+import dev.mure.v1.ManagerHistory;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.PlanLostHistoryRequest;
 import dev.mure.v1.PlanLostHistoryResponse;
@@ -119,14 +120,19 @@ public final class LostHistoryCalls implements ControlMethods.MethodGroup {
     }
 
     /**
-     * Has the diverged managers replace their state. Returns false if too few managers respond even with them, which
-     * may be because one is just starting.
+     * Has the diverged managers replace their state. Returns false if too few managers respond even with them, or if
+     * one of them is just starting.
      */
     private boolean tryToRestoreQuorum() throws RejectedException {
         ClusterState current = state.current();
         ManagerHistories managers = histories.current();
         var _ = requireLoss(current, managers, false);
         if (managers.conflicting().isEmpty() || !quorum.isPossibleWithDiverged()) {
+            return false;
+        }
+        // An acceptance names exact positions, and a manager that reported during its replay has moved on since.
+        if (managers.conflicting().stream().anyMatch(ManagerHistory::getReplaying)) {
+            histories.announce();
             return false;
         }
         histories.acceptWithoutLeader(

@@ -67,7 +67,8 @@ public final class QueryHandler {
                         : response.setError("the container engine is on another host").build();
                 case COUNT_REQUESTS ->
                         response.setRequestsCounted(requestCounter.apply(query.getCountRequests())).build();
-                case KIND_NOT_SET -> response.setError("this agent is too old for the query").build();
+                case MEASURE_VOLUME, DESCRIBE_TRANSFER, LIST_SNAPSHOTS, KIND_NOT_SET ->
+                        response.setError("this agent is too old for the query").build();
             };
         } catch (ContainerRuntimeException e) {
             return response.setError(e.reason())

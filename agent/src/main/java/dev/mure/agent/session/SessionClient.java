@@ -312,7 +312,8 @@ public final class SessionClient {
             case WELCOME -> throw new SessionEndedException("a second welcome");
             case UNUSED_IMAGES -> images.onUnusedImages(message.getUnusedImages().getImagesList());
             case RETAINED_IMAGES -> pushedImages.onRetainedImages(message.getRetainedImages());
-            case QUERY, ROUTES, KIND_NOT_SET -> log.debug("Ignoring a message type from a newer version");
+            case QUERY, ROUTES, VOLUME_ORDERS, KIND_NOT_SET ->
+                    log.debug("Ignoring a message type from a newer version");
         }
     }
 

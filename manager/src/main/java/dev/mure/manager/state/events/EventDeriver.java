@@ -287,7 +287,8 @@ record EventDeriver(ClusterState before, ClusterState after, String author) {
             case CONFIG -> "config";
             case NETWORK -> "network";
             case IMAGE -> "image";
-            case VOLUME, REGISTRY_LOGIN, STACK, CERTIFICATE, ACME_ACCOUNT, INTERNAL_AUTHORITY, KIND_NOT_SET -> "";
+            case VOLUME, VOLUME_MOVE, VOLUME_BACKUPS, REGISTRY_LOGIN, STACK, CERTIFICATE, ACME_ACCOUNT,
+                    INTERNAL_AUTHORITY, KIND_NOT_SET -> "";
         };
     }
 

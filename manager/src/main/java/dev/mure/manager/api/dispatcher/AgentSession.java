@@ -71,6 +71,7 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
     private final CloneDetector clones;
     private final ReportedContainers containers = new ReportedContainers();
     private final SessionImages images = new SessionImages();
+    private final SessionVolumeOrders volumeOrders = new SessionVolumeOrders();
     private final PendingChanges pendingChanges = new PendingChanges();
     private final Semaphore wakeups = new Semaphore(0);
     private final PendingQueries queries = new PendingQueries();
@@ -117,6 +118,11 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
     /** True if both sessions were opened with a certificate of the same node. */
     boolean isSameNodeAs(AgentSession other) {
         return caller.nodeId().equals(other.caller.nodeId());
+    }
+
+    /** True if the agent has volume orders. Thread-safe. */
+    boolean hasVolumeOrders() {
+        return volumeOrders.hasOrders();
     }
 
     Phase phase() {
@@ -286,6 +292,7 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
         sendManagers(state);
         sendMembership(state);
         send(assignments.complete(state, PredecessorNodes.defunctNodes(state, neighbours)));
+        volumeOrders.takeUnsent(state, nodeId).ifPresent(stream::send);
         recordComparison(state);
         while (!isEnded()) {
             boolean ready = stream.isReady();
@@ -325,6 +332,7 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
             sendManagers(state);
             sendMembership(state);
             send(assignments.changes(state));
+            volumeOrders.takeUnsent(state, nodeId).ifPresent(stream::send);
             recordComparison(state);
         } else if (scope instanceof Scope.Tasks(ClusterState changedState, Set<String> ids)
                 && changedState.index() > comparedIndex) {
@@ -404,7 +412,9 @@ final class AgentSession implements AgentStream.Listener, ReportQueue.Reporter {
                         .isPresent())
                 .map(observation -> observation.toBuilder().setStatus(truncate(observation.getStatus())).build())
                 .toList();
-        reports.observe(this, report.getSequence(), known, report.getDeletedVolumesList());
+        reports.observe(this, report.getSequence(), known, report.getDeletedVolumesList(),
+                report.getVolumeResultsList().stream()
+                        .map(result -> result.toBuilder().setError(truncate(result.getError())).build()).toList());
     }
 
     private void reconcileImages(Heartbeat heartbeat, ClusterState state) {

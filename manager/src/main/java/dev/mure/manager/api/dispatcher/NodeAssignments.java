@@ -3,6 +3,7 @@ package dev.mure.manager.api.dispatcher;
 import dev.mure.manager.planning.AgentCompatibility;
 import dev.mure.manager.planning.ServiceLogins;
 import dev.mure.manager.planning.storage.VolumeDeletions;
+import dev.mure.manager.planning.storage.VolumeRecords;
 import dev.mure.manager.planning.traffic.BlockingStops;
 import dev.mure.manager.planning.traffic.CompatiblePorts;
 import dev.mure.manager.planning.traffic.DomainReadiness;
@@ -188,6 +189,7 @@ final class NodeAssignments {
                 .setDesired(HeldStops.effectiveDesiredState(state, task))
                 .setShutdownDelayed(HeldStops.isDelayed(state, task))
                 .addAllAddresses(task.getAddressesList())
+                .addAllVolumeGenerations(VolumeRecords.expectedGenerations(state, task))
                 .setObserved(task.getStatus().getState())
                 .setContainer(task.getStatus().getContainer());
         if (!task.getOnlyNodeId().isEmpty()) {

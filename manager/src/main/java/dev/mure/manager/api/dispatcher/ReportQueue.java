@@ -10,6 +10,7 @@ import dev.mure.v1.SessionLost;
 import dev.mure.v1.SessionOpened;
 import dev.mure.v1.TaskObservation;
 import dev.mure.v1.VolumeDeletion;
+import dev.mure.v1.VolumeResult;
 import io.grpc.StatusException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -60,6 +61,7 @@ final class ReportQueue {
     private static final class PendingObservations {
         private final Map<String, TaskObservation> tasks = new LinkedHashMap<>();
         private final Map<String, VolumeDeletion> volumes = new LinkedHashMap<>();
+        private final Map<String, VolumeResult> results = new LinkedHashMap<>();
         private long sequence;
         /** The node's problem, if it has changed. */
         private Optional<String> problem = Optional.empty();
@@ -74,7 +76,7 @@ final class ReportQueue {
     }
 
     private record SentObservations(Reporter reporter, List<TaskObservation> observations, List<VolumeDeletion> volumes,
-            long sequence, Optional<String> problem, long ackedRoutesIndex) {}
+            List<VolumeResult> results, long sequence, Optional<String> problem, long ackedRoutesIndex) {}
 
     private record Batch(ReportRequest request, Map<Reporter, SessionOpened> opened, List<SentObservations> sent,
             List<SessionLost> lost) {}
@@ -121,12 +123,13 @@ final class ReportQueue {
      * @param observations may be empty: then the report is acknowledged once the earlier ones are committed
      */
     void observe(Reporter reporter, long sequence, List<TaskObservation> observations,
-            List<VolumeDeletion> volumes) {
+            List<VolumeDeletion> volumes, List<VolumeResult> results) {
         update(() -> {
             PendingObservations session = observed.computeIfAbsent(reporter, key -> new PendingObservations());
             session.sequence = Math.max(session.sequence, sequence);
             observations.forEach(observation -> session.tasks.put(observation.getTaskId(), observation));
             volumes.forEach(observation -> session.volumes.put(observation.getName(), observation));
+            results.forEach(result -> session.results.put(result.getOrderId(), result));
         });
     }
 
@@ -286,6 +289,9 @@ final class ReportQueue {
             session.getValue().problem = Optional.empty();
             List<VolumeDeletion> volumes = List.copyOf(session.getValue().volumes.values());
             session.getValue().volumes.clear();
+            List<VolumeResult> results = List.copyOf(session.getValue().results.values());
+            session.getValue().results.clear();
+            bytes += results.stream().mapToInt(VolumeResult::getSerializedSize).sum();
             long routesIndex = session.getValue().ackedRoutesIndex;
             session.getValue().ackedRoutesIndex = 0;
             Optional<AttachedContainers> containers = session.getValue().containers;
@@ -294,15 +300,18 @@ final class ReportQueue {
             Optional<NodeImages> images = session.getValue().images;
             session.getValue().images = Optional.empty();
             bytes += images.map(NodeImages::getSerializedSize).orElse(0);
-            sent.add(new SentObservations(session.getKey(), observations, volumes, session.getValue().sequence, problem,
+            sent.add(new SentObservations(session.getKey(), observations, volumes, results, session.getValue().sequence,
+                    problem,
                     routesIndex));
-            if (!observations.isEmpty() || !volumes.isEmpty() || problem.isPresent() || routesIndex > 0
+            if (!observations.isEmpty() || !volumes.isEmpty() || !results.isEmpty() || problem.isPresent()
+                    || routesIndex > 0
                     || containers.isPresent() || images.isPresent()) {
                 NodeObservations.Builder observation = NodeObservations.newBuilder()
                         .setNodeId(session.getKey().nodeId())
                         .setSessionId(session.getKey().id())
                         .addAllObservations(observations)
-                        .addAllDeletedVolumes(volumes);
+                        .addAllDeletedVolumes(volumes)
+                        .addAllVolumeResults(results);
                 problem.ifPresent(observation::setProblem);
                 containers.ifPresent(observation::setContainers);
                 images.ifPresent(observation::setImages);
@@ -351,6 +360,7 @@ final class ReportQueue {
                 sent.observations
                         .forEach(observation -> session.tasks.putIfAbsent(observation.getTaskId(), observation));
                 sent.volumes.forEach(observation -> session.volumes.putIfAbsent(observation.getName(), observation));
+                sent.results.forEach(result -> session.results.putIfAbsent(result.getOrderId(), result));
                 session.problem = session.problem.or(() -> sent.problem);
                 session.ackedRoutesIndex = Math.max(session.ackedRoutesIndex, sent.ackedRoutesIndex);
             }

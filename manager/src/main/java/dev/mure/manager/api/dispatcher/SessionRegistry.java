@@ -4,6 +4,7 @@ import dev.mure.manager.api.common.AppliedState;
 import dev.mure.manager.api.common.KnownLeader;
 import dev.mure.manager.api.enrolment.DesiredMembership;
 import dev.mure.manager.planning.ServiceLogins;
+import dev.mure.manager.planning.storage.NodeVolumeOrders;
 import dev.mure.manager.state.limits.Limits;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.StateDelta;
@@ -184,6 +185,10 @@ final class SessionRegistry {
             all.forEach(AgentSession::onAnyChange);
         } else {
             affectedNodeIds(state, delta).map(byNode::get).filter(Objects::nonNull).forEach(AgentSession::onAnyChange);
+            if (!delta.objects().isEmpty() || !delta.nodes().isEmpty()) {
+                // The changed object need not name the node whose order it withdraws.
+                all.stream().filter(AgentSession::hasVolumeOrders).forEach(AgentSession::onAnyChange);
+            }
             changedTasks(state, delta).forEach((session, ids) -> session.onTasksChanged(state, ids));
         }
         seenIndex = state.index();
@@ -229,9 +234,11 @@ final class SessionRegistry {
                         .stream().anyMatch(revision -> revision.getMeta().getVersion() > seenIndex))
                 .flatMap(service -> state.tasksOfService(service.getId()).stream())
                 .map(Task::getNodeId);
+        Stream<String> withOrders = delta.objects().stream().flatMap(id -> state.object(id).stream())
+                .flatMap(object -> NodeVolumeOrders.affectedNodeIds(object).stream());
         Stream<String> withLogins = ServiceLogins.affectedTasks(state, delta.objects()).map(Task::getNodeId);
         return Stream
-                .of(delta.nodes().stream(), withVolumes, withServices,
+                .of(delta.nodes().stream(), withVolumes, withOrders, withServices,
                         withLogins)
                 .flatMap(nodes -> nodes)
                 .distinct();

@@ -1,10 +1,12 @@
 package dev.mure.manager.api.peer;
 
+import dev.mure.manager.operations.NextState;
 import dev.mure.manager.planning.RefusedAgents;
 import dev.mure.manager.planning.images.ImageCopies;
 import dev.mure.manager.planning.network.NodeContainers;
 import dev.mure.manager.planning.storage.PredecessorNodes;
 import dev.mure.manager.planning.storage.VolumeDeletions;
+import dev.mure.manager.planning.storage.VolumeResults;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.state.store.ClusterState;
@@ -26,6 +28,7 @@ import dev.mure.v1.SessionLost;
 import dev.mure.v1.SessionOpened;
 import dev.mure.v1.SetNodeState;
 import dev.mure.v1.TaskObservation;
+import dev.mure.v1.VolumeResult;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -60,11 +63,18 @@ public record AgentReport(ReportRequest report) implements Decision<ReportRespon
                 recordProblem(pending, observed, openedSessions.containsKey(observed.getNodeId()), mutations);
             }
         }
-        mutations.addAll(VolumeDeletions.recordResults(pending, report.getObservedList()
-                .stream()
+        List<NodeObservations> accepted = report.getObservedList().stream()
                 .filter(observed -> observed.getSessionId()
                         .equals(sessionOf(pending, observed.getNodeId(), openedSessions)))
-                .toList()));
+                .toList();
+        mutations.addAll(VolumeDeletions.recordResults(pending, accepted));
+        for (NodeObservations observed : accepted) {
+            // Several results may change the same object, so each one sees the mutations before it.
+            for (VolumeResult result : observed.getVolumeResultsList()) {
+                mutations.addAll(VolumeResults.record(NextState.of(pending, mutations, nowMillis), observed.getNodeId(),
+                        result, nowMillis));
+            }
+        }
         for (SessionLost lost : report.getLostList()) {
             if (lost.getSessionId().equals(sessionOf(pending, lost.getNodeId(), openedSessions))
                     && !isAlreadyLost(pending, lost)) {

@@ -6,7 +6,6 @@ import dev.mure.manager.state.store.ClusterState;
 import dev.mure.spec.placement.Constraints;
 import dev.mure.v1.Node;
 import dev.mure.v1.Task;
-import dev.mure.v1.VolumeHolder;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -86,18 +85,8 @@ public final class DataWaitReason {
         return nodes.stream()
                 .map(node -> state.node(node)
                         .map(existing -> NodeReference.of(state, existing))
-                        .or(() -> removedNodeName(node))
+                        .or(() -> VolumeRecords.removedNodeName(state, node))
                         .orElse(node))
                 .collect(Collectors.joining(" or "));
-    }
-
-    /** Returns the recorded name of a removed node. */
-    private Optional<String> removedNodeName(String nodeId) {
-        return VolumeRecords.onNode(state, nodeId)
-                .stream()
-                .flatMap(volume -> VolumeRecords.holder(volume, nodeId).stream())
-                .map(VolumeHolder::getRemovedNodeName)
-                .filter(name -> !name.isEmpty())
-                .findFirst();
     }
 }

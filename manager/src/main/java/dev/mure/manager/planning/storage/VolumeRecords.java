@@ -7,6 +7,7 @@ import dev.mure.v1.SlotKey;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskSpec;
 import dev.mure.v1.VolumeData;
+import dev.mure.v1.VolumeGeneration;
 import dev.mure.v1.VolumeHolder;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -21,7 +22,24 @@ public final class VolumeRecords {
     private static final Comparator<SlotKey> BY_SLOT =
             Comparator.comparing(SlotKey::getServiceId).thenComparingInt(SlotKey::getSlot);
 
+    /**
+     * Stands in for the user of data that no slot has used yet. Like the slot of a removed service, it makes the first
+     * service that mounts the volume run on the node with the data.
+     */
+    static final SlotKey FUTURE_USER = SlotKey.getDefaultInstance();
+
     private VolumeRecords() {}
+
+    /** Creates a record without holders. */
+    static NamedObject empty(String name) {
+        return NamedObject.newBuilder().setId("volume/" + name).setName(name).setVolume(VolumeData.getDefaultInstance())
+                .build();
+    }
+
+    /** Creates the record of a volume that has data on a node, but no user yet. */
+    static NamedObject unused(String name, String nodeId) {
+        return with(empty(name), List.of(VolumeHolder.newBuilder().setNodeId(nodeId).addSlots(FUTURE_USER).build()));
+    }
 
     /**
      * Creates the record of a volume that has none yet, with the labels and options with which engines create the
@@ -31,9 +49,7 @@ public final class VolumeRecords {
         Mount mount =
                 LocalVolumes.namedMounts(spec).filter(other -> other.getSource().equals(name)).findFirst()
                         .orElseThrow();
-        return NamedObject.newBuilder()
-                .setId("volume/" + name)
-                .setName(name)
+        return empty(name).toBuilder()
                 .addAllLabels(mount.getVolumeOptions().getLabelsList())
                 .setVolume(VolumeData.newBuilder()
                         .addAllOptions(mount.getVolumeOptions().getDriverConfig().getOptionsList()))
@@ -161,6 +177,40 @@ public final class VolumeRecords {
                 .stream()
                 .filter(holder -> holder.getNodeId().equals(nodeId))
                 .findFirst();
+    }
+
+    /** Returns the node's entry in the record of the volume with this name, if any. */
+    public static Optional<VolumeHolder> holder(ClusterState state, String volume, String nodeId) {
+        return state.objectNamed(NamedObject.KindCase.VOLUME, volume).flatMap(record -> holder(record, nodeId));
+    }
+
+    /** Returns the recorded name of a removed node. */
+    static Optional<String> removedNodeName(ClusterState state, String nodeId) {
+        return onNode(state, nodeId).stream().flatMap(volume -> holder(volume, nodeId).stream())
+                .map(VolumeHolder::getRemovedNodeName).filter(name -> !name.isEmpty()).findFirst();
+    }
+
+    /** Records that the node's data has a marker, which its agent writes when it first serves the volume. */
+    public static NamedObject withMarker(NamedObject volume, String nodeId) {
+        return with(volume, volume.getVolume().getHoldersList().stream()
+                .map(holder -> holder.getNodeId().equals(nodeId) && holder.getGeneration() == 0
+                        ? holder.toBuilder().setGeneration(1).build()
+                        : holder)
+                .toList());
+    }
+
+    /** Returns the generations that the task's agent must find in the markers of its volumes. */
+    public static List<VolumeGeneration> expectedGenerations(ClusterState state, Task task) {
+        List<VolumeGeneration> generations = new ArrayList<>();
+        for (String volume : LocalVolumes.of(state, task)) {
+            // An outdated copy never suffices, even if its node has not marked it yet.
+            long generation = holder(state, volume, task.getNodeId())
+                    .map(holder -> holder.getGeneration() + (holder.getOutdated() ? 1 : 0)).orElse(0L);
+            if (generation > 0) {
+                generations.add(VolumeGeneration.newBuilder().setVolume(volume).setGeneration(generation).build());
+            }
+        }
+        return generations;
     }
 
     static SlotKey slotOf(Task task) {

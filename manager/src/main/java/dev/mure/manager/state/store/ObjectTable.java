@@ -20,7 +20,8 @@ record ObjectTable(TreePMap<String, NamedObject> byId, TreePMap<NameKey, String>
     record NameKey(KindCase kind, String name) implements Comparable<NameKey> {
 
         static NameKey of(KindCase kind, String name) {
-            boolean caseSensitive = kind == KindCase.VOLUME || kind == KindCase.IMAGE;
+            boolean caseSensitive =
+                    kind == KindCase.VOLUME || kind == KindCase.VOLUME_BACKUPS || kind == KindCase.IMAGE;
             return new NameKey(kind, caseSensitive ? name : name.toLowerCase(Locale.ROOT));
         }
 

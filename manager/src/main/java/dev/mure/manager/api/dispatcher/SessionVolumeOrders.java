@@ -1,0 +1,34 @@
+package dev.mure.manager.api.dispatcher;
+
+import dev.mure.manager.planning.storage.NodeVolumeOrders;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.ManagerMessage;
+import dev.mure.v1.VolumeOrders;
+import java.util.Optional;
+
+/** Tracks the volume orders that one session has sent. Only {@link #hasOrders} is thread-safe. */
+final class SessionVolumeOrders {
+
+    private volatile Optional<VolumeOrders> sent = Optional.empty();
+    private ClusterState checkedState = ClusterState.empty();
+
+    /** Returns the message with the node's orders, unless the agent has them or cannot execute any. */
+    Optional<ManagerMessage> takeUnsent(ClusterState state, String nodeId) {
+        if (state.featureLevel() < NodeVolumeOrders.SINCE_LEVEL
+                || state.node(nodeId).filter(node -> node.getDescription().hasVolumeSupport()).isEmpty()
+                || (state.hasSameObjects(checkedState) && state.hasSameNodes(checkedState))) {
+            return Optional.empty();
+        }
+        checkedState = state;
+        Optional<VolumeOrders> orders = Optional.of(NodeVolumeOrders.of(state, nodeId));
+        if (orders.equals(sent)) {
+            return Optional.empty();
+        }
+        sent = orders;
+        return Optional.of(ManagerMessage.newBuilder().setVolumeOrders(orders.get()).build());
+    }
+
+    boolean hasOrders() {
+        return sent.filter(orders -> !orders.equals(VolumeOrders.getDefaultInstance())).isPresent();
+    }
+}

@@ -1,0 +1,51 @@
+package dev.mure.manager.planning.storage;
+
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.NamedObject;
+import dev.mure.v1.Node;
+import dev.mure.v1.VolumeHolder;
+import dev.mure.v1.VolumeMove;
+import dev.mure.v1.VolumeOrders;
+import dev.mure.v1.VolumeSource;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Derives the complete set of a node's volume orders from the state. Orders are never stored. */
+public final class NodeVolumeOrders {
+
+    /** The feature level that introduced the orders. */
+    public static final int SINCE_LEVEL = 15;
+
+    private NodeVolumeOrders() {}
+
+    public static VolumeOrders of(ClusterState state, String nodeId) {
+        VolumeOrders.Builder orders = VolumeOrders.newBuilder();
+        MoveOrders.addTo(orders, state, nodeId);
+        return orders.build();
+    }
+
+    /**
+     * Returns the nodes that may get new orders because the object has changed. Nodes that have orders already are
+     * checked after every change of an object or a node.
+     */
+    public static List<String> affectedNodeIds(NamedObject changed) {
+        List<String> nodeIds = new ArrayList<>();
+        if (changed.hasVolumeMove()) {
+            VolumeMove move = changed.getVolumeMove();
+            nodeIds.addAll(List.of(move.getSourceNodeId(), move.getTargetNodeId(), move.getRestore().getNodeId()));
+        }
+        for (VolumeHolder holder : changed.getVolume().getHoldersList()) {
+            if (holder.getOutdated()) {
+                nodeIds.add(holder.getNodeId());
+            }
+        }
+        return nodeIds;
+    }
+
+    /** Returns the address at which other agents read the node's volumes. */
+    static VolumeSource source(ClusterState state, String nodeId) {
+        Node node = state.node(nodeId).orElseGet(Node::getDefaultInstance);
+        return VolumeSource.newBuilder().setNodeId(nodeId).setNodeName(node.getName())
+                .setTrafficAddress(node.getDescription().getTrafficAddress()).build();
+    }
+}

@@ -13,7 +13,9 @@ import dev.mure.v1.Share;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.OptionSpec;
@@ -24,43 +26,74 @@ import picocli.CommandLine.ParseResult;
  * expected format.
  */
 public final class Flags {
-    private final ParseResult parsed;
+    /** The usage error for a malformed value. */
+    public static final class InvalidValue extends CliUsageException {
+        private final String value;
+        private final String expected;
+
+        private InvalidValue(String name, String value, String expected) {
+            super("invalid value \"" + value + "\" for " + name + ": expected " + expected);
+            this.value = value;
+            this.expected = expected;
+        }
+
+        public String value() {
+            return value;
+        }
+
+        public String expected() {
+            return expected;
+        }
+    }
+
+    /** The flags that are present, by their longest names. A value is a Boolean, a String or a list of strings. */
+    private final Map<String, Object> given = new HashMap<>();
+    private final List<String> arguments;
 
     public Flags(ParseResult parsed) {
-        this.parsed = parsed;
+        this(parsed.matchedPositionalValue(0, List.<String>of()));
+        for (OptionSpec option : parsed.matchedOptions()) {
+            given.put(option.longestName(), option.getValue());
+        }
+    }
+
+    private Flags(@Nullable List<String> arguments) {
+        this.arguments = arguments == null ? List.of() : arguments;
+    }
+
+    /** Returns flags whose values do not come from a command line. A boolean is {@code true} or {@code false}. */
+    public static Flags of(Map<OptionSpec, List<String>> values) {
+        Flags flags = new Flags(List.of());
+        values.forEach((option, texts) -> {
+            Object last = option.typeInfo().isBoolean() ? Boolean.valueOf(texts.getLast()) : texts.getLast();
+            flags.given.put(option.longestName(), option.isMultiValue() ? texts : last);
+        });
+        return flags;
     }
 
     /** Returns true if the flag is present. */
     public boolean has(String name) {
-        return parsed.hasMatchedOption(name);
+        return given.containsKey(name);
     }
 
     /** Returns true if any flag other than these is present. */
     public boolean hasOtherThan(String... names) {
-        List<String> ignored = List.of(names);
-        for (OptionSpec option : parsed.matchedOptions()) {
-            if (!ignored.contains(option.longestName())) {
-                return true;
-            }
-        }
-        return false;
+        return !List.of(names).containsAll(given.keySet());
     }
 
     /** Returns the value of a boolean flag; false if it is absent. */
     public boolean isSet(String name) {
-        Boolean value = parsed.matchedOptionValue(name, Boolean.FALSE);
-        return value != null && value;
+        return given.get(name) instanceof Boolean value && value;
     }
 
     /** Returns the flag's last value; null if the flag is absent. */
     public @Nullable String value(String name) {
-        return parsed.matchedOptionValue(name, null);
+        return (String) given.get(name);
     }
 
     /** Returns all values of the flag, in order. */
     public List<String> values(String name) {
-        List<String> values = parsed.matchedOptionValue(name, List.of());
-        return values == null ? List.of() : values;
+        return given.get(name) instanceof List<?> values ? values.stream().map(String.class::cast).toList() : List.of();
     }
 
     /** Parses a flag, which must be present, as a duration. */
@@ -176,7 +209,7 @@ public final class Flags {
 
     /** Creates the usage error for an invalid flag value. */
     public static CliUsageException invalid(String name, String value, String expected) {
-        return new CliUsageException("invalid value \"" + value + "\" for " + name + ": expected " + expected);
+        return new InvalidValue(name, value, expected);
     }
 
     /** Parses a flag's value with a generic parser, and converts its failure to a usage error that names the flag. */
@@ -190,8 +223,7 @@ public final class Flags {
 
     /** Returns the positional arguments. */
     public List<String> arguments() {
-        List<String> arguments = parsed.matchedPositionalValue(0, List.of());
-        return arguments == null ? List.of() : arguments;
+        return arguments;
     }
 
     /**
@@ -200,8 +232,7 @@ public final class Flags {
      * @param label the argument's name in help
      */
     public String onlyArgument(String label) {
-        List<String> arguments = requireArguments(label);
-        if (arguments.size() > 1) {
+        if (requireArguments(label).size() > 1) {
             throw new CliUsageException("unexpected argument \"" + arguments.get(1) + "\": expected only one " + label);
         }
         return arguments.getFirst();
@@ -209,7 +240,6 @@ public final class Flags {
 
     /** Returns the arguments of a command that needs at least one. */
     public List<String> requireArguments(String label) {
-        List<String> arguments = arguments();
         if (arguments.isEmpty()) {
             throw new CliUsageException("missing argument: " + label);
         }
@@ -218,7 +248,6 @@ public final class Flags {
 
     /** Throws a usage error if there are positional arguments. */
     public void requireNoArguments() {
-        List<String> arguments = arguments();
         if (!arguments.isEmpty()) {
             throw new CliUsageException("unexpected argument \"" + arguments.getFirst() + "\"");
         }

@@ -1,7 +1,7 @@
 package dev.mure.cli.process;
 
 /** Thrown when the command line is invalid, before any request is sent. */
-public final class CliUsageException extends CommandException {
+public class CliUsageException extends CommandException {
     public CliUsageException(String message) {
         super(ExitCode.WRONG_USAGE, message);
     }

@@ -42,12 +42,14 @@ final class ComposeLoader {
     /** The context of each included file, by file name. Included files have their own variables. */
     private final Map<String, ReadContext> includeContexts = new HashMap<>();
 
+    private final FlagKeys serviceKeys;
     private final ErrorCollector errors;
 
     /**
      * @param errors collects the errors in services; the invalid keys are omitted from those services
      */
-    ComposeLoader(ErrorCollector errors) {
+    ComposeLoader(FlagKeys serviceKeys, ErrorCollector errors) {
+        this.serviceKeys = serviceKeys;
         this.errors = errors;
     }
 
@@ -97,11 +99,16 @@ final class ComposeLoader {
                             : readService(name, services, context)))
                     .orElse(YamlValue.NULL);
             topLevelErrors.throwIfAny();
-            YamlValue later = KEYS.merge(loadIncludes(document.get("include"), context),
+            YamlValue included = loadIncludes(document.get("include"), context);
+            YamlValue later = KEYS.merge(
+                    included.withUnlessEmpty(SERVICES, included.get(SERVICES)
+                            .mapEntries((name, service) -> serviceKeys.removeOverridden(service, current.get(name)))),
                     document.without("include").with(SERVICES, current));
             YamlValue earlier = merged.get(SERVICES)
                     .mapEntries(
-                            (name, service) -> EnvironmentKeys.removeOverridden(service, current.get(name), context));
+                            (name, service) -> serviceKeys.removeOverridden(
+                                    EnvironmentKeys.removeOverridden(service, current.get(name), context),
+                                    current.get(name)));
             current.entries().keySet().stream().filter(earlier::has).map(earlier::get)
                     .forEach(context.budget()::charge);
             context.budget().charge(raw.location(),
@@ -114,9 +121,13 @@ final class ComposeLoader {
     private YamlValue readService(String name, YamlValue siblings, ReadContext context) {
         YamlValue raw = siblings.get(name);
         Map<String, YamlValue> keys = new LinkedHashMap<>();
-        errors.attempt(raw::entries).orElse(Map.of()).forEach((key, value) -> errors.run(() -> keys
-                .putAll(ServiceKeys.SYNTAX.read(interpolate(raw.withContent(Map.of(key, value)), context), context)
-                        .entries())));
+        errors.attempt(raw::entries).orElse(Map.of()).forEach((key, value) -> errors.run(() -> {
+            if (serviceKeys.isKey(key)) {
+                throw value.error("unknown key: it belongs under " + MureExtension.KEY);
+            }
+            keys.putAll(ServiceKeys.SYNTAX.read(interpolate(raw.withContent(Map.of(key, value)), context), context)
+                    .entries());
+        }));
         YamlValue service = raw.withContent(keys);
         return service.has("extends")
                 ? errors.attempt(() -> resolveExtends(name, service, siblings, context))
@@ -139,11 +150,11 @@ final class ComposeLoader {
         }
         YamlValue base = candidates.get(name);
         context.budget().charge(base);
-        return ServiceKeys.SYNTAX.merge(withCycleCheck(base.location(), reference,
+        YamlValue extended = withCycleCheck(base.location(), reference,
                 () -> CommonSyntaxes.withoutResets(
                         readService(name, candidates,
-                                file.isPresent() ? context.withDirectoryOf(context.resolvePath(file)) : context))),
-                service.without("extends"));
+                                file.isPresent() ? context.withDirectoryOf(context.resolvePath(file)) : context)));
+        return ServiceKeys.SYNTAX.merge(serviceKeys.removeOverridden(extended, service), service.without("extends"));
     }
 
     private YamlValue loadIncludes(YamlValue includes, ReadContext context) {

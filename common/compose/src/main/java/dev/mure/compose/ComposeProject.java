@@ -74,6 +74,7 @@ public final class ComposeProject {
     /** Errors from reading the files; the invalid keys are omitted from the document. */
     private final ErrorCollector errors;
     private final ComposeLoader loader;
+    private final Map<String, FlagKeys> flagKeys;
     /** Cached by stack name. */
     private final Map<String, ProblemLocator> locators = new HashMap<>();
     private final ReadContext context;
@@ -81,9 +82,10 @@ public final class ComposeProject {
     /** The document including the services of inactive profiles. */
     private final YamlValue fullDocument;
 
-    private ComposeProject(Input input, ErrorCollector errors) {
+    private ComposeProject(Input input, Map<String, FlagKeys> flagKeys, ErrorCollector errors) {
         this.errors = errors;
-        loader = new ComposeLoader(errors);
+        this.flagKeys = flagKeys;
+        loader = new ComposeLoader(FlagKeys.of(flagKeys, SERVICES), errors);
         Path directory = input.workingDirectory().toAbsolutePath().normalize();
         ReadContext shellContext =
                 new ReadContext(directory, name -> Optional.ofNullable(input.environment().get(name)),
@@ -110,15 +112,22 @@ public final class ComposeProject {
         document = merged.with(SERVICES, activeServices(merged.get(SERVICES), input.profiles()));
     }
 
+    /** Reads files whose {@code x-mure} has only the nested form. */
+    public static ComposeProject load(Input input) {
+        return load(input, Map.of());
+    }
+
     /**
      * Reads the files. Recoverable errors are deferred: the methods that use the result throw them together with their
      * own.
+     *
+     * @param flagKeys by top-level section
      */
-    public static ComposeProject load(Input input) {
+    public static ComposeProject load(Input input, Map<String, FlagKeys> flagKeys) {
         ErrorCollector errors = new ErrorCollector();
         ComposeProject project;
         try {
-            project = new ComposeProject(input, errors);
+            project = new ComposeProject(input, flagKeys, errors);
         } catch (ComposeException e) {
             throw errors.toFatal(e);
         }
@@ -268,7 +277,7 @@ public final class ComposeProject {
         boolean aboutPort = matcher.group("port") != null;
         SourceLocation location =
                 locators.computeIfAbsent(stack,
-                        _ -> new ProblemLocator(new StackNamespace(stack, document, new WarningCollector())))
+                        _ -> new ProblemLocator(new StackNamespace(stack, document, new WarningCollector()), flagKeys))
                         .locate(new SpecProblem.Location(SpecProblem.Kind.SERVICE, matcher.group("name"),
                                 aboutPort ? "endpoint.ports" : "",
                                 Objects.requireNonNullElse(matcher.group("number"), "")));
@@ -324,6 +333,6 @@ public final class ComposeProject {
     }
 
     private StackReader reader(String name, ErrorCollector allErrors) {
-        return new StackReader(new StackNamespace(name, document, context.warnings()), allErrors);
+        return new StackReader(new StackNamespace(name, document, context.warnings()), flagKeys, allErrors);
     }
 }

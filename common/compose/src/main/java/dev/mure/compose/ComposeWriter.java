@@ -18,13 +18,19 @@ public final class ComposeWriter {
 
     private ComposeWriter() {}
 
+    /** Returns YAML whose {@code x-mure} has only the nested form. */
+    public static String write(StackSpec stack) {
+        return write(stack, Map.of());
+    }
+
     /**
      * Returns the YAML. All secrets are declared as external, as are the networks and configs that services reference
      * but the stack does not list.
      *
      * @param stack the specs as managers store them, except that networks, secrets and configs are referenced by name
+     * @param flagKeys by top-level section
      */
-    public static String write(StackSpec stack) {
+    public static String write(StackSpec stack, Map<String, FlagKeys> flagKeys) {
         Declarations declarations = new Declarations(stack.getName());
         stack.getNetworksList()
                 .forEach(network -> declarations.declareOwned(NETWORKS, network.getName(), network(network)));
@@ -39,8 +45,9 @@ public final class ComposeWriter {
             YamlValue dependencies = YamlValue.of(service.getDependsOnList().stream()
                     .flatMap(name -> Stream.ofNullable(keys.get(name))).map(YamlValue::of).toList());
             declarations.put(SERVICES, key, ServiceKeys.KEYS.sortKeys(
-                    new ServiceWriter(key, service.getSpec(), declarations).write().withUnlessEmpty("depends_on",
-                            dependencies)));
+                    new ServiceWriter(key, service.getSpec(), declarations, FlagKeys.of(flagKeys, SERVICES)).write()
+                            .withUnlessEmpty("depends_on",
+                                    dependencies)));
         }
         YamlValue document = declarations.namespace().document();
         if (document.get(NETWORKS).get(NetworkKeys.DEFAULT).children().isEmpty()) {

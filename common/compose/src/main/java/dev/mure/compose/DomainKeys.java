@@ -1,6 +1,7 @@
 package dev.mure.compose;
 
 import dev.mure.compose.yaml.YamlValue;
+import dev.mure.spec.domain.DomainDefaults;
 import dev.mure.spec.domain.DomainText;
 import dev.mure.v1.Domain;
 import dev.mure.v1.ServiceSpec;
@@ -56,12 +57,22 @@ final class DomainKeys {
                 .anyMatch(domain -> domain.getCertificate().equals(name) || domain.getBasicAuth().equals(name));
     }
 
-    /** Finds the last entry with this name and path, as they are written, in a list that was read without errors. */
+    /** Finds the last entry with this name and path, as written or normalized, in a list that was read without errors. */
     static Optional<YamlValue> findEntry(YamlValue list, String address) {
         return list.children().stream()
-                .filter(entry -> address.equals(entry.isScalar()
-                        ? DomainText.address(parse(entry))
-                        : entry.get("name").text() + entry.get("path").text()))
+                .filter(entry -> entry.isScalar()
+                        ? hasAddress(entry, address)
+                        : entry.isMapping() && address.equals(entry.get("name").text() + entry.get("path").text()))
                 .reduce((_, later) -> later);
+    }
+
+    private static boolean hasAddress(YamlValue entry, String address) {
+        // The list of a flag key may have empty entries.
+        if (entry.text().isBlank()) {
+            return false;
+        }
+        Domain domain = parse(entry);
+        return address.equals(DomainText.address(domain))
+                || address.equals(DomainText.address(DomainDefaults.complete(domain)));
     }
 }

@@ -163,6 +163,25 @@ final class KeyTable implements ValueSyntax {
         return sources;
     }
 
+    /** Returns the key, with its parents, that sets the field at a path of schema names. */
+    Optional<String> keyOf(List<String> field) {
+        for (Map.Entry<String, List<FieldDescriptor>> entry : paths.entrySet()) {
+            String key = entry.getKey();
+            List<String> names = entry.getValue().stream().map(FieldDescriptor::getName).toList();
+            if (names.equals(field)) {
+                return Optional.of(key);
+            }
+            if (syntaxes.get(key) instanceof KeyTable keys && names.size() < field.size()
+                    && names.equals(field.subList(0, names.size()))) {
+                Optional<String> nested = keys.keyOf(field.subList(names.size(), field.size()));
+                if (nested.isPresent()) {
+                    return Optional.of(key + '.' + nested.get());
+                }
+            }
+        }
+        return Optional.empty();
+    }
+
     /** Warns about ignored keys, except those set to {@code false}, which request nothing. */
     void warnAboutIgnored(YamlValue mapping, WarningCollector warnings) {
         mapping.entries().forEach((key, value) -> {

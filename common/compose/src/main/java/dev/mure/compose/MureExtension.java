@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Implements {@code x-mure}, which sets any field by its schema name and overrides the standard Compose keys. Mappings
+ * Implements the nested form of {@code x-mure}, which sets any field by its schema name and overrides the standard Compose keys. Mappings
  * are merged, lists are replaced, and null clears a field or label.
  */
 final class MureExtension {

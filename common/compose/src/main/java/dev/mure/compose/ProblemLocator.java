@@ -39,17 +39,29 @@ final class ProblemLocator {
     private static final List<String> IDENTIFYING_KEYS = List.of("published", "target", "source");
 
     private final YamlValue document;
+    private final Map<String, FlagKeys> flagKeys;
     /** The declared objects by kind and full name. */
     private final Map<Kind, Map<String, YamlValue>> objects = new EnumMap<>(Kind.class);
 
-    ProblemLocator(StackNamespace namespace) {
+    ProblemLocator(StackNamespace namespace, Map<String, FlagKeys> flagKeys) {
+        this.flagKeys = flagKeys;
         document = namespace.document();
         for (Kind kind : List.of(Kind.SERVICE, Kind.NETWORK, Kind.SECRET, Kind.CONFIG)) {
             Map<String, YamlValue> byName = new HashMap<>();
-            document.get(kind.name().toLowerCase(Locale.ROOT) + 's').entries().forEach((key, value) -> byName
+            document.get(sectionOf(kind)).entries().forEach((key, value) -> byName
                     .put(kind == Kind.SERVICE ? namespace.serviceName(key) : namespace.fullName(key, value), value));
             objects.put(kind, byName);
         }
+    }
+
+    private static String sectionOf(Kind kind) {
+        return kind.name().toLowerCase(Locale.ROOT) + 's';
+    }
+
+    /** Returns the Compose key of a service that sets a field. */
+    static Optional<String> serviceKeyOf(String field) {
+        return KEYS_BY_FIELD.getOrDefault(field, List.of()).stream().findFirst()
+                .or(() -> ServiceKeys.KEYS.keyOf(List.of(field.split("\\."))));
     }
 
     /**
@@ -82,7 +94,7 @@ final class ProblemLocator {
     /**
      * Returns the values that may have set the field. {@code x-mure} comes first, because it overrides the other keys.
      */
-    private static List<YamlValue> candidateValues(YamlValue object, Location location) {
+    private List<YamlValue> candidateValues(YamlValue object, Location location) {
         String field = location.field();
         KeyTable table = switch (location.kind()) {
             case SERVICE, STACK -> ServiceKeys.KEYS;
@@ -91,12 +103,15 @@ final class ProblemLocator {
         };
         List<YamlValue> keys = new ArrayList<>();
         valueAt(object, MureExtension.KEY + '.' + field).ifPresent(keys::add);
+        valueAt(object, MureExtension.KEY).ifPresent(
+                extension -> keys
+                        .addAll(FlagKeys.of(flagKeys, sectionOf(location.kind())).sourcesOf(extension, field)));
         KEYS_BY_FIELD.getOrDefault(field, List.of()).forEach(path -> valueAt(object, path).ifPresent(keys::add));
         keys.addAll(table.sourcesOf(object, List.of(field.split("\\."))));
         return keys;
     }
 
-    private static Optional<YamlValue> valueAt(YamlValue mapping, String path) {
+    static Optional<YamlValue> valueAt(YamlValue mapping, String path) {
         Optional<YamlValue> value = Optional.of(mapping);
         for (String key : path.split("\\.", -1)) {
             value = value.filter(YamlValue::isMapping).map(parent -> parent.get(key)).filter(YamlValue::isPresent);

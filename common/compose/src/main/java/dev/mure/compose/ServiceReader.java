@@ -1,5 +1,6 @@
 package dev.mure.compose;
 
+import com.google.protobuf.Descriptors.FieldDescriptor;
 import dev.mure.compose.yaml.ErrorCollector;
 import dev.mure.compose.yaml.Scalars;
 import dev.mure.compose.yaml.WarningCollector;
@@ -22,6 +23,7 @@ import dev.mure.v1.SpreadOver;
 import dev.mure.v1.Ulimit;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -36,9 +38,14 @@ final class ServiceReader {
     static final String IMAGE_LABEL = "com.docker.stack.image";
     /** Key in {@code x-mure} that disables the sorting of environment variables and ports. */
     static final String KEEP_ORDER = "keep_order";
+    /** The keys of {@code x-mure} that are not named after flags. */
+    static final List<String> NESTED_KEYS = Stream.concat(
+            ServiceSpec.getDescriptor().getFields().stream().map(FieldDescriptor::getName), Stream.of(KEEP_ORDER))
+            .toList();
 
     private final YamlValue service;
     private final StackNamespace namespace;
+    private final FlagKeys flagKeys;
     private final WarningCollector warnings;
     private final ErrorCollector errors;
     private final ServiceSpec.Builder spec = ServiceSpec.newBuilder();
@@ -46,7 +53,8 @@ final class ServiceReader {
     /**
      * @param errors collects the errors; the invalid keys are omitted from the spec
      */
-    ServiceReader(YamlValue service, StackNamespace namespace, ErrorCollector errors) {
+    ServiceReader(YamlValue service, StackNamespace namespace, FlagKeys flagKeys, ErrorCollector errors) {
+        this.flagKeys = flagKeys;
         this.errors = errors;
         this.service = service;
         this.namespace = namespace;
@@ -78,8 +86,26 @@ final class ServiceReader {
         readContainer(spec.getTaskBuilder().getContainerBuilder());
         errors.run(this::readLimits);
         errors.run(() -> readPorts(service.get("ports")));
-        errors.run(() -> MureExtension.apply(service.get(MureExtension.KEY).without(KEEP_ORDER), spec));
+        errors.run(() -> readExtension(service.get(MureExtension.KEY)));
         return DomainKeys.resolveSecrets(spec.build(), namespace);
+    }
+
+    private void readExtension(YamlValue extension) {
+        errors.run(() -> MureExtension.apply(flagKeys.nestedPart(extension).without(KEEP_ORDER), spec));
+        boolean hadTest = spec.getTask().getContainer().getHealth().getTestCount() > 0;
+        errors.run(() -> flagKeys.apply(extension, spec));
+        // On a command line a probe replaces the earlier check; a file would have a key without effect.
+        if (hadTest && spec.getTask().getContainer().getHealth().getTestCount() == 0) {
+            for (String key : List.of(MureExtension.KEY + ".task.container.health.test", "healthcheck.test",
+                    "healthcheck.disable")) {
+                Optional<YamlValue> test = ProblemLocator.valueAt(service, key);
+                if (test.isPresent()) {
+                    throw FlagKeys.conflict(flagKeys.sourcesOf(extension, "task.container.health.probe").getFirst(),
+                            key,
+                            test.get());
+                }
+            }
+        }
     }
 
     private void forEachItem(YamlValue list, Consumer<YamlValue> step) {
@@ -93,14 +119,18 @@ final class ServiceReader {
         }
         int completions = replicated.hasReplicas() ? replicated.getReplicas() : 1;
         YamlValue schedule = service.get(MureExtension.KEY).get("schedule");
-        switch (mode.textOr(awaited || schedule.isPresent() ? "replicated-job" : "replicated")) {
+        boolean scheduled =
+                schedule.isScalar()
+                        ? !List.of("", FlagKeys.OFF).contains(schedule.text().strip())
+                        : schedule.isPresent();
+        switch (mode.textOr(awaited || scheduled ? "replicated-job" : "replicated")) {
             case "global" -> spec.setGlobal(GlobalMode.getDefaultInstance());
             case "global-job" -> spec.setGlobalJob(GlobalJobMode.getDefaultInstance());
             case "replicated-job" ->
                     spec.setReplicatedJob(ReplicatedJobMode.newBuilder().setTotalCompletions(completions));
             default -> spec.setReplicated(replicated);
         }
-        if (awaited && schedule.isPresent()) {
+        if (awaited && scheduled) {
             throw schedule.error("another service waits for this one to complete, but a deployment does not run a job"
                     + " with a schedule: remove the schedule or the condition");
         }

@@ -16,13 +16,16 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 
 /**
  * Writes a service with standard Compose keys as far as possible, then reads the result back and puts any difference
- * under {@code x-mure}. No field can therefore be lost, not even one that is added to the schema later.
+ * under {@code x-mure}. No field can therefore be lost, not even one that is added to the schema later. Flag
+ * keys then replace the nested form wherever they read back the same.
  */
 final class ServiceWriter {
     private static final YamlValue EMPTY = YamlValue.of(Map.of());
@@ -36,8 +39,10 @@ final class ServiceWriter {
     private final ServiceSpec spec;
     private final ContainerSpec container;
     private final Declarations declarations;
+    private final FlagKeys flagKeys;
 
-    ServiceWriter(String name, ServiceSpec spec, Declarations declarations) {
+    ServiceWriter(String name, ServiceSpec spec, Declarations declarations, FlagKeys flagKeys) {
+        this.flagKeys = flagKeys;
         this.name = name;
         this.spec = DomainKeys.declareSecrets(MinimalSpec.of(spec), declarations);
         this.container = this.spec.getTask().getContainer();
@@ -46,7 +51,7 @@ final class ServiceWriter {
 
     YamlValue write() {
         YamlValue service = longForm();
-        return (remainingDiff(service).children().isEmpty() ? service : withExtension(service))
+        return (remainingDiff(service).children().isEmpty() ? service : withFlagKeys(withExtension(service)))
                 .withUnlessEmpty("ports", service.get("ports").mapItems(ServiceWriter::shortPort))
                 .withUnlessEmpty("volumes", service.get("volumes").mapItems(ServiceWriter::shortMount))
                 .withUnlessEmpty("secrets", service.get("secrets").mapItems(ServiceWriter::shortFile))
@@ -70,12 +75,40 @@ final class ServiceWriter {
                         remainingDiff(service), _ -> CommonSyntaxes.ANY));
     }
 
+    private YamlValue withFlagKeys(YamlValue service) {
+        Optional<ServiceSpec> expected = readBack(service, new ErrorCollector());
+        YamlValue written = flagKeys.write(spec);
+        Map<String, List<FlagKeys.Key>> keysByScope = flagKeys.keys().stream().filter(key -> written.has(key.name()))
+                .collect(Collectors.groupingBy(flagKeys::scope, LinkedHashMap::new, Collectors.toList()));
+        YamlValue extension = service.get(MureExtension.KEY);
+        for (List<FlagKeys.Key> keys : keysByScope.values()) {
+            YamlValue candidate = extension;
+            for (FlagKeys.Key key : keys) {
+                candidate = FlagKeys.withoutField(candidate, key.field());
+            }
+            for (FlagKeys.Key key : keys) {
+                candidate = candidate.with(key.name(), written.get(key.name()));
+            }
+            if (expected.isPresent()
+                    && readBack(service.with(MureExtension.KEY, candidate), new ErrorCollector()).equals(expected)) {
+                extension = candidate;
+            }
+        }
+        return service.withUnlessEmpty(MureExtension.KEY, extension);
+    }
+
+    /** Returns the spec that the YAML expresses; empty if it has errors. */
+    private Optional<ServiceSpec> readBack(YamlValue service, ErrorCollector errors) {
+        ServiceSpec parsed = new ServiceReader(service, declarations.namespace(), flagKeys, errors).read(name, false);
+        return errors.isEmpty() ? Optional.of(MinimalSpec.of(parsed)) : Optional.empty();
+    }
+
     /** Returns the part of the spec that the YAML does not express yet. */
     private YamlValue remainingDiff(YamlValue service) {
         ErrorCollector errors = new ErrorCollector();
-        ServiceSpec parsed = new ServiceReader(service, declarations.namespace(), errors).read(name, false);
+        Optional<ServiceSpec> parsed = readBack(service, errors);
         errors.throwIfAny();
-        return MureExtension.diff(MinimalSpec.of(parsed), spec);
+        return MureExtension.diff(parsed.orElseThrow(), spec);
     }
 
     private YamlValue longForm() {

@@ -19,9 +19,10 @@ import java.util.stream.Stream;
 /**
  * Builds the spec of a stack from the merged document, and validates it with the managers' rules.
  *
+ * @param flagKeys by top-level section
  * @param errors holds the errors from reading the files, and collects all further errors
  */
-record StackReader(StackNamespace namespace, ErrorCollector errors) {
+record StackReader(StackNamespace namespace, Map<String, FlagKeys> flagKeys, ErrorCollector errors) {
     /**
      * Placeholder that allows validating the other keys of a service whose image is missing or already reported as
      * invalid.
@@ -43,7 +44,8 @@ record StackReader(StackNamespace namespace, ErrorCollector errors) {
             }
             String image = imageOf(key, service).orElse(PLACEHOLDER_IMAGE);
             ServiceSpec spec =
-                    new ServiceReader(service.with("image", image), namespace, errors).read(key, awaited.contains(key));
+                    new ServiceReader(service.with("image", image), namespace, FlagKeys.of(flagKeys, "services"),
+                            errors).read(key, awaited.contains(key));
             specs.put(key, stack.addServicesBuilder().setSpec(spec)
                     .addAllDependsOn(ServiceDependencies.of(service, namespace)).getSpecBuilder());
         }));
@@ -64,7 +66,7 @@ record StackReader(StackNamespace namespace, ErrorCollector errors) {
 
     /** Adds the errors and warnings that managers would report, each at the location of its key. */
     void check(StackSpec stack) {
-        errors.attempt(() -> new ProblemLocator(namespace)).ifPresent(locator -> {
+        errors.attempt(() -> new ProblemLocator(namespace, flagKeys)).ifPresent(locator -> {
             List<SpecProblem> problems = StackValidation.problems(stack, SpecProblem.Syntax.COMPOSE);
             boolean rejected = problems.stream().anyMatch(SpecProblem::isError);
             // Skip warnings if there are errors: each lookup scans a list, and the lists of a rejected file may be

@@ -42,11 +42,11 @@ class ComposeValidationTest {
             x-mure: {schedule: {cron: daily}}              | x-mure.schedule.cron: "daily" is not a cron expression
             x-mure: {schedule: {cron: "@reboot"}}          | x-mure.schedule.cron: @reboot is not supported: to run once on each node
             x-mure: {schedule: {cron: "@every 1h"}}        | x-mure.schedule.cron: "@every 1h" is not supported: write @hourly
-            x-mure: {schedule: {cron: TZ=UTC 0 3 * * *}}   | x-mure.schedule.cron: a time zone in the expression is not supported: set time_zone
+            x-mure: {schedule: {cron: TZ=UTC 0 3 * * *}}   | x-mure.schedule.cron: a time zone in the expression is not supported: set schedule-timezone
             x-mure: {schedule: {cron: 0 3 * * *, time_zone: Mars}} | x-mure.schedule.time_zone: "Mars" is not a known time zone
             x-mure: {job_timeout: 1h}                      | x-mure.job_timeout: only a job can have a timeout: create it with deploy.mode
             x-mure: {job_timeout: 5ms, schedule: {cron: "@daily"}} | x-mure.job_timeout: must be at least 1s
-            x-mure: {update: {canary_wait: 5s}}            | x-mure.update.canary_wait: there is no canary to wait for: give canary or shares as well
+            x-mure: {update: {canary_wait: 5s}}            | x-mure.update.canary_wait: there is no canary to wait for: give update-canary or update-shares as well
             x-mure: {update: {shares: [10%]}}              | x-mure.update.shares: only the requests to a domain
             deploy: {labels: {mure.domain.1: "*.a.com:80"}} | deploy.labels.mure.domain.1: label "mure.domain.1": a wildcard
             x-mure: {task: {container: {health: {probe: {http_path: up}}}}} | x-mure.task.container.health.probe.http_path: "up" is not a path

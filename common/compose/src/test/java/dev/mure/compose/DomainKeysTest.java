@@ -102,7 +102,7 @@ class DomainKeysTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            {name: "*.a.test", target: 80}      | domain "*.a.test": a wildcard certificate cannot be ordered automatically: add tls: internal
+            {name: "*.a.test", target: 80}      | domain "*.a.test": a wildcard certificate cannot be ordered automatically: add tls=internal
             {name: a.test, path: x, target: 80} | domain "a.testx": the path must start with a slash
             {name: a.test}                      | domain "a.test": give target
             {name: a.test, port: 80}            | unknown key

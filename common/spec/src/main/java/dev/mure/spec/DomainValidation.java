@@ -98,8 +98,7 @@ final class DomainValidation {
                 && checkSecret(domain.getCertificate(), problems)
                 && checkSecret(domain.getBasicAuth(), problems)
                 && problems.require(!domain.getAllowPreflight() || !domain.getBasicAuth().isEmpty(),
-                        "without a password, preflight requests pass anyway: leave out "
-                                + problems.spelling("allow-preflight", "allow_preflight"))
+                        "without a password, preflight requests pass anyway: leave out allow-preflight")
                 && checkTls(domain, problems)
                 && problems.require(domain.getProtocol() != Domain.Protocol.UNRECOGNIZED,
                         "the protocol is not known to this manager: use HTTP or H2C")
@@ -142,9 +141,8 @@ final class DomainValidation {
         if (!domain.getCertificate().isEmpty()) {
             return true;
         }
-        String alternatives = problems.spelling("tls=internal or certificate=SECRET", "tls: internal or certificate");
         return problems.require(!DomainSyntax.isWildcard(domain.getName()),
-                "a wildcard certificate cannot be ordered automatically: add " + alternatives);
+                "a wildcard certificate cannot be ordered automatically: add tls=internal or certificate=SECRET");
     }
 
     private static void checkConsistency(List<LocatedDomain> domains) {
@@ -173,7 +171,7 @@ final class DomainValidation {
         for (Mount mount : spec.getTask().getContainer().getMountsList()) {
             problems.require(mount.getReadOnly() || mount.getSource().isEmpty(), "an old and a new task would both"
                     + " write to " + quote(mount.getSource()) + ": mount it read-only, or replace the shares with "
-                    + problems.spelling("--update-canary 1", "'canary: 1'"));
+                    + problems.spelling("--update-canary 1", "'update-canary: 1'"));
         }
     }
 }

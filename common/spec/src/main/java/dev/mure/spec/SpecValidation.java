@@ -93,8 +93,7 @@ public final class SpecValidation {
                 problems.field("replicated_job.max_concurrent", "max-concurrent"));
         if (spec.hasReplicatedJob() || spec.hasGlobalJob()) {
             problems.field("update").require(spec.getUpdate().equals(UpdateConfig.getDefaultInstance()),
-                    "jobs may not have an update config: leave out "
-                            + problems.spelling("update-… and rollback-…", "update and rollback"));
+                    "jobs may not have an update config: leave out update-… and rollback-…");
             problems.field("rollback").warnIf(!spec.getRollback().equals(UpdateConfig.getDefaultInstance()),
                     "the rollback config of a job has no effect: leave it out");
         }
@@ -144,7 +143,7 @@ public final class SpecValidation {
                     + " or " + fields);
         } else if (expression.startsWith("TZ=") || expression.startsWith("CRON_TZ=")) {
             problems.fail("a time zone in the expression is not supported: set "
-                    + problems.spelling("--schedule-timezone", "time_zone") + " instead");
+                    + problems.spelling("--schedule-timezone", "schedule-timezone") + " instead");
         } else {
             problems.fail(quote(expression) + " is not a cron expression: write " + fields);
         }

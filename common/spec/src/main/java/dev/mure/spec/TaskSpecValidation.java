@@ -161,7 +161,7 @@ final class TaskSpecValidation {
         if (!host.isEmpty()) {
             ProblemCollector hostProblems = problems.field("probe.http_host", "health-host");
             hostProblems.require(!path.isEmpty(),
-                    "only an HTTP probe sends a host: add " + problems.spelling("--health-http", "http_path"));
+                    "only an HTTP probe sends a host: add " + problems.spelling("--health-http", "health-http"));
             hostProblems.require(PROBE_HOST.matcher(host).matches(),
                     quote(host)
                             + " is not a host name such as shop.example.com: use ASCII, and no scheme or path");

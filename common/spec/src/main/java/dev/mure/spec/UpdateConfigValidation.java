@@ -72,10 +72,10 @@ public record UpdateConfigValidation(String flagPrefix) {
         }
         ProblemCollector canaryWait = field("canary_wait", problems);
         if (canaryWait.checkDuration(config.getCanaryWait())) {
-            String prefix = problems.spelling(flagPrefix, "");
             canaryWait.require(config.hasCanary() || config.getSharesCount() > 0
                     || Durations.compare(config.getCanaryWait(), Durations.ZERO) == 0,
-                    "there is no canary to wait for: give " + prefix + "canary or " + prefix + "shares as well");
+                    "there is no canary to wait for: give " + flagPrefix + "canary or " + flagPrefix
+                            + "shares as well");
         }
     }
 
@@ -84,7 +84,7 @@ public record UpdateConfigValidation(String flagPrefix) {
         problems.require(shares.isEmpty() || (!config.hasCanary() && config.getPauseAfterCount() == 0),
                 "stages go either by shares of requests or by tasks: remove the shares, or " + problems.spelling(
                         "give --" + flagPrefix + "canary 0 and --" + flagPrefix + "pause-after ''",
-                        "canary and pause_after"));
+                        flagPrefix + "canary and " + flagPrefix + "pause-after"));
         for (Share share : shares) {
             if (share.getPercent() < 1 || share.getPercent() > MAX_SHARE_PERCENT) {
                 problems.fail(format(share) + " is not a share of the requests: use 1% to " + MAX_SHARE_PERCENT + "%");

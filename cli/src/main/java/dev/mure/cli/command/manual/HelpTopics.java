@@ -19,7 +19,7 @@ final class HelpTopics {
 
     private static final String EXTENSION = ".md";
     /** The reference pages that are topics; the other pages in {@code reference} are the help of commands. */
-    private static final List<String> REFERENCE_TOPICS = List.of("exit-codes", "files", "variables");
+    private static final List<String> REFERENCE_TOPICS = List.of("exit-codes", "files", "variables", "x-mure");
 
     private final SortedMap<String, Path> pages = new TreeMap<>();
 

@@ -3,6 +3,7 @@ package dev.mure.cli.command.manual;
 import dev.mure.cli.command.Command;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Invocation;
+import dev.mure.cli.command.stack.ExtensionTable;
 import dev.mure.cli.context.PrivateFile;
 import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
@@ -33,7 +34,9 @@ public final class ReferenceCommand implements Command {
     public ExitCode run(Invocation invocation) {
         String name = invocation.flags().onlyArgument("DIR");
         CommandDescription root = new CommandDescription(allCommands.get());
-        Map<String, String> pages = invocation.flags().isSet("--man") ? ManPage.of(root) : ReferencePages.of(root);
+        Map<String, String> pages = invocation.flags().isSet("--man")
+                ? ManPage.of(root)
+                : ReferencePages.of(root, ExtensionTable.all(invocation.environment()));
         try {
             Path directory = Files.createDirectories(Path.of(name));
             for (var page : pages.entrySet()) {

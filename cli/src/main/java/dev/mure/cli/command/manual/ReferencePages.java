@@ -1,15 +1,17 @@
 package dev.mure.cli.command.manual;
 
+import dev.mure.cli.command.stack.ExtensionTable;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import picocli.CommandLine.Model.OptionSpec;
 
 /**
  * Renders the Markdown pages of {@code docs/reference}: an index, one page per top-level command, and pages for exit
- * codes, variables and files.
+ * codes, variables, files and the keys of {@code x-mure}, with their JSON Schema.
  */
 final class ReferencePages {
 
@@ -30,7 +32,7 @@ final class ReferencePages {
     }
 
     /** Renders all pages, by file name. */
-    static Map<String, String> of(CommandDescription root) {
+    static Map<String, String> of(CommandDescription root, List<ExtensionTable> extensions) {
         Map<String, String> pages = new LinkedHashMap<>();
         pages.put("README.md", new ReferencePages("Reference").renderIndex(root));
         root.subcommands().forEach(command -> pages.put(command.simpleName() + ".md",
@@ -45,13 +47,37 @@ final class ReferencePages {
                 EnvironmentReference.FILES_AND_PORTS,
                 "Locations as installed by the packages. The services log to the journal: 'journalctl -u"
                         + " mure-manager -u mure-agent'."));
+        pages.put("x-mure.md", new ReferencePages("Keys of x-mure").renderExtensions(extensions));
+        pages.put(ExtensionSchema.FILE, ExtensionSchema.of(extensions));
         return pages;
+    }
+
+    private String renderExtensions(List<ExtensionTable> tables) {
+        page.append("""
+
+                In a [compose file](../compose-files.md#mures-own-settings-x-mure), each flag that Compose has no key for is a key under `x-mure`, and takes the flag's values.
+
+                For completion in an editor, copy [x-mure.schema.json](x-mure.schema.json) into your project and map it to your files beside Compose's own schema; in VS Code:
+                `"yaml.schemas": {"./x-mure.schema.json": "compose*.yml", "https://raw.githubusercontent.com/compose-spec/compose-spec/main/schema/compose-spec.json": "compose*.yml"}`.
+                """);
+        for (ExtensionTable table : tables) {
+            page.append("\n## Under `").append(table.section()).append("`\n\nFlags of `mure ").append(table.command())
+                    .append("`.\n");
+            appendHeader("Key", "Default", "Meaning");
+            for (OptionSpec option : table.options()) {
+                FlagDescription flag = FlagDescription.of(option);
+                appendRow("`" + ExtensionTable.keyOf(option.longestName()) + ": "
+                        + (flag.label().isEmpty() ? "true" : flag.label()) + "`", toMarkdown(flag.defaultValue()),
+                        toMarkdown(table.helpOfKey(flag.description())));
+            }
+        }
+        return page.toString();
     }
 
     private String renderIndex(CommandDescription root) {
         page.append("""
 
-                The commands below; [exit codes](exit-codes.md); [environment variables](variables.md); [files, sockets and ports](files.md).
+                The commands below; [exit codes](exit-codes.md); [environment variables](variables.md); [files, sockets and ports](files.md); [keys of `x-mure`](x-mure.md).
 
                 Every command takes `--help`, and `man mure` has them all. A flag without a value is off unless it is given, and can be given as
                 `--flag=false`. Defaults are those of a new object: an `update` changes only the settings that you specify.

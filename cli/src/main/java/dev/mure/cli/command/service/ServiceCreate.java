@@ -8,7 +8,6 @@ import dev.mure.cli.command.follow.ChangeFollower;
 import dev.mure.cli.command.service.flags.ImageFlags;
 import dev.mure.cli.command.service.flags.MessageFlag;
 import dev.mure.cli.command.service.flags.SpecFlags;
-import dev.mure.cli.command.service.flags.SpecTable;
 import dev.mure.cli.connect.ControlApiException;
 import dev.mure.cli.connect.ControlClient;
 import dev.mure.cli.process.CliUsageException;
@@ -41,8 +40,7 @@ final class ServiceCreate implements Command {
                                 + " update --force'. With --schedule, the default is replicated-job.")
                 .list("--env-file", "FILE",
                         "File of KEY=VALUE lines, read literally: quotes are part of the value. May be repeated.");
-        SpecTable.LISTS.forEach(list -> list.declareForCreate(specs.group(SpecTable.group(list))));
-        return SpecFlags.declare(ImageFlags.declare(MessageFlag.declare(specs.group(""))))
+        return SpecFlags.declare(ImageFlags.declare(MessageFlag.declare(SpecFlags.declareLists(specs))))
                 .footer("", "Example:",
                         "  mure service create --name web --replicas 3 --publish 8080:80 --update-delay 10s nginx:1.27")
                 .stopAtFirstArgument().build();

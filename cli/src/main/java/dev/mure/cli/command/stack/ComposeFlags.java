@@ -50,7 +50,7 @@ final class ComposeFlags {
         try {
             ComposeProject project = ComposeProject.load(new ComposeProject.Input(files, invocation.in(),
                     invocation.environment().variables(), Path.of(""), flags.values("--env-file"),
-                    flags.values("--profile"), interpolate));
+                    flags.values("--profile"), interpolate), ExtensionTable.flagKeys(invocation.environment()));
             T result = function.apply(project);
             invocation.warn(project.warnings());
             return result;

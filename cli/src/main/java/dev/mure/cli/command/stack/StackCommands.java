@@ -156,7 +156,8 @@ public final class StackCommands implements CommandGroup {
                     .build(), ExportStackResponse.getDefaultInstance());
             StaleReads.printNotice(invocation, exported.getStaleness(), exported.getIndex());
             invocation.warn(exported.getWarningsList());
-            invocation.out().append(ComposeWriter.write(exported.getStack()));
+            invocation.out().append(
+                    ComposeWriter.write(exported.getStack(), ExtensionTable.flagKeys(invocation.environment())));
             return ExitCode.OK;
         }
     }

@@ -72,7 +72,7 @@ public final class HealthCheckCauses {
                 .filter(domain -> domain.getRedirect().isEmpty() && !domain.getName().startsWith("*"))
                 .map(Domain::getName).findFirst().orElse("HOST");
         return new Advice(condition + "give the probe the host that visitors use"
-                + Remediation.inComposeFile(service, "http_host of the probe"),
+                + Remediation.inComposeFile(service, "x-mure.health-host"),
                 "mure service update --health-host " + host + ' ' + service.getName());
     }
 

@@ -56,6 +56,6 @@ final class RunCauses {
     }
 
     private static String composeKey(Service job) {
-        return Remediation.inComposeFile(job, "x-mure.job_timeout");
+        return Remediation.inComposeFile(job, "x-mure.job-timeout");
     }
 }

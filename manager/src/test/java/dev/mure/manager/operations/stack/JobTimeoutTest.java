@@ -236,11 +236,11 @@ class JobTimeoutTest {
     void adviceForAJobOfAStackNamesTheKeyThatOutlastsTheNextDeployment() throws RejectedException {
         stack.service("sync", "sync:1", spec -> hourly(StackScenario.job().apply(spec))).deploySuccessfully();
         pass(61);
-        assertThat(explanations()).singleElement().asString().contains("run-overdue", "x-mure.job_timeout");
+        assertThat(explanations()).singleElement().asString().contains("run-overdue", "x-mure.job-timeout");
 
         stack.service("sync", "sync:1", spec -> limited(hourly(StackScenario.job().apply(spec)))).deploy();
         pass(11);
-        assertThat(explanations()).singleElement().asString().contains("run-timed-out", "x-mure.job_timeout");
+        assertThat(explanations()).singleElement().asString().contains("run-timed-out", "x-mure.job-timeout");
     }
 
     @Test

@@ -23,7 +23,7 @@ final class HealthFlags {
                     "task.container.health.test", HealthFlags::shellCommand),
             new FieldFlag("", "--health-http", "PATH[:PORT]",
                     "Health check without a shell: the node requests this path and expects a status from 200 to 399."
-                            + " Default port: the target of the first domain or published port, or else 80.",
+                            + " Without a port: the target of the first domain or published port, or else 80.",
                     "task.container.health.probe", HealthFlags::httpProbe),
             new FieldFlag("", "--health-tcp", "PORT", "Health check without a shell: the node connects to this port.",
                     "task.container.health.probe", HealthFlags::tcpProbe),
@@ -113,6 +113,15 @@ final class HealthFlags {
     private static Object tcpProbe(Flags flags, String name, FieldDescriptor field) {
         return HealthProbe.newBuilder().setPort(Flags.parse(name, String.valueOf(flags.value(name)),
                 text -> PortText.parsePort(text, "a port from 1 to 65535"))).build();
+    }
+
+    static String formatHttp(HealthProbe probe) {
+        boolean withPort = !probe.getHttpPath().isEmpty() && probe.getPort() != 0;
+        return withPort ? probe.getHttpPath() + ':' + probe.getPort() : probe.getHttpPath();
+    }
+
+    static String formatTcp(HealthProbe probe) {
+        return probe.getHttpPath().isEmpty() ? String.valueOf(probe.getPort()) : "";
     }
 
     private static Object shellCommand(Flags flags, String name, FieldDescriptor field) {

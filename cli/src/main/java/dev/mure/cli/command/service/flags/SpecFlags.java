@@ -1,6 +1,7 @@
 package dev.mure.cli.command.service.flags;
 
 import com.google.protobuf.Duration;
+import dev.mure.cli.command.FieldFlag;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
@@ -14,16 +15,22 @@ import dev.mure.docker.text.ShellWords;
 import dev.mure.features.ProtoTime;
 import dev.mure.spec.SharedMemory;
 import dev.mure.spec.domain.DomainLabels;
+import dev.mure.spec.domain.DomainText;
 import dev.mure.v1.ContainerSpec;
+import dev.mure.v1.Domain;
 import dev.mure.v1.EndpointSpec;
 import dev.mure.v1.GlobalJobMode;
 import dev.mure.v1.GlobalMode;
+import dev.mure.v1.HealthProbe;
 import dev.mure.v1.ReplicatedJobMode;
 import dev.mure.v1.Schedule;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.Share;
 import dev.mure.v1.TaskSpec;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
@@ -66,6 +73,46 @@ public final class SpecFlags {
         LogFlags.declare(specs);
         return specs.group("").flag("-d", "--detach", "Do not wait for the service to converge.")
                 .flag("-q", "--quiet", "Print no progress.");
+    }
+
+    /** Declares the list flags of {@code create}. */
+    public static FlagSpecs declareLists(FlagSpecs specs) {
+        SpecTable.LISTS.forEach(list -> list.declareForCreate(specs.group(SpecTable.group(list))));
+        return specs.group("");
+    }
+
+    /** Returns the path of the field that each flag of {@code create} sets. A flag follows those that it requires. */
+    public static Map<String, String> fields() {
+        Map<String, String> fields = new LinkedHashMap<>();
+        SpecTable.LISTS.forEach(list -> fields.put(list.name(), list.accessor().paths().getFirst()));
+        HealthFlags.FIELDS.forEach(flag -> fields.put(flag.name(), flag.path()));
+        fields.put("--schedule", "schedule.cron");
+        fields.put("--schedule-timezone", "schedule.time_zone");
+        fields.put("--job-timeout", "job_timeout");
+        fields.put("--replicas", "replicated.replicas");
+        fields.put("--max-concurrent", "replicated_job.max_concurrent");
+        fields.put("--max-unavailable", "max_unavailable");
+        fields.put("--cap-add", "task.container.capability_add");
+        fields.put("--cap-drop", "task.container.capability_drop");
+        fields.put("--log-driver", "task.log_driver.name");
+        fields.put("--log-opt", "task.log_driver.options");
+        for (List<FieldFlag> rows : List.of(PolicyFlags.UPDATE.all(), PolicyFlags.ROLLBACK.all(), SpecTable.FIELDS)) {
+            rows.forEach(flag -> fields.put(flag.name(), flag.path()));
+        }
+        return fields;
+    }
+
+    /** Returns the inverses of the parsers that produce a whole message, for the flags that Compose has no key for. */
+    public static Map<String, Function<Object, String>> formatters() {
+        return Map.of("--domain", domain -> DomainText.format((Domain) domain),
+                "--health-http", probe -> HealthFlags.formatHttp((HealthProbe) probe),
+                "--health-tcp", probe -> HealthFlags.formatTcp((HealthProbe) probe));
+    }
+
+    /** Applies the flags of {@code create} to a spec that has its mode. */
+    public static void applyToNew(Flags flags, ServiceSpec.Builder spec, CliEnvironment environment) {
+        SpecTable.LISTS.forEach(list -> list.applyToNew(flags, spec, environment));
+        apply(flags, spec);
     }
 
     private static void apply(Flags flags, ServiceSpec.Builder spec) {
@@ -163,8 +210,7 @@ public final class SpecFlags {
         container.addAllArgs(flags.arguments().subList(1, flags.arguments().size()));
         container.addAllEnv(
                 new EnvEdits(environment).addFiles("--env-file", flags.values("--env-file")).entries());
-        SpecTable.LISTS.forEach(list -> list.applyToNew(flags, spec, environment));
-        apply(flags, spec);
+        applyToNew(flags, spec, environment);
         return buildNormalized(spec);
     }
 

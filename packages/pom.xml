@@ -155,10 +155,14 @@
               <group>System Environment/Daemons</group>
               <summary>Cluster manager for containers</summary>
               <license>Apache-2.0</license>
+              <requires>
+                <require>rsync</require>
+              </requires>
               <recommends>
                 <recommend>conntrack-tools</recommend>
                 <recommend>iproute</recommend>
                 <recommend>nftables</recommend>
+                <recommend>restic</recommend>
                 <recommend>wireguard-tools</recommend>
               </recommends>
               <afterInstallation>

@@ -136,6 +136,14 @@ groups:
           summary: "The certificate of {{ $labels.domain }} expires soon, or has expired"
           description: "'mure explain' shows why it was not renewed."
 
+      - alert: MureVolumeBackupFailing
+        expr: max by (cluster, volume) (mure_volume_backup_failing and on (cluster, instance) mure_ready == 1) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: "The backup of volume {{ $labels.volume }} has failed or is overdue"
+          description: "'mure explain' shows the cause, and 'mure volume backup {{ $labels.volume }}' takes one now."
+
       - alert: MureScheduledJobFailed
         expr: max by (cluster, service) (mure_job_last_run_failed and on (cluster, instance) mure_ready == 1) > 0
         labels:

@@ -50,7 +50,7 @@ disconnect() { on "$1" 'ip link set host0 down'; }
 reconnect() { on "$1" 'ip link set host0 up'; }
 
 create_base() {
-    local packages=systemd,systemd-sysv,dbus,iproute2,sudo,curl,nftables,libfaketime,docker.io units=$base/etc/systemd/system
+    local packages=systemd,systemd-sysv,dbus,iproute2,sudo,curl,nftables,rsync,libfaketime,docker.io units=$base/etc/systemd/system
     if [ "$(cat "$base/complete" 2>/dev/null)" != $packages ]; then
         step 'a small Debian'
         rm -rf "$base"

@@ -14,6 +14,7 @@ import dev.mure.manager.api.control.object.DomainCalls;
 import dev.mure.manager.api.control.object.FileCalls;
 import dev.mure.manager.api.control.object.ImageCalls;
 import dev.mure.manager.api.control.object.NetworkCalls;
+import dev.mure.manager.api.control.object.VolumeBackupCalls;
 import dev.mure.manager.api.control.object.VolumeCalls;
 import dev.mure.manager.api.control.overview.ClusterWatches;
 import dev.mure.manager.api.control.service.ServiceCalls;
@@ -252,6 +253,7 @@ final class ManagerServer {
                 new FileCalls(ids),
                 new VolumeCalls(),
                 new UsageCalls(state, agents.usage, agents.traffic),
+                new VolumeBackupCalls(ids, agents.queries),
                 new NetworkCalls(ids, state),
                 new ImageCalls(state, agents.streams),
                 new DomainCalls(InstantSource.system()),

@@ -58,6 +58,10 @@ class MetricsTest {
         Awaitility.await().atMost(TIMEOUT).until(() -> scrape().contains("seconds{domain=\"a.test\"}"));
         create("migrate", "\"replicatedJob\": {\"totalCompletions\": 1}");
         create("report", "\"replicatedJob\": {}, \"schedule\": {\"cron\": \"17 3 29 2 *\"}");
+        RawHttp.FullResponse policy = manager.call("SetBackupPolicy", """
+                {"request": {"id": "policy"}, "volume": "data", "policy": {"schedule": {"cron": "@daily"}}}
+                """);
+        assertThat(policy.status()).as(policy.text()).isEqualTo(200);
     }
 
     /** Creates a service, whose tasks never run because there is no agent. */
@@ -81,11 +85,11 @@ class MetricsTest {
         assertThat(documented).containsAllEntriesOf(exported);
         assertThat(documented.keySet()).containsAll(exported.keySet());
         documented.keySet().removeAll(exported.keySet());
-        // These have no samples yet: there are no followers, no calls have been made, and no snapshot is due.
+        // These have no samples yet: there are no followers, no calls have been made, and no snapshot or backup is due.
         assertThat(documented.keySet()).as("documented but not exported")
                 .isSubsetOf("mure_calls_total", "mure_call_seconds", "mure_raft_follower_lag_entries",
                         "mure_snapshot_bytes", "mure_snapshot_index",
-                        "mure_snapshot_timestamp_seconds");
+                        "mure_snapshot_timestamp_seconds", "mure_volume_backup_timestamp_seconds");
     }
 
     @ParameterizedTest

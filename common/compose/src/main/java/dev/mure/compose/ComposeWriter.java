@@ -49,6 +49,7 @@ public final class ComposeWriter {
                             .withUnlessEmpty("depends_on",
                                     dependencies)));
         }
+        BackupKeys.write(stack, declarations);
         YamlValue document = declarations.namespace().document();
         if (document.get(NETWORKS).get(NetworkKeys.DEFAULT).children().isEmpty()) {
             document = document.withUnlessEmpty(NETWORKS, document.get(NETWORKS).without(NetworkKeys.DEFAULT));

@@ -22,7 +22,8 @@ import java.util.stream.Stream;
 final class MountKeys {
     static final KeyTable DECLARATION = StackNamespace.declarationKeys(VolumeOptions.getDescriptor())
             .field("driver", "driver_config.name")
-            .field("driver_opts", "driver_config.options");
+            .field("driver_opts", "driver_config.options")
+            .withExtension();
     static final ValueSyntax DECLARATION_SYNTAX = DECLARATION.withPreprocessor(MountKeys::resolveDevice);
     static final KeyTable KEYS = new KeyTable(Mount.getDescriptor())
             .fields("type", "source", "target", "read_only")

@@ -57,7 +57,10 @@ record StackNamespace(String stack, YamlValue document, WarningCollector warning
     /** Warns about settings of external objects, which have no effect. */
     void warnAboutExternals(String section) {
         document.get(section).children().stream().filter(StackNamespace::isExternal)
-                .flatMap(declaration -> declaration.without("external").without("name").without("driver").children()
+                .flatMap(declaration -> declaration.without("external").without("name").without("driver")
+                        .filter(value -> !section.equals(BackupKeys.VOLUMES)
+                                || !value.equals(declaration.get(MureExtension.KEY)))
+                        .children()
                         .stream())
                 .forEach(value -> warnings.addNoEffect(value, "an external object is used unchanged"
                         + (value.location().key().equals("internal") && Scalars.parseBoolean(value)

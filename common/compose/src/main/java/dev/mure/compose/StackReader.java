@@ -51,6 +51,7 @@ record StackReader(StackNamespace namespace, Map<String, FlagKeys> flagKeys, Err
         }));
         errors.run(() -> ServiceAliases.addTo(specs, services, namespace.warnings()));
         return stack.addAllNetworks(NetworkKeys.ownedNetworks(stack.getServicesList(), namespace, errors))
+                .addAllVolumes(BackupKeys.read(namespace, FlagKeys.of(flagKeys, BackupKeys.VOLUMES), errors))
                 .addAllSecrets(
                         SecretAndConfigKeys.ownedFiles(SecretAndConfigKeys.SECRETS, namespace, contentReader, errors))
                 .addAllConfigs(

@@ -25,7 +25,7 @@ public final class SpecValidation {
 
     public static final int MAX_REPLICAS = 100_000;
     public static final int MAX_CRON_LENGTH = 256;
-    private static final String CRON_FIELDS = "[\\w*/,-]+( +[\\w*/,-]+){4}";
+    static final String CRON_FIELDS = "[\\w*/,-]+( +[\\w*/,-]+){4}";
     private static final int MAX_NAME = 63;
 
     private static final Pattern NAME = Pattern.compile("[a-zA-Z0-9](?:[a-zA-Z0-9_-]*[a-zA-Z0-9])?");

@@ -37,6 +37,7 @@ public final class StackStates {
         return Stream.of(stack.getRollout(), stack.getPrevious())
                 .filter(rollout -> rollout.getState() == RolloutState.ROLLOUT_STATE_COMPLETED)
                 .filter(rollout -> rollout.getReplacedFileIdsCount() > 0
+                        || rollout.getReplacedBackupPoliciesCount() > 0
                         || rollout.getStepsList().stream().anyMatch(StackStep::getTouched))
                 .findFirst();
     }

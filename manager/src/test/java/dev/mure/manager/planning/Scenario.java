@@ -44,6 +44,7 @@ import dev.mure.v1.TaskSpec;
 import dev.mure.v1.TaskState;
 import dev.mure.v1.Transaction;
 import dev.mure.v1.UpdateConfig;
+import dev.mure.v1.VolumeSupport;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -299,6 +300,12 @@ public final class Scenario {
     /** Opens a new session without a device inventory, as an agent does when it starts. */
     public Scenario withoutDeviceReport(String node) {
         return commit(nodes.reconnectWith(node, NodeDescription.Builder::clearDevices));
+    }
+
+    /** Reconnects the node with an agent that has rsync and restic. */
+    public Scenario withRestic(String node) {
+        return commit(nodes.reconnectWith(node,
+                description -> description.setVolumeSupport(VolumeSupport.newBuilder().setRestic(true))));
     }
 
     /** Sets the hostname that the node reports. */

@@ -30,7 +30,8 @@ public final class DoctorCommand implements Command {
     @Override
     public CommandSpec spec() {
         return FlagSpecs.command("[MANAGER...]", "Check that this machine meets the requirements for a node.", "",
-                "Checks the system, container engine, network prerequisites, disk, clock and ports. On a node, also"
+                "Checks the system, container engine, network prerequisites, disk, clock, rsync, restic and ports."
+                        + " On a node, also"
                         + " checks that all other nodes are reachable; elsewhere, the managers that you specify,"
                         + " such as 10.0.0.1. Exits with 1 if a check fails.")
                 .build();
@@ -43,6 +44,7 @@ public final class DoctorCommand implements Command {
         List<Diagnosis> findings = new ArrayList<>(List.of(host.checkSystem(),
                 host.checkEngine(Path.of("/var/run/docker.sock")), NetworkChecks.check(root), host.checkLimits(),
                 host.checkDisk(Path.of("/var/lib/mure")), host.checkClock()));
+        findings.addAll(new VolumeToolChecks(new PackageManager(root)).check());
         List<NodeView> nodes = nodes(invocation);
         findings.add(HostSystem.checkPort(GRPC_PORT, "client and agent connections to a manager", !nodes.isEmpty()));
         findings.add(HostSystem.checkPort(RAFT_PORT, "traffic between managers", !nodes.isEmpty()));

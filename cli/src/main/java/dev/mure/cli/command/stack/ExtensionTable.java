@@ -4,9 +4,11 @@ import com.google.protobuf.Message;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.service.flags.SpecFlags;
+import dev.mure.cli.command.volume.BackupFlags;
 import dev.mure.cli.process.CliEnvironment;
 import dev.mure.cli.process.CliUsageException;
 import dev.mure.compose.FlagKeys;
+import dev.mure.v1.BackupPolicy;
 import dev.mure.v1.ServiceSpec;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -41,7 +43,7 @@ public record ExtensionTable(String section, String command, CommandSpec declare
     }
 
     public static List<ExtensionTable> all(CliEnvironment environment) {
-        return List.of(services(environment));
+        return List.of(services(environment), volumes());
     }
 
     /** Returns the keys as the reader and writer of compose files take them, by section. */
@@ -62,6 +64,19 @@ public record ExtensionTable(String section, String command, CommandSpec declare
                 SpecFlags.declare(SpecFlags.declareLists(FlagSpecs.command(""))).build(), fields,
                 SpecFlags.formatters(), composeKeys, FlagKeys.nestedKeysOfService(),
                 (flags, spec) -> SpecFlags.applyToNew(flags, (ServiceSpec.Builder) spec, environment));
+    }
+
+    private static ExtensionTable volumes() {
+        return new ExtensionTable("volumes", "volume update", BackupFlags.declare(FlagSpecs.command("")).build(),
+                BackupFlags.fields(), Map.of(), Map.of(), List.of(),
+                (flags, policy) -> {
+                    try {
+                        BackupFlags.apply(flags, (BackupPolicy.Builder) policy);
+                    } catch (CliUsageException e) {
+                        // The location of the error names the key already.
+                        throw new CliUsageException(e.getMessage().replaceFirst("^backup-[a-z-]+: ", ""));
+                    }
+                });
     }
 
     /** Returns the flags that are keys. */

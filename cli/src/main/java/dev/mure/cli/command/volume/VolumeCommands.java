@@ -16,21 +16,24 @@ import picocli.CommandLine.Model.CommandSpec;
 public final class VolumeCommands implements CommandGroup {
     @Override
     public String description() {
-        return "Manage volumes: list, inspect, release and remove them.";
+        return "Manage volumes: list, back up, restore and remove them.";
     }
 
     @Override
     public List<String> verbs() {
-        return List.of("inspect", "ls", "release", "rm");
+        return List.of("backup", "backups", "inspect", "ls", "release", "rm", "update");
     }
 
     @Override
     public @Nullable Command verb(String name) {
         return switch (name) {
+            case "backup" -> new VolumeBackUp();
+            case "backups" -> new SnapshotList();
             case "inspect" -> new VolumeInspect();
             case "ls", "list" -> new VolumeList();
             case "release" -> new VolumeRelease();
             case "rm", "remove" -> new VolumeRemove();
+            case "update" -> new VolumeUpdate();
             default -> null;
         };
     }

@@ -35,6 +35,11 @@ final class VolumeDocument {
             nodes.add(node(node));
         }
         document.put("Nodes", nodes);
+        if (view.hasBackups()) {
+            document.put("Backups", BackupText.document(view.getBackups()));
+        } else {
+            document.putOmittedObject("Backups", BackupText.document(view.getBackups()));
+        }
         return document;
     }
 

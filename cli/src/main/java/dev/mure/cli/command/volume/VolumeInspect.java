@@ -29,7 +29,7 @@ final class VolumeInspect implements Command {
         Flags flags = invocation.flags();
         List<String> names = flags.requireArguments("VOLUME");
         ListVolumesResponse response = invocation.client().call(ListVolumesRequest.newBuilder()
-                .addAllNames(names).setConsistency(StaleReads.consistency(flags)).build(),
+                .addAllNames(names).setWithBackupsOnly(true).setConsistency(StaleReads.consistency(flags)).build(),
                 ListVolumesResponse.getDefaultInstance());
         StaleReads.printNotice(invocation, response.getStaleness(), response.getIndex());
         List<Object> documents = new ArrayList<>();

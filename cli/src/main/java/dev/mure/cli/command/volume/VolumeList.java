@@ -1,5 +1,6 @@
 package dev.mure.cli.command.volume;
 
+import com.google.protobuf.Timestamp;
 import dev.mure.cli.command.Command;
 import dev.mure.cli.command.FilterFlag;
 import dev.mure.cli.command.FlagSpecs;
@@ -47,13 +48,18 @@ final class VolumeList implements Command {
                 throw Flags.invalid("--filter dangling", dangling, "true or false");
             }
         }
+        // Scripts pass these lists to 'volume rm'.
+        boolean showsBackupsOnly = !flags.isSet("--quiet") && filters.valuesOf("dangling").isEmpty();
         ListVolumesResponse response = invocation.client()
-                .call(ListVolumesRequest.newBuilder().setConsistency(StaleReads.consistency(flags)).build(),
+                .call(ListVolumesRequest.newBuilder().setWithBackupsOnly(showsBackupsOnly)
+                        .setConsistency(StaleReads.consistency(flags)).build(),
                         ListVolumesResponse.getDefaultInstance());
         StaleReads.printNotice(invocation, response.getStaleness(), response.getIndex());
         List<Row> rows = new ArrayList<>();
         for (VolumeView volume : response.getVolumesList()) {
-            for (VolumeNode node : volume.getNodesList()) {
+            for (VolumeNode node : volume.getNodesCount() == 0
+                    ? List.of(VolumeNode.getDefaultInstance())
+                    : volume.getNodesList()) {
                 if (matches(volume, node, filters)) {
                     rows.add(new Row(volume, node));
                 }
@@ -69,7 +75,7 @@ final class VolumeList implements Command {
             }
             return ExitCode.OK;
         }
-        return FormatFlags.print(listing(rows), invocation);
+        return FormatFlags.print(listing(rows, response.getNow()), invocation);
     }
 
     private static boolean matches(VolumeView volume, VolumeNode node, FilterFlag filters) {
@@ -115,18 +121,20 @@ final class VolumeList implements Command {
         return true;
     }
 
-    private static Listing listing(List<Row> rows) {
+    private static Listing listing(List<Row> rows, Timestamp now) {
         boolean showStatus = false;
         for (Row row : rows) {
             showStatus |= !status(row.node).isEmpty();
         }
         Listing listing = new Listing(List.of(new Listing.Column("Driver", "DRIVER"),
                 new Listing.Column("Name", "VOLUME NAME"), new Listing.Column("Node", "NODE"),
-                new Listing.Column("Users", "USED BY"), new Listing.Column("Status", "STATUS", showStatus),
+                new Listing.Column("Users", "USED BY"), new Listing.Column("Backup", "BACKUP"),
+                new Listing.Column("Status", "STATUS", showStatus),
                 new Listing.Column("Labels", "LABELS", false), new Listing.Column("Scope", "SCOPE", false)));
         for (Row row : rows) {
             listing.add(VolumeDocument.DRIVER, row.volume.getVolume().getName(), row.node.getName(),
-                    String.join(", ", row.node.getUsersList()), status(row.node), formatLabels(row.volume),
+                    String.join(", ", row.node.getUsersList()), BackupText.newest(row.volume.getBackups(), now),
+                    status(row.node), formatLabels(row.volume),
                     VolumeDocument.DRIVER);
         }
         return listing;
@@ -136,6 +144,9 @@ final class VolumeList implements Command {
      * Returns the status of a volume on a node; empty if nothing is wrong. The table omits the column if all are empty.
      */
     static String status(VolumeNode node) {
+        if (node.getId().isEmpty()) {
+            return "on no node";
+        }
         if (node.getRemoved()) {
             return "node was removed";
         }

@@ -5,8 +5,11 @@ import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.connect.ControlApiException;
+import dev.mure.cli.process.CliUsageException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.client.transport.Code;
+import dev.mure.v1.RemoveVolumeBackupsRequest;
+import dev.mure.v1.RemoveVolumeBackupsResponse;
 import dev.mure.v1.RemoveVolumeRequest;
 import dev.mure.v1.RemoveVolumeResponse;
 import picocli.CommandLine.Model.CommandSpec;
@@ -22,15 +25,24 @@ final class VolumeRemove implements Command {
                                 + " it returns.")
                 .aliases("remove")
                 .flag("-f", "--force", "Do not fail if the volume does not exist.")
+                .flag("--backups", "Delete the volume's backups in the cluster instead. Those in S3 stay.")
+                .value("--node", "NODE", "With --backups: only those on this node.")
                 .build();
     }
 
     @Override
     public ExitCode run(Invocation invocation) {
         Flags flags = invocation.flags();
+        if (flags.has("--node") && !flags.isSet("--backups")) {
+            throw new CliUsageException("--node needs --backups: a volume is deleted on all nodes");
+        }
         ExitCode exitCode = ExitCode.OK;
         for (String volume : flags.requireArguments("VOLUME")) {
             try {
+                if (flags.isSet("--backups")) {
+                    removeBackups(invocation, volume);
+                    continue;
+                }
                 RemoveVolumeResponse response = invocation.client().call(RemoveVolumeRequest.newBuilder()
                         .setRequest(invocation.newRequestId(0)).setName(volume).build(),
                         RemoveVolumeResponse.getDefaultInstance());
@@ -51,5 +63,20 @@ final class VolumeRemove implements Command {
             }
         }
         return exitCode;
+    }
+
+    private static void removeBackups(Invocation invocation, String volume) {
+        RemoveVolumeBackupsRequest.Builder request =
+                RemoveVolumeBackupsRequest.newBuilder().setRequest(invocation.newRequestId(0)).setVolume(volume);
+        String node = invocation.flags().value("--node");
+        if (node != null) {
+            if (node.isEmpty()) {
+                throw Flags.invalid("--node", node, "a node's name or id");
+            }
+            request.setNode(node);
+        }
+        invocation.warn(invocation.client().call(request.build(), RemoveVolumeBackupsResponse.getDefaultInstance())
+                .getWarningsList());
+        invocation.out().append(volume).append('\n');
     }
 }

@@ -11,8 +11,12 @@ import dev.mure.cli.testing.FakeTime;
 import dev.mure.compose.ComposeProject;
 import dev.mure.compose.ComposeWriter;
 import dev.mure.compose.yaml.ComposeException;
+import dev.mure.spec.BackupPolicies;
+import dev.mure.spec.BackupSetting;
+import dev.mure.v1.BackupPolicy;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.StackSpec;
+import dev.mure.v1.StackVolume;
 import java.io.ByteArrayInputStream;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -207,6 +211,53 @@ class ExtensionTableTest {
                 web("x-mure:\n      domain:\n        - a.test:80\n        - " + entry + "\n        - z.test:80")))
                 .singleElement().asString().startsWith("standard input:7: services.web.x-mure.domain: ")
                 .contains(message);
+    }
+
+    @Test
+    void aVolumeTakesTheBackupFlagsAndIsExportedWithThem() {
+        StackSpec stack = read("""
+                services:
+                  db: {image: db, volumes: ["data:/data"]}
+                volumes:
+                  data:
+                    x-mure:
+                      backup-schedule: "@hourly"
+                      backup-to: [cluster, "s3=https://s3.test/b/,credentials=key,password=outside"]
+                      backup-keep: last=2,weekly=4
+                      backup-max-pause: 30
+                      backup-before: dump > /data/$$HOSTNAME
+                  other: {external: true, x-mure: {backup-schedule: "@daily"}}
+                  plain:
+                secrets: {key: {environment: PORT}}
+                """);
+        assertThat(stack.getVolumesList()).extracting(StackVolume::getName).containsExactly("other", "shop_data");
+        BackupPolicy policy = stack.getVolumes(1).getBackupPolicy();
+        assertThat(BackupSetting.TO.format(policy)).containsExactly("cluster",
+                "s3=https://s3.test/b,credentials=shop_key,password=outside");
+        assertThat(policy.getBeforeList()).containsExactly("/bin/sh", "-c", "dump > /data/$HOSTNAME");
+        assertThat(policy.getMaxPause().getSeconds()).isEqualTo(30);
+        StackSpec.Builder stored = stack.toBuilder();
+        stored.getVolumesBuilderList()
+                .forEach(volume -> volume.setBackupPolicy(BackupPolicies.complete(volume.getBackupPolicy())));
+        StackSpec exported = read(export(stored.build()));
+        assertThat(exported.getVolumes(1)).isEqualTo(stack.getVolumes(1));
+        assertThat(exported.getVolumes(0).getName()).isEqualTo("other");
+        assertThat(exported.getServices(0).getSpec().getTask().getContainer().getMountsList())
+                .isEqualTo(stack.getServices(0).getSpec().getTask().getContainer().getMountsList());
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            x-mure: {backup-schedule: hourly}                          | .backup-schedule: "hourly" is not a cron expression
+            x-mure: {backup-shedule: "@daily"}                         | .backup-shedule: unknown key: did you mean
+            x-mure: {backup-keep: last=0}                              | .backup-keep: keep at least one snapshot
+            x-mure: {backup-to: s3}                                    | .backup-to: write cluster, or s3=URL
+            name: "d-{{.Task.Slot}}", x-mure: {backup-to: cluster}     | : volume "d-{{.Task.Slot}}" is a template
+            driver_opts: {type: nfs}, x-mure: {backup-to: cluster}     | : a volume with a driver or driver_opts
+            """)
+    void reportsAWrongBackupPolicyAtItsKey(String keys, String message) {
+        assertThat(errors("services: {db: {image: db}}\nvolumes:\n  data: {" + keys + "}\n")).singleElement()
+                .asString().startsWith("standard input:3: volumes.data.x-mure" + message);
     }
 
     private static String web(String lines) {

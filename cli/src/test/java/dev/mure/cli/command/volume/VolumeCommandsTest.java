@@ -57,10 +57,10 @@ class VolumeCommandsTest {
     @Test
     void listsARowForEachNode() {
         assertThat(CliRun.of(manager, "volume", "ls").out()).isEqualTo("""
-                DRIVER    VOLUME NAME   NODE      USED BY       STATUS
-                local     dbdata        n1        db.1         \s
-                local     dbdata        n2        db.2, job.1   node is down
-                local     old           n1                      being removed: volume is in use
+                DRIVER    VOLUME NAME   NODE      USED BY       BACKUP    STATUS
+                local     dbdata        n1        db.1          never    \s
+                local     dbdata        n2        db.2, job.1   never     node is down
+                local     old           n1                      never     being removed: volume is in use
                 """);
     }
 

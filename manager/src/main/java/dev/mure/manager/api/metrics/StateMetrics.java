@@ -5,11 +5,13 @@ import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.judging.FailingRevisions;
 import dev.mure.manager.planning.schedule.ScheduledRuns;
+import dev.mure.manager.planning.storage.BackupRecords;
 import dev.mure.manager.replication.raft.RaftMember;
 import dev.mure.manager.replication.raft.disk.DiskUsage;
 import dev.mure.manager.state.history.LostHistory;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.DivergedNode;
+import dev.mure.v1.NamedObject;
 import dev.mure.v1.Node;
 import dev.mure.v1.NodeState;
 import dev.mure.v1.Rollout;
@@ -64,6 +66,10 @@ public final class StateMetrics {
                 "service", callback -> collectLastResults(state.get(), callback));
         metrics.gauges("mure_job_next_run_timestamp_seconds", "When a scheduled job is due next, Unix time.",
                 "service", callback -> collectDueTimes(state.get(), callback));
+        metrics.gauges("mure_volume_backup_failing", "1 if a volume's last backup failed or one is overdue, else 0.",
+                "volume", callback -> collectBackupProblems(state.get(), callback));
+        metrics.gauges("mure_volume_backup_timestamp_seconds", "The moment of a volume's newest backup, Unix time.",
+                "volume", callback -> collectNewestBackups(state.get(), callback));
     }
 
     /** Registers the metric of lost history, which needs no leader. */
@@ -151,6 +157,21 @@ public final class StateMetrics {
             if (job.getScheduleStatus().hasNextDue()) {
                 callback.call((double) job.getScheduleStatus().getNextDue().getSeconds(), job.getName());
             }
+        }
+    }
+
+    private static void collectBackupProblems(ClusterState state, GaugeWithCallback.Callback callback) {
+        for (NamedObject record : BackupRecords.all(state)) {
+            if (record.getVolumeBackups().hasPolicy()) {
+                callback.call(record.getVolumeBackups().hasProblem() ? 1 : 0, record.getName());
+            }
+        }
+    }
+
+    private static void collectNewestBackups(ClusterState state, GaugeWithCallback.Callback callback) {
+        for (NamedObject record : BackupRecords.all(state)) {
+            BackupRecords.newest(record.getVolumeBackups()).ifPresent(
+                    location -> callback.call((double) location.getNewest().getTime().getSeconds(), record.getName()));
         }
     }
 

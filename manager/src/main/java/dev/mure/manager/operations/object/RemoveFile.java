@@ -1,6 +1,7 @@
 package dev.mure.manager.operations.object;
 
 import dev.mure.manager.operations.ObjectLookup;
+import dev.mure.manager.planning.storage.BackupRecords;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
@@ -41,6 +42,13 @@ public record RemoveFile(RemoveFileRequest request) implements Decision<RemoveFi
                     FileReference.kindName(kind) + " '" + file.getName()
                             + "' is in use by the following service" + (users.size() == 1 ? "" : "s") + ": "
                             + String.join(", ", users));
+        }
+        List<String> volumes =
+                kind == KindCase.SECRET ? BackupRecords.volumesUsingSecret(pending, file.getName()) : List.of();
+        if (!volumes.isEmpty()) {
+            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "secret '" + file.getName()
+                    + "' is in use by the backups of the following volume" + (volumes.size() == 1 ? "" : "s") + ": "
+                    + String.join(", ", volumes));
         }
         List<Mutation> mutations = pending.objects(kind)
                 .stream()

@@ -36,6 +36,7 @@ public final class VolumeViews {
 
     public VolumeView view(NamedObject volume) {
         VolumeView.Builder view = VolumeView.newBuilder().setVolume(volume);
+        BackupViews.of(state, volume.getName()).ifPresent(view::setBackups);
         volume.getVolume().getHoldersList().forEach(holder -> view.addNodes(nodeView(holder)));
         return view.build();
     }

@@ -73,8 +73,10 @@ public final class DeployStack implements Decision<DeployStackResponse> {
                 .setAuthor(author)
                 .setStartedAt(StateTime.wallTime(pending, nowMillis))
                 .addAllReplacedFileIds(unfinished.getReplacedFileIdsList())
+                .addAllReplacedBackupPolicies(unfinished.getReplacedBackupPoliciesList())
                 .addAllNewObjectIds(unfinished.getNewObjectIdsList());
         new StackObjects(transaction, ids, rollout, response).apply(spec);
+        new StackBackups(transaction).deploy(spec, rollout, response);
         FileConsumers consumers = new FileConsumers(transaction.state(), rollout.getReplacedFileIdsList());
         rollout.addAllSteps(
                 new StackPlanBuilder(transaction, ids, images, consumers, response).build(request,
@@ -86,6 +88,7 @@ public final class DeployStack implements Decision<DeployStackResponse> {
         Stack.Builder next = Stack.newBuilder().setRollout(rollout);
         StackStates.lastCompleted(current).ifPresent(next::setPrevious);
         boolean hasChanges = replaces || rollout.getReplacedFileIdsCount() > 0
+                || rollout.getReplacedBackupPoliciesCount() > 0
                 || rollout.getStepsList().stream().anyMatch(ReadySteps::isUnfinished);
         // Also store the stack if only its dependencies or deployed settings change, or to confirm the state after a
         // rollback as the desired one.

@@ -39,6 +39,8 @@ public record RemoveStack(String name, IdSource ids) implements Decision<RemoveS
             response.addChanges(change(StackObjects.kindName(object.getKindCase()), object.getName(),
                     removed ? Effect.REMOVED : Effect.LEFT));
         }
+        // Only now, so that the secrets with which the backups in S3 can be restored are left.
+        new StackBackups(transaction).end(name);
         transaction.put(NamedObject.newBuilder()
                 .setId(existing.map(NamedObject::getId).orElseGet(ids::next))
                 .setName(name)

@@ -3,6 +3,7 @@ package dev.mure.manager.operations.stack;
 import dev.mure.docker.StackLabel;
 import dev.mure.manager.operations.ObjectLookup;
 import dev.mure.manager.operations.RequestChecks;
+import dev.mure.manager.planning.storage.BackupRecords;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Label;
@@ -54,6 +55,12 @@ public final class StackMembers {
                 .flatMap(kind -> state.objects(kind).stream().sorted(Comparator.comparing(NamedObject::getName)))
                 .filter(object -> !object.getSuperseded() && StackLabel.belongsTo(object.getLabelsList(), name))
                 .toList();
+    }
+
+    /** Returns the backup records of the volumes whose policy the stack defines. */
+    public static List<NamedObject> backups(ClusterState state, String name) {
+        return BackupRecords.all(state).stream()
+                .filter(record -> StackLabel.belongsTo(record.getLabelsList(), name)).toList();
     }
 
     /** Describes the stack that owns an object, for error messages. */

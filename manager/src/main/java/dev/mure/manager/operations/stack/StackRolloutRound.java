@@ -58,6 +58,7 @@ record StackRolloutRound(TransactionBuilder transaction, IdSource ids, StackRoll
     void startRollback(String reason) {
         if (!StackStates.isRollback(rollout)) {
             rollout.getStepsList().forEach(new ImageRollback(transaction)::restoreName);
+            new StackBackups(transaction).rollBack(rollout);
         }
         StackDomains.cancelHandovers(transaction, rollout.getStepsList());
         Set<String> withdrawn = new HashSet<>(rollout.getReplacedFileIdsList());

@@ -4,6 +4,7 @@ import dev.mure.manager.planning.NodeUnavailability;
 import dev.mure.manager.planning.scheduler.RejectedNode;
 import dev.mure.manager.planning.storage.RemovalFence;
 import dev.mure.manager.state.history.LostHistory;
+import dev.mure.v1.BackupProblem;
 import dev.mure.v1.Domain;
 import dev.mure.v1.DomainView;
 import dev.mure.v1.MachineRange;
@@ -297,6 +298,14 @@ sealed interface Cause {
         @Override
         public ProblemKind problem() {
             return ProblemKind.DOMAIN_FAILING;
+        }
+    }
+
+    /** The last backup of a volume has failed, or the next one is overdue. */
+    record NotBackedUp(String volume, BackupProblem backup) implements Cause {
+        @Override
+        public ProblemKind problem() {
+            return backup.getOverdue() ? ProblemKind.BACKUP_OVERDUE : ProblemKind.BACKUP_FAILED;
         }
     }
 

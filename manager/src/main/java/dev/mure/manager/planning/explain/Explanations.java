@@ -33,6 +33,7 @@ public final class Explanations {
     private final NodeCauses nodeCauses;
     private final ServiceCauses serviceCauses;
     private final DomainCauses domainCauses;
+    private final BackupCauses backupCauses;
     private final FindingText findingText;
 
     /**
@@ -47,6 +48,7 @@ public final class Explanations {
         this.nodeCauses = new NodeCauses(state, nowMillis, managers, slotCauses);
         this.serviceCauses = new ServiceCauses(state, nowMillis);
         this.domainCauses = new DomainCauses(state, nowMillis);
+        this.backupCauses = new BackupCauses(state, nowMillis);
         this.findingText = new FindingText(state, nowMillis, new RootCauses(state, managers));
     }
 
@@ -178,6 +180,8 @@ public final class Explanations {
                 .filter(finding -> serviceCause.filter(cause -> alreadyExplains(cause, finding.cause())).isEmpty())));
         findings.addAll(closedPorts(service));
         findings.addAll(domainProblems(service));
+        backupCauses.of(service).forEach(
+                cause -> findings.add(new Finding(Subject.SERVICE, service.getId(), service.getName(), cause)));
         FailingDomains.of(state, service).ifPresent(
                 cause -> findings.add(new Finding(Subject.SERVICE, service.getId(), service.getName(), cause)));
         if (findings.isEmpty()) {

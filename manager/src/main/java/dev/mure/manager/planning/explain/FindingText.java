@@ -59,7 +59,8 @@ final class FindingText {
 
     Explanation render(Finding finding) {
         Cause cause = finding.cause();
-        Remediation.Advice advice = remediation.advise(cause);
+        BackupCauses backups = new BackupCauses(state, nowMillis);
+        Remediation.Advice advice = backups.adviseRestore(cause).orElseGet(() -> remediation.advise(cause));
         Explanation.Builder description = Explanation.newBuilder()
                 .setSubject(finding.subject())
                 .setId(finding.id())
@@ -68,6 +69,7 @@ final class FindingText {
                 .setCause(cause.problem().code())
                 .setSummary(summary(cause))
                 .addAllDetails(truncate(details(cause)))
+                .addAllDetails(truncate(backups.details(cause)))
                 .addAllLastOutput(lastOutput(cause))
                 .setStep(advice.text())
                 .setCommand(advice.command())
@@ -118,6 +120,7 @@ final class FindingText {
                     "the run has not started: " + ScheduledRuns.describeBlocking(state, task);
             case Cause.RunTimedOut(var _, String error) -> "the run " + error;
             case Cause.RunOverdue overdue -> RunCauses.summary(overdue);
+            case Cause.NotBackedUp failed -> BackupCauses.summary(failed);
             case Cause.Failed(ProblemKind _, Task task, int consecutiveRestarts, long _) ->
                     TaskProblem.describeExit(task).isEmpty()
                             ? task.getStatus().getError().isEmpty()
@@ -188,6 +191,7 @@ final class FindingText {
             case Cause.RunBlocked(Task task) -> List.of(describeRemaining(task));
             case Cause.RunTimedOut(var job, var _) -> List.of(fullLogHint(job));
             case Cause.RunOverdue(var job) -> List.of(fullLogHint(job));
+            case Cause.NotBackedUp _ -> List.of();
             case Cause.UnavailableNode(Node node, NodeUnavailability _) -> waitingTaskDetails(node);
             case Cause.ClosedPort(var _, var port) -> port.nodes().size() == 1
                     ? List.of()

@@ -33,6 +33,8 @@ public enum ProblemKind {
     DEPLOYMENT_RUNNING, DEPLOYMENT_ROLLED_BACK, DEPLOYMENT_ROLLBACK_FAILED,
     // Problems of an import from Docker Swarm.
     IMPORT_RUNNING, IMPORT_INTERRUPTED,
+    // Problems of a volume's backups.
+    BACKUP_FAILED, BACKUP_OVERDUE,
     // Problems of a domain's requests.
     DOMAIN_FAILING,
     // Problems of a domain's certificate.

@@ -136,6 +136,7 @@ final class Remediation {
             case Cause.RunTimedOut timedOut ->
                     adviseOnJobOfStack(timedOut.job()).orElseGet(() -> RunCauses.advice(timedOut));
             case Cause.RunOverdue overdue -> RunCauses.advice(overdue);
+            case Cause.NotBackedUp failed -> BackupCauses.advice(failed);
             case Cause.Failed(ProblemKind problem, Task task, int _, long _) ->
                     adviseOnJobOfStack(task).orElseGet(() -> failureAdvice.advise(problem, task));
             case Cause.NotRestarted(Task task) -> adviseOnJobOfStack(task)

@@ -11,6 +11,7 @@ import dev.mure.manager.planning.rollout.RevisionPlanner;
 import dev.mure.manager.planning.rollout.RolloutPlanner;
 import dev.mure.manager.planning.schedule.SchedulePlanner;
 import dev.mure.manager.planning.scheduler.Scheduler;
+import dev.mure.manager.planning.storage.BackupPlanner;
 import dev.mure.manager.planning.storage.MisplacedTaskPlanner;
 import dev.mure.manager.planning.storage.VolumePlanner;
 import dev.mure.manager.planning.traffic.DomainHandoverPlanner;
@@ -49,7 +50,7 @@ public final class Planners {
     public static List<Planner> forForecast(IdSource ids) {
         return inOrder(ids).stream()
                 .filter(planner -> !(planner instanceof SchedulePlanner || planner instanceof ImagePruningPlanner
-                        || planner instanceof JobTimeoutPlanner))
+                        || planner instanceof JobTimeoutPlanner || planner instanceof BackupPlanner))
                 .toList();
     }
 
@@ -79,6 +80,7 @@ public final class Planners {
                 new VirtualIpPlanner(),
                 new Scheduler(batchSize),
                 new SchedulePlanner(),
+                new BackupPlanner(ids),
                 new ReaperPlanner(),
                 new NetworkRemovalPlanner(),
                 new FilePlanner(),

@@ -15,7 +15,7 @@ import java.util.Optional;
  *
  * @param now the leader's wall time
  */
-record DueTimes(CronSchedule schedule, Instant now) {
+public record DueTimes(CronSchedule schedule, Instant now) {
 
     /** A run that starts this long after its due time is late. */
     static final Duration LATE_AFTER = Duration.ofMinutes(1);
@@ -27,7 +27,7 @@ record DueTimes(CronSchedule schedule, Instant now) {
     static final Duration MAX_CLOCK_SKEW = Duration.ofHours(3);
 
     /** True if {@link #advance} may change the status. Checking this needs no cron expression. */
-    static boolean needsAdvance(ScheduleStatus status, Instant now) {
+    public static boolean needsAdvance(ScheduleStatus status, Instant now) {
         return !status.hasNextDue() || now.isBefore(instant(status.getComputedAt()))
                 || (isDue(status, now) && !ScheduledRuns.isRunning(status));
     }
@@ -37,7 +37,7 @@ record DueTimes(CronSchedule schedule, Instant now) {
     }
 
     /** Starts a run if one is due and none is in progress, and updates the next due time. */
-    ScheduleStatus advance(ScheduleStatus status) {
+    public ScheduleStatus advance(ScheduleStatus status) {
         HandledTimes handled = new HandledTimes(status.getHandledList());
         if (!status.hasNextDue()) {
             // A new schedule has missed nothing.

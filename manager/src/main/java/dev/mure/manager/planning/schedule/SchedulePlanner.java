@@ -19,7 +19,7 @@ import java.util.Optional;
  * Starts and ends the runs of jobs with a schedule; the job planner creates their tasks. One mutation both starts a run
  * and records its due time as handled, so no leader starts it again.
  *
- * <p>This is the only planner whose decisions depend on wall time, which the leader reads once per round
+ * <p>Only this planner and that of backups decide by wall time, which the leader reads once per round
  * ({@link ClusterState#withClocks}).
  */
 public final class SchedulePlanner implements Planner {

@@ -135,7 +135,7 @@ public final class ScheduledRuns {
         return (next.getRunsCount() > RETAINED_RUNS ? next.removeRuns(0) : next).build();
     }
 
-    static ScheduleStatus end(ScheduleStatus status, ScheduledRun.State result, String error, Timestamp now) {
+    public static ScheduleStatus end(ScheduleStatus status, ScheduledRun.State result, String error, Timestamp now) {
         ScheduleStatus.Builder next = status.toBuilder();
         next.getRunsBuilder(status.getRunsCount() - 1).setState(result).setError(error).setEndedAt(now);
         return next.build();

@@ -11,6 +11,7 @@ import dev.mure.v1.StackRollout;
 import dev.mure.v1.StackStep;
 import dev.mure.v1.StackStep.Progress;
 import java.util.List;
+import java.util.stream.Stream;
 
 /** Builds a stack's rollback steps. Services that have not been updated yet are skipped. */
 public final class StackRollbackPlan {
@@ -52,10 +53,13 @@ public final class StackRollbackPlan {
 
     /** Describes the target of each service that a rollback of the deployment changes, for the user. */
     public static List<String> describeTargets(ClusterState state, StackRollout deployment) {
-        return deployment.getStepsList().stream()
+        Stream<String> services = deployment.getStepsList().stream()
                 .filter(step -> step.getTouched() && !(step.getGoes() && !step.hasBefore()))
-                .map(step -> step.getServiceName() + ": " + describeTarget(state, step))
-                .toList();
+                .map(step -> step.getServiceName() + ": " + describeTarget(state, step));
+        Stream<String> volumes = deployment.getReplacedBackupPoliciesList().stream()
+                .map(replaced -> "volume " + replaced.getVolume() + ": "
+                        + (replaced.hasPolicy() ? "its previous backup policy" : "no further backups"));
+        return Stream.concat(services, volumes).toList();
     }
 
     private static String describeTarget(ClusterState state, StackStep step) {

@@ -104,10 +104,8 @@ final class MoveOrders {
     }
 
     private static BackupRepository repository(ClusterState state, VolumeRestore restore) {
-        return BackupRepository.newBuilder().setS3(restore.getDestination().getS3())
-                .setPassword(state.objectNamed(NamedObject.KindCase.VOLUME_BACKUPS, restore.getVolume())
-                        .map(backups -> backups.getVolumeBackups().getPassword()).orElse(""))
-                .build();
+        return BackupSecrets.repository(state, restore.getDestination(),
+                BackupRecords.findOrCreate(state, restore.getVolume()).getVolumeBackups().getPassword());
     }
 
     private static VolumeOrder serveOrder(ClusterState state, NamedObject object, String volume) {

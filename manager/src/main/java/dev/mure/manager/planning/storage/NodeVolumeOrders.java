@@ -3,6 +3,7 @@ package dev.mure.manager.planning.storage;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.Node;
+import dev.mure.v1.VolumeBackups;
 import dev.mure.v1.VolumeHolder;
 import dev.mure.v1.VolumeMove;
 import dev.mure.v1.VolumeOrders;
@@ -21,6 +22,7 @@ public final class NodeVolumeOrders {
     public static VolumeOrders of(ClusterState state, String nodeId) {
         VolumeOrders.Builder orders = VolumeOrders.newBuilder();
         MoveOrders.addTo(orders, state, nodeId);
+        BackupOrders.addTo(orders, state, nodeId);
         return orders.build();
     }
 
@@ -33,6 +35,11 @@ public final class NodeVolumeOrders {
         if (changed.hasVolumeMove()) {
             VolumeMove move = changed.getVolumeMove();
             nodeIds.addAll(List.of(move.getSourceNodeId(), move.getTargetNodeId(), move.getRestore().getNodeId()));
+        }
+        if (changed.hasVolumeBackups()) {
+            VolumeBackups backups = changed.getVolumeBackups();
+            nodeIds.addAll(List.of(backups.getNodeId(), backups.getRun().getSourceNodeId()));
+            backups.getLocationsList().forEach(location -> nodeIds.add(location.getNodeId()));
         }
         for (VolumeHolder holder : changed.getVolume().getHoldersList()) {
             if (holder.getOutdated()) {

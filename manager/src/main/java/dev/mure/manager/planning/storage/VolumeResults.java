@@ -15,6 +15,7 @@ public final class VolumeResults {
     /** Returns the mutations for one result, which must be applied before the next result is recorded. */
     public static List<Mutation> record(ClusterState state, String nodeId, VolumeResult result, long nowMillis) {
         List<NamedObject> updated = new ArrayList<>(MoveResults.record(state, nodeId, result, nowMillis));
+        updated.addAll(BackupOrders.record(state, nodeId, result, nowMillis));
         return updated.stream().map(object -> Mutation.newBuilder().setPutObject(object).build()).toList();
     }
 }

@@ -21,6 +21,7 @@ import dev.mure.v1.ScheduledRun;
 import dev.mure.v1.ServerCertificate;
 import dev.mure.v1.Service;
 import dev.mure.v1.TrafficVerdict;
+import dev.mure.v1.VolumeBackups;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -53,6 +54,7 @@ record EventDeriver(ClusterState before, ClusterState after, String author) {
         List<Event> events = new ArrayList<>();
         delta.objects().forEach(id -> ofObject(id).ifPresent(events::add));
         delta.objects().forEach(id -> ofCertificate(id).ifPresent(events::add));
+        delta.objects().forEach(id -> ofBackups(id).ifPresent(events::add));
         delta.nodes().forEach(id -> ofNode(id).ifPresent(events::add));
         if (delta.cluster()) {
             events.addAll(ofLostHistory());
@@ -274,6 +276,27 @@ record EventDeriver(ClusterState before, ClusterState after, String author) {
                     ? Optional.of(event("domain", UPDATE, object.getName(), attributes))
                     : Optional.empty();
         });
+    }
+
+    /** Reports a change of the kind of problem. Successful backups may be too numerous. */
+    private Optional<Event> ofBackups(String id) {
+        Optional<NamedObject> old = before.object(id);
+        Optional<NamedObject> current = after.object(id);
+        return current.or(() -> old).filter(NamedObject::hasVolumeBackups).flatMap(object -> {
+            Map<String, String> attributes = nameAttributes(object.getName());
+            putIfChanged(attributes, "problem", backupProblemCode(old), backupProblemCode(current));
+            if (attributes.size() == 1) {
+                return Optional.empty();
+            }
+            current.map(NamedObject::getVolumeBackups).filter(VolumeBackups::hasProblem)
+                    .ifPresent(backups -> attributes.put("problem.message", backups.getProblem().getMessage()));
+            return Optional.of(event("volume", UPDATE, object.getName(), attributes));
+        });
+    }
+
+    private static String backupProblemCode(Optional<NamedObject> record) {
+        return record.map(NamedObject::getVolumeBackups).filter(VolumeBackups::hasProblem)
+                .map(backups -> backups.getProblem().getOverdue() ? "backup-overdue" : "backup-failed").orElse("none");
     }
 
     private static String problemCode(DomainCertificate record) {

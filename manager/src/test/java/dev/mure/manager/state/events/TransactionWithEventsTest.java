@@ -35,6 +35,7 @@ import dev.mure.v1.Task;
 import dev.mure.v1.TaskSpec;
 import dev.mure.v1.TrafficVerdict;
 import dev.mure.v1.Transaction;
+import dev.mure.v1.VolumeBackups;
 import dev.mure.v1.VolumeData;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -102,6 +103,19 @@ class TransactionWithEventsTest {
         assertThat(events(rollout(RolloutState.ROLLOUT_STATE_UPDATING, "", ""),
                 Mutation.newBuilder().setRemoveService("s1").build())).as("already removed from the user's view")
                 .isEmpty();
+    }
+
+    @Test
+    void reportsWhenTheBackupsOfAVolumeBeginOrCeaseToFail() {
+        Mutation.Builder put = Mutation.newBuilder();
+        VolumeBackups.Builder backups = put.getPutObjectBuilder().setId("backups/data").setName("data")
+                .getVolumeBackupsBuilder().setPassword("secret");
+        assertThat(events(put.build())).isEmpty();
+        backups.getProblemBuilder().setMessage("denied");
+        assertThat(events(put.build())).containsExactly(
+                "volume update data (name=data, problem.message=denied, problem.new=backup-failed, problem.old=none)");
+        assertThat(events(Mutation.newBuilder().setRemoveObject("backups/data").build()))
+                .containsExactly("volume update data (name=data, problem.new=none, problem.old=backup-failed)");
     }
 
     @Test

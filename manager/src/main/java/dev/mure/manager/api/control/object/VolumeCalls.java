@@ -3,6 +3,7 @@ package dev.mure.manager.api.control.object;
 import dev.mure.manager.api.common.PageCursor;
 import dev.mure.manager.api.common.ResultPage;
 import dev.mure.manager.api.control.ControlMethods;
+import dev.mure.manager.operations.object.BackupViews;
 import dev.mure.manager.operations.object.ReleaseVolume;
 import dev.mure.manager.operations.object.RemoveVolume;
 import dev.mure.manager.operations.object.VolumeViews;
@@ -12,6 +13,7 @@ import dev.mure.v1.ControlGrpc;
 import dev.mure.v1.ListVolumesRequest;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.VolumeView;
+import java.util.stream.Stream;
 
 /** Handles the Control API calls for volumes. */
 public final class VolumeCalls implements ControlMethods.MethodGroup {
@@ -25,8 +27,8 @@ public final class VolumeCalls implements ControlMethods.MethodGroup {
 
     public static ResultPage<VolumeView> list(ListVolumesRequest request, ClusterState state) throws RejectedException {
         return ResultPage.of(
-                state.objects(NamedObject.KindCase.VOLUME)
-                        .stream()
+                Stream.concat(state.objects(NamedObject.KindCase.VOLUME).stream(),
+                        request.getWithBackupsOnly() ? BackupViews.absentVolumes(state) : Stream.empty())
                         .filter(volume -> request.getNamesCount() == 0
                                 || request.getNamesList().contains(volume.getName())),
                 volume -> PageCursor.of(volume.getName(), volume.getId()), new VolumeViews(state)::view,

@@ -42,6 +42,8 @@ public record ExportedStack(ClusterState state, String name) {
         }
         StackSpec.Builder stack = response.getStackBuilder().setName(name);
         StackMembers.objects(state, name).forEach(object -> add(stack, object));
+        StackMembers.backups(state, name).forEach(record -> stack.addVolumesBuilder().setName(record.getName())
+                .setBackupPolicy(record.getVolumeBackups().getPolicy()));
         Set<String> names = services.stream().map(Service::getName).collect(Collectors.toSet());
         Map<String, List<String>> dependencies = StackStates.dependencies(stored);
         Map<String, DeployedSettings> deployed = StackStates.deployed(stored);

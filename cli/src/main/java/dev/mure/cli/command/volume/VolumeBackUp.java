@@ -1,0 +1,84 @@
+package dev.mure.cli.command.volume;
+
+import dev.mure.cli.command.Command;
+import dev.mure.cli.command.FlagSpecs;
+import dev.mure.cli.command.Invocation;
+import dev.mure.cli.process.CommandException;
+import dev.mure.cli.process.ExitCode;
+import dev.mure.docker.text.ByteSize;
+import dev.mure.features.ProtoTime;
+import dev.mure.node.template.GoDuration;
+import dev.mure.spec.BackupPolicies;
+import dev.mure.v1.BackUpVolumeRequest;
+import dev.mure.v1.BackUpVolumeResponse;
+import dev.mure.v1.BackupLocation;
+import dev.mure.v1.ScheduledRun;
+import dev.mure.v1.VolumeBackupsView;
+import java.time.Duration;
+import picocli.CommandLine.Model.CommandSpec;
+
+/** {@code mure volume backup}: starts a backup, and waits for its result. */
+final class VolumeBackUp implements Command {
+
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
+
+    @Override
+    public CommandSpec spec() {
+        return FlagSpecs.command("[OPTIONS] VOLUME", "Back up a volume now.", "",
+                "Uses the settings of 'mure volume update', or else their defaults. Ctrl-C ends only the waiting.")
+                .flag("-d", "--detach", "Do not wait for the result.")
+                .build();
+    }
+
+    @Override
+    public ExitCode run(Invocation invocation) {
+        String volume = invocation.flags().onlyArgument("VOLUME");
+        long number = invocation.client().call(
+                BackUpVolumeRequest.newBuilder().setRequest(invocation.newRequestId(0)).setVolume(volume).build(),
+                BackUpVolumeResponse.getDefaultInstance()).getRun();
+        if (invocation.flags().isSet("--detach")) {
+            invocation.out().append(volume).append('\n');
+            return ExitCode.OK;
+        }
+        String shown = "";
+        while (!Thread.currentThread().isInterrupted()) {
+            VolumeBackupsView backups = BackupText.read(invocation, volume);
+            ScheduledRun run = backups.getStatus().getRunsList().stream().filter(other -> other.getNumber() == number)
+                    .findFirst().orElseThrow(() -> new CommandException(ExitCode.FAILURE,
+                            "the backups of volume " + volume + " were turned off"));
+            if (run.getState() != ScheduledRun.State.RUNNING) {
+                return report(invocation, volume, backups, run);
+            }
+            String status = backups.getMessage().isEmpty()
+                    ? "backing up " + volume + " on " + backups.getNodeName()
+                    : "waiting: " + backups.getMessage();
+            if (!status.equals(shown)) {
+                invocation.err().append(status).append('\n').flush();
+                shown = status;
+            }
+            invocation.environment().time().sleep(POLL_INTERVAL);
+        }
+        return ExitCode.INTERRUPTED;
+    }
+
+    private static ExitCode report(Invocation invocation, String volume, VolumeBackupsView backups, ScheduledRun run) {
+        boolean saved = false;
+        for (BackupLocation location : backups.getLocationsList()) {
+            if (location.hasNewest() && location.getRun() == run.getNumber()) {
+                saved = true;
+                invocation.out().append("saved snapshot " + BackupText.shortId(location.getNewest()) + " of " + volume
+                        + " (" + ByteSize.format(location.getNewest().getSizeBytes()) + ") to "
+                        + BackupPolicies.describe(location) + "\n");
+            }
+        }
+        long pause = ProtoTime.toDuration(backups.getPause()).toMillis();
+        if (saved && pause > 0) {
+            invocation.out().append("its tasks were paused for " + GoDuration.formatMillis(pause) + "\n");
+        }
+        if (run.getState() != ScheduledRun.State.SUCCEEDED) {
+            throw new CommandException(ExitCode.FAILURE,
+                    "the backup of volume " + volume + " failed: " + run.getError());
+        }
+        return ExitCode.OK;
+    }
+}

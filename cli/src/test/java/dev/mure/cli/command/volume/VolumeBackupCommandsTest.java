@@ -1,0 +1,104 @@
+package dev.mure.cli.command.volume;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.TextFormat;
+import dev.mure.cli.process.ExitCode;
+import dev.mure.cli.testing.CliRun;
+import dev.mure.cli.testing.StubHttpManager;
+import dev.mure.v1.BackUpVolumeResponse;
+import dev.mure.v1.BackupPolicy;
+import dev.mure.v1.ListVolumeSnapshotsResponse;
+import dev.mure.v1.ListVolumesResponse;
+import dev.mure.v1.SetBackupPolicyRequest;
+import dev.mure.v1.SetBackupPolicyResponse;
+import java.io.IOException;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class VolumeBackupCommandsTest {
+
+    private StubHttpManager manager;
+
+    @BeforeEach
+    void start() throws IOException {
+        manager = StubHttpManager.onTcp();
+        manager.respond("ListVolumes", TextFormat.parse("""
+                now { seconds: 1600 }
+                volumes { volume { name: 'data' } nodes { id: 'a' name: 'n1' users: 'db.1' } backups {
+                  policy { schedule { cron: '@daily' } keep { last: 3 } }
+                  newest { seconds: 1000 } pause { nanos: 400000000 } problem { message: 'denied' }
+                  status { runs { number: 7 state: FAILED error: 'https://s3.test/b: denied' } }
+                  locations { node_id: 'b' node_name: 'n2' run: 7 newest { id: '0123456789' size_bytes: 2048 } }
+                  locations { destination { s3: 'https://s3.test/b' } run: 6 newest { id: 'older' } error: 'denied' }
+                } }
+                volumes { volume { name: 'gone' } backups { newest { seconds: 1300 } } }
+                """, ListVolumesResponse.class));
+    }
+
+    @AfterEach
+    void stop() throws IOException {
+        manager.close();
+    }
+
+    @Test
+    void listsAndInspectsTheNewestBackup() {
+        assertThat(CliRun.of(manager, "volume", "ls", "--format", "{{.Name}}|{{.Backup}}|{{.Status}}").out())
+                .isEqualTo("data|10 minutes ago (failed)|\ngone|5 minutes ago|on no node\n");
+        assertThat(CliRun.of(manager, "volume", "inspect", "data", "--format", "json").out())
+                .contains("\"Policy\":{\"backup-schedule\":\"@daily\",\"backup-keep\":\"last=3\"}",
+                        "{\"Location\":\"node n2\",\"Snapshot\":\"0123456789\"}");
+    }
+
+    @Test
+    void updateChangesOnlyTheGivenSettings() throws IOException {
+        manager.respond("SetBackupPolicy", SetBackupPolicyResponse.getDefaultInstance());
+        assertThat(CliRun.of(manager, "volume", "update", "data", "--backup-max-pause", "0").out()).isEqualTo("data\n");
+        assertThat(SetBackupPolicyRequest.parseFrom(manager.bodies("SetBackupPolicy").getFirst()).getPolicy())
+                .isEqualTo(TextFormat.parse("schedule { cron: '@daily' } keep { last: 3 } max_pause {}",
+                        BackupPolicy.class));
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            --no-backup=false                                                  | give either settings
+            --no-backup --backup-node n2                                       | give either settings
+            --backup-keep yearly=1                                             | "yearly=1" is not valid
+            --backup-max-pause 1h                                              | use 1s to 10m
+            --backup-to cluster --backup-to cluster                            | given twice
+            --backup-to s3=https://s3.test/b,password=hunter2                  | with the names of two secrets
+            --backup-to s3=https://id:hunter2@s3.test/b,credentials=a,password=b | without a login
+            --backup-to s3=https://s3.test,credentials=a,password=b            | a URL with a bucket
+            """)
+    void updateRejectsBadInputWithoutRepeatingKeys(String flags, String message) {
+        CliRun run = CliRun.of(manager, ("volume update data " + flags).split(" "));
+        assertThat(run.exitCode()).isEqualTo(ExitCode.WRONG_USAGE);
+        assertThat(run.err()).contains(message).doesNotContain("hunter2");
+    }
+
+    @Test
+    void backupReportsWhatWasSavedAndFailsIfADestinationDid() {
+        manager.respond("BackUpVolume", BackUpVolumeResponse.newBuilder().setRun(7).build());
+        CliRun run = CliRun.of(manager, "volume", "backup", "data");
+        assertThat(run.out()).isEqualTo(
+                "saved snapshot 01234567 of data (2KiB) to node n2\nits tasks were paused for 400ms\n");
+        assertThat(run.err()).contains("the backup of volume data failed: https://s3.test/b: denied");
+        assertThat(run.exitCode()).isEqualTo(ExitCode.FAILURE);
+    }
+
+    @Test
+    void backupsListsTheReadableRepositoriesNewestFirst() throws IOException {
+        manager.respond("ListVolumeSnapshots", TextFormat.parse("""
+                repositories { location { node_id: 'b' node_name: 'n2' } error: 'n2 is down' }
+                repositories { location { destination { s3: 'https://s3.test/b' } }
+                  snapshots { id: 'old' time { seconds: 1 } } snapshots { id: 'new' time { seconds: 2 } } }
+                """, ListVolumeSnapshotsResponse.class));
+        CliRun run = CliRun.of(manager, "volume", "backups", "data", "--format", "{{.ID}} {{.Location}}");
+        assertThat(run.out()).isEqualTo("new https://s3.test/b\nold https://s3.test/b\n");
+        assertThat(run.err()).isEqualTo("mure: cannot read the backups of data at node n2: n2 is down\n");
+        assertThat(run.exitCode()).isEqualTo(ExitCode.FAILURE);
+    }
+}

@@ -1,0 +1,45 @@
+package dev.mure.manager.api.control.object;
+
+import dev.mure.manager.api.common.AgentQueries;
+import dev.mure.manager.api.control.ControlMethods;
+import dev.mure.manager.api.forwarding.LeaderForwarding;
+import dev.mure.manager.operations.object.BackUpVolume;
+import dev.mure.manager.operations.object.RemoveVolumeBackups;
+import dev.mure.manager.operations.object.SetBackupPolicy;
+import dev.mure.manager.planning.IdSource;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.ControlGrpc;
+import dev.mure.v1.ListVolumeSnapshotsRequest;
+import dev.mure.v1.ListVolumeSnapshotsResponse;
+import java.util.Optional;
+
+/** Handles the Control API calls for the backups of volumes. */
+public final class VolumeBackupCalls implements ControlMethods.MethodGroup {
+
+    private final IdSource ids;
+    private final AgentQueries agents;
+
+    public VolumeBackupCalls(IdSource ids, AgentQueries agents) {
+        this.ids = ids;
+        this.agents = agents;
+    }
+
+    @Override
+    public void addTo(ControlMethods methods) {
+        methods.write(ControlGrpc.getSetBackupPolicyMethod(), request -> new SetBackupPolicy(request.getVolume(),
+                request.hasPolicy() ? Optional.of(request.getPolicy()) : Optional.empty(), ""));
+        methods.write(ControlGrpc.getBackUpVolumeMethod(), request -> new BackUpVolume(request.getVolume()));
+        methods.write(ControlGrpc.getRemoveVolumeBackupsMethod(), request -> new RemoveVolumeBackups(request, ids));
+        methods.read(ControlGrpc.getListVolumeSnapshotsMethod(), this::list);
+    }
+
+    private ListVolumeSnapshotsResponse list(ListVolumeSnapshotsRequest request, ClusterState state)
+            throws RejectedException, InterruptedException {
+        return ListVolumeSnapshotsResponse.newBuilder()
+                .addAllRepositories(new SnapshotQuery(agents, state, LeaderForwarding.timeLeft())
+                        .list(request.getVolume(),
+                                request.hasFrom() ? Optional.of(request.getFrom()) : Optional.empty()))
+                .build();
+    }
+}

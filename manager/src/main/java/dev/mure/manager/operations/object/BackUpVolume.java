@@ -1,0 +1,51 @@
+package dev.mure.manager.operations.object;
+
+import dev.mure.manager.operations.NextState;
+import dev.mure.manager.planning.StateTime;
+import dev.mure.manager.planning.schedule.ScheduledRuns;
+import dev.mure.manager.planning.storage.BackupPreconditions;
+import dev.mure.manager.planning.storage.BackupRecords;
+import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.DecisionResult;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.spec.BackupPolicies;
+import dev.mure.v1.BackUpVolumeResponse;
+import dev.mure.v1.BackupPolicy;
+import dev.mure.v1.Mutation;
+import dev.mure.v1.NamedObject;
+import dev.mure.v1.VolumeBackups;
+import java.util.List;
+import java.util.Optional;
+
+/** Starts a backup at a user's request. A volume without a policy gets the default one, without a schedule. */
+public record BackUpVolume(String volume) implements Decision<BackUpVolumeResponse> {
+
+    @Override
+    public DecisionResult<BackUpVolumeResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
+        VolumeViews.find(pending, volume);
+        NamedObject.Builder record = BackupRecords.findOrCreate(pending, volume).toBuilder();
+        VolumeBackups.Builder backups = record.getVolumeBackupsBuilder();
+        // Waiting for that one would report a snapshot from before the request.
+        if (ScheduledRuns.isRunning(backups.getStatus())) {
+            String reason = backups.getRun().getMessage();
+            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION,
+                    "a backup of volume " + volume + " is in progress"
+                            + (reason.isEmpty() ? "" : " (" + reason + ")") + ": retry when it has ended");
+        }
+        if (!backups.hasPolicy()) {
+            backups.setPolicy(BackupPolicies.complete(BackupPolicy.getDefaultInstance()));
+            List<String> problems = BackupPreconditions.predict(pending, volume, backups.build());
+            if (!problems.isEmpty()) {
+                throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION,
+                        "volume " + volume + " cannot be backed up: " + problems.getFirst());
+            }
+        }
+        backups.setStatus(ScheduledRuns.force(backups.getStatus(), StateTime.wallTime(pending, nowMillis)));
+        List<Mutation> mutations = List.of(SetBackupPolicy.put(record.build()));
+        return new DecisionResult<>(mutations, Optional.empty(), BackUpVolumeResponse.newBuilder()
+                .setRun(backups.getStatus().getRunsList().getLast().getNumber())
+                .setIndex(NextState.index(pending, mutations))
+                .build());
+    }
+}

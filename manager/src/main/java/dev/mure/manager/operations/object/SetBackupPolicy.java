@@ -1,0 +1,94 @@
+package dev.mure.manager.operations.object;
+
+import dev.mure.manager.operations.NextState;
+import dev.mure.manager.operations.ObjectLookup;
+import dev.mure.manager.operations.RequestChecks;
+import dev.mure.manager.planning.schedule.CronSchedule;
+import dev.mure.manager.planning.storage.BackupNodes;
+import dev.mure.manager.planning.storage.BackupPreconditions;
+import dev.mure.manager.planning.storage.BackupRecords;
+import dev.mure.manager.planning.storage.BackupSecrets;
+import dev.mure.manager.replication.leader.Decision;
+import dev.mure.manager.replication.leader.DecisionResult;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.spec.BackupPolicies;
+import dev.mure.spec.BackupSetting;
+import dev.mure.spec.InvalidSpecException;
+import dev.mure.v1.BackupDestination;
+import dev.mure.v1.BackupPolicy;
+import dev.mure.v1.Mutation;
+import dev.mure.v1.NamedObject;
+import dev.mure.v1.SetBackupPolicyResponse;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Replaces or ends a volume's backup policy. Its snapshots stay.
+ *
+ * @param stack the stack whose deployment sets the policy; empty for a command
+ */
+public record SetBackupPolicy(String volume, Optional<BackupPolicy> policy, String stack)
+        implements
+            Decision<SetBackupPolicyResponse> {
+
+    @Override
+    public DecisionResult<SetBackupPolicyResponse> decide(ClusterState pending, long nowMillis)
+            throws RejectedException {
+        if (policy.isPresent()) {
+            check(pending, policy.get());
+        } else if (BackupRecords.find(pending, volume).isEmpty()) {
+            VolumeViews.find(pending, volume);
+            return DecisionResult.unchanged(SetBackupPolicyResponse.newBuilder().setIndex(pending.index()).build());
+        }
+        NamedObject current = BackupRecords.findOrCreate(pending, volume);
+        String owner = BackupRecords.stack(current);
+        if (!stack.isEmpty() && !owner.isEmpty() && !owner.equals(stack)) {
+            throw new RejectedException(RejectedException.Kind.ALREADY_EXISTS,
+                    "stack " + owner + " defines its backups: remove them from one of the two");
+        }
+        NamedObject next = BackupRecords.withPolicy(current, policy.map(BackupPolicies::complete),
+                stack.isEmpty() ? owner : stack);
+        SetBackupPolicyResponse.Builder response = SetBackupPolicyResponse.newBuilder();
+        if (stack.isEmpty() && !owner.isEmpty()) {
+            response.addWarnings("stack " + owner + " defines the backups of volume " + volume
+                    + ": its next deployment undoes this change");
+        }
+        if (policy.isPresent()) {
+            if (stack.isEmpty() && BackupRecords.users(pending, volume).isEmpty()) {
+                response.addWarnings("no service uses volume " + volume + ": scheduled backups begin once one does");
+            }
+            BackupPreconditions.predict(pending, volume, next.getVolumeBackups())
+                    .forEach(problem -> response.addWarnings("backups of volume " + volume + " will fail: " + problem));
+        }
+        List<Mutation> mutations = next.equals(current) ? List.of() : List.of(put(next));
+        return new DecisionResult<>(mutations, Optional.empty(),
+                response.setIndex(NextState.index(pending, mutations)).build());
+    }
+
+    private void check(ClusterState state, BackupPolicy next) throws RejectedException {
+        RequestChecks.requireValid(() -> BackupPolicies.checkVolumeName(volume));
+        RequestChecks.requireValid(() -> BackupPolicies.check(next));
+        try {
+            if (next.hasSchedule()) {
+                CronSchedule.check(next.getSchedule());
+            }
+        } catch (InvalidSpecException e) {
+            throw new RejectedException(RejectedException.Kind.INVALID, "backup-" + e.getMessage());
+        }
+        for (BackupDestination destination : next.getDestinationsList()) {
+            Optional<String> problem = BackupSecrets.findProblem(state, destination);
+            RequestChecks.require(problem.isEmpty(), BackupSetting.TO.key() + ": " + problem.orElse(""));
+        }
+        // A node that was removed since must not block other changes, such as a stack's next deployment.
+        String node = next.getNode();
+        boolean keepsNode =
+                BackupRecords.findOrCreate(state, volume).getVolumeBackups().getPolicy().getNode().equals(node);
+        RequestChecks.require(node.isEmpty() || keepsNode || BackupNodes.named(state, node).isPresent(),
+                BackupSetting.NODE.key() + ": no such node: " + ObjectLookup.formatReference(node));
+    }
+
+    static Mutation put(NamedObject record) {
+        return Mutation.newBuilder().setPutObject(record).build();
+    }
+}

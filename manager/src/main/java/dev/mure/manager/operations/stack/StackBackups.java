@@ -1,0 +1,92 @@
+package dev.mure.manager.operations.stack;
+
+import dev.mure.manager.operations.ObjectLookup;
+import dev.mure.manager.operations.RequestChecks;
+import dev.mure.manager.operations.object.SetBackupPolicy;
+import dev.mure.manager.planning.storage.BackupRecords;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.spec.BackupPolicies;
+import dev.mure.v1.BackupPolicy;
+import dev.mure.v1.DeployStackResponse;
+import dev.mure.v1.NamedObject;
+import dev.mure.v1.ReplacedBackupPolicy;
+import dev.mure.v1.StackChange;
+import dev.mure.v1.StackChange.Effect;
+import dev.mure.v1.StackRollout;
+import dev.mure.v1.StackRolloutOrBuilder;
+import dev.mure.v1.StackSpec;
+import dev.mure.v1.StackVolume;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/** Applies the backup policies of a stack's volumes. They take effect at the start of a deployment or rollback. */
+record StackBackups(TransactionBuilder transaction) {
+
+    private static final String KIND = "backup";
+
+    /**
+     * Sets the stack's policies, and ends those that it no longer has.
+     *
+     * @param rollout receives the policies that a rollback has to restore
+     */
+    void deploy(StackSpec stack, StackRollout.Builder rollout, DeployStackResponse.Builder response)
+            throws RejectedException {
+        Map<String, Optional<BackupPolicy>> desired = new TreeMap<>();
+        for (StackVolume volume : stack.getVolumesList()) {
+            RequestChecks.require(desired.put(volume.getName(), Optional.of(volume.getBackupPolicy())) == null,
+                    "volume " + ObjectLookup.formatReference(volume.getName()) + ": has two backup policies");
+        }
+        for (NamedObject record : StackMembers.backups(transaction.state(), stack.getName())) {
+            desired.putIfAbsent(record.getName(), Optional.empty());
+        }
+        for (Map.Entry<String, Optional<BackupPolicy>> entry : desired.entrySet()) {
+            String volume = entry.getKey();
+            NamedObject record = BackupRecords.findOrCreate(transaction.state(), volume);
+            try {
+                response.addAllWarnings(transaction.add(new SetBackupPolicy(volume, entry.getValue(), stack.getName()))
+                        .response().getWarningsList());
+            } catch (RejectedException rejection) {
+                throw rejection.withPrefix("volume " + ObjectLookup.formatReference(volume));
+            }
+            Optional<BackupPolicy> before = BackupRecords.policy(record);
+            Optional<BackupPolicy> after = entry.getValue().map(BackupPolicies::complete);
+            StackChange.Builder change = response.addChangesBuilder().setKind(KIND).setName(volume);
+            if (before.equals(after)) {
+                continue;
+            }
+            remember(record, rollout);
+            if (after.isEmpty()) {
+                change.setEffect(Effect.REMOVED).setReason("no further backups are taken; existing ones stay");
+            } else {
+                change.setEffect(before.isEmpty() ? Effect.CREATED : Effect.CHANGED).addAllDifferences(
+                        BackupPolicies.differences(before.orElseGet(BackupPolicy::getDefaultInstance), after.get()));
+            }
+        }
+    }
+
+    /** An entry from an unfinished deployment that this one replaces takes precedence. */
+    private static void remember(NamedObject record, StackRollout.Builder rollout) {
+        if (rollout.getReplacedBackupPoliciesList().stream()
+                .noneMatch(replaced -> replaced.getVolume().equals(record.getName()))) {
+            ReplacedBackupPolicy.Builder replaced = rollout.addReplacedBackupPoliciesBuilder()
+                    .setVolume(record.getName()).setStack(BackupRecords.stack(record));
+            BackupRecords.policy(record).ifPresent(replaced::setPolicy);
+        }
+    }
+
+    void rollBack(StackRolloutOrBuilder rollout) {
+        for (ReplacedBackupPolicy replaced : rollout.getReplacedBackupPoliciesList()) {
+            transaction.put(BackupRecords.withPolicy(
+                    BackupRecords.findOrCreate(transaction.state(), replaced.getVolume()),
+                    replaced.hasPolicy() ? Optional.of(replaced.getPolicy()) : Optional.empty(), replaced.getStack()));
+        }
+    }
+
+    /** Ends the policies of a removed stack. The snapshots stay. */
+    void end(String stack) {
+        for (NamedObject record : StackMembers.backups(transaction.state(), stack)) {
+            transaction.put(BackupRecords.withPolicy(record, Optional.empty(), ""));
+        }
+    }
+}

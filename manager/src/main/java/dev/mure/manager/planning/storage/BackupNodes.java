@@ -1,0 +1,101 @@
+package dev.mure.manager.planning.storage;
+
+import dev.mure.manager.planning.HeldNodes;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.spec.BackupSetting;
+import dev.mure.spec.SpecValidation;
+import dev.mure.v1.BackupDestination;
+import dev.mure.v1.BackupLocation;
+import dev.mure.v1.BackupPolicy;
+import dev.mure.v1.Node;
+import dev.mure.v1.VolumeBackups;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/** Chooses the nodes that run restic. */
+public final class BackupNodes {
+
+    private static final int SCRAMBLE = 0x9E3779B1;
+
+    private BackupNodes() {}
+
+    /** Returns why a node cannot send or receive volumes now. */
+    public static Optional<String> findTransferProblem(Node node) {
+        if (!HeldNodes.isReadyAndNotHeld(node)) {
+            return Optional.of(node.getName() + (HeldNodes.isHeld(node) ? " is held" : " is down"));
+        }
+        if (!node.getDescription().hasVolumeSupport()) {
+            return Optional.of(node.getName() + " cannot transfer volumes: upgrade its agent");
+        }
+        return Optional.of(node.getDescription().getVolumeSupport().getProblem()).filter(text -> !text.isEmpty())
+                .map(text -> "on " + node.getName() + ": " + text);
+    }
+
+    /** Returns why a node cannot run restic now. */
+    public static Optional<String> findResticProblem(Node node) {
+        return findTransferProblem(node).or(() -> node.getDescription().getVolumeSupport().getRestic()
+                ? Optional.empty()
+                : Optional.of(node.getName() + " has no restic: install version 0.14 or newer there"));
+    }
+
+    /** Returns the nodes that can run restic, by name. */
+    public static List<Node> withRestic(ClusterState state) {
+        return state.nodes().stream().filter(node -> !node.getLeaving() && findResticProblem(node).isEmpty())
+                .sorted(Comparator.comparing(Node::getName)).toList();
+    }
+
+    /** Returns the node that a policy names. A machine that has joined again is listed twice. */
+    public static Optional<Node> named(ClusterState state, String reference) {
+        return state.node(reference).or(() -> state.nodes().stream().filter(node -> node.getName().equals(reference))
+                .max(Comparator.comparing(HeldNodes::isReadyAndNotHeld)));
+    }
+
+    /**
+     * Chooses the backup node. It stays the same while it can, because another one needs a full copy. The holder is the
+     * last resort, and can serve only S3.
+     */
+    static Optional<Node> choose(ClusterState state, String volume, VolumeBackups backups, String holderId) {
+        String reference = backups.getPolicy().getNode();
+        Set<String> withRepository = new HashSet<>();
+        Set<String> deleting = new HashSet<>();
+        for (BackupLocation location : backups.getLocationsList()) {
+            (BackupRecords.isDeleting(location) ? deleting : withRepository).add(location.getNodeId());
+        }
+        return withRestic(state).stream()
+                .filter(node -> reference.isEmpty() || named(state, reference).equals(Optional.of(node)))
+                .filter(node -> !deleting.contains(node.getId()))
+                .min(Comparator.comparing((Node node) -> node.getId().equals(holderId))
+                        .thenComparing(node -> node.getAvailability() == Node.Availability.DRAIN)
+                        .thenComparing(node -> !node.getId().equals(backups.getNodeId()))
+                        .thenComparing(node -> !withRepository.contains(node.getId()))
+                        // Spreads the volumes over the nodes, even if all choose at the same moment.
+                        .thenComparingInt(node -> volume.hashCode() * (node.getId().hashCode() | 1) * SCRAMBLE));
+    }
+
+    /** Explains why {@link #choose} found no node, or only the holder. */
+    static String explainShortage(ClusterState state, BackupPolicy policy, String holderId) {
+        if (!policy.getNode().isEmpty()) {
+            String name = SpecValidation.quoteIfNeeded(policy.getNode());
+            Optional<Node> node = named(state, policy.getNode());
+            if (node.isEmpty()) {
+                return "the backup node " + name + " is not in the cluster: change --backup-node";
+            }
+            return findResticProblem(node.get()).orElse(node.get().getId().equals(holderId)
+                    ? "the backup node " + name + " has the volume itself: change --backup-node"
+                    : "the backups on " + name + " are being deleted");
+        }
+        boolean needsOtherNode = policy.getDestinationsList().contains(BackupDestination.getDefaultInstance());
+        List<Node> candidates =
+                state.nodes().stream().filter(node -> !needsOtherNode || !node.getId().equals(holderId)).toList();
+        if (candidates.isEmpty()) {
+            return "a backup in the cluster needs a second node: add one, or use only --backup-to "
+                    + BackupSetting.S3_NOTATION;
+        }
+        return "no node can take the backup" + candidates.stream().flatMap(node -> findResticProblem(node).stream())
+                .sorted().limit(3).map(problem -> "; " + problem).collect(Collectors.joining());
+    }
+}

@@ -1,0 +1,153 @@
+package dev.mure.manager.planning.storage;
+
+import dev.mure.docker.StackLabel;
+import dev.mure.manager.planning.Slot;
+import dev.mure.manager.planning.SlotId;
+import dev.mure.manager.planning.schedule.ScheduledRuns;
+import dev.mure.manager.state.spec.NodeReference;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.BackupDestination;
+import dev.mure.v1.BackupLocation;
+import dev.mure.v1.BackupPolicy;
+import dev.mure.v1.NamedObject;
+import dev.mure.v1.NamedObject.KindCase;
+import dev.mure.v1.Service;
+import dev.mure.v1.SlotKey;
+import dev.mure.v1.VolumeBackups;
+import dev.mure.v1.VolumeHolder;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+
+/** Reads and updates the record of a volume's backups. */
+public final class BackupRecords {
+
+    private BackupRecords() {}
+
+    public static Optional<NamedObject> find(ClusterState state, String volume) {
+        return state.objectNamed(KindCase.VOLUME_BACKUPS, volume);
+    }
+
+    public static List<NamedObject> all(ClusterState state) {
+        return state.hasNamedObjects(KindCase.VOLUME_BACKUPS) ? state.objects(KindCase.VOLUME_BACKUPS) : List.of();
+    }
+
+    /** Returns the volume's record, or an empty one that is not stored yet. The planner adds the password. */
+    public static NamedObject findOrCreate(ClusterState state, String volume) {
+        return find(state, volume).orElseGet(() -> NamedObject.newBuilder().setId("backups/" + volume).setName(volume)
+                .setVolumeBackups(VolumeBackups.getDefaultInstance()).build());
+    }
+
+    /**
+     * Replaces or ends the policy. A backup in progress continues under the old policy, or is interrupted if the
+     * policy ends.
+     *
+     * @param stack the stack that defines the policy; empty if a command does
+     */
+    public static NamedObject withPolicy(NamedObject record, Optional<BackupPolicy> policy, String stack) {
+        NamedObject.Builder next = record.toBuilder().clearLabels();
+        VolumeBackups.Builder backups = next.getVolumeBackupsBuilder();
+        if (policy.isEmpty() || !policy.get().getSchedule().equals(backups.getPolicy().getSchedule())) {
+            backups.setStatus(ScheduledRuns.withoutNextDue(backups.getStatus()));
+        }
+        backups.clearPolicy();
+        policy.ifPresent(backups::setPolicy);
+        if (policy.isPresent() && !stack.isEmpty()) {
+            next.addAllLabels(StackLabel.withStack(List.of(), stack));
+        }
+        return next.build();
+    }
+
+    public static Optional<BackupPolicy> policy(NamedObject record) {
+        return Optional.of(record.getVolumeBackups()).filter(VolumeBackups::hasPolicy).map(VolumeBackups::getPolicy);
+    }
+
+    /** Returns the stack that defines the policy; empty if there is none. */
+    public static String stack(NamedObject record) {
+        return StackLabel.stackOf(record.getLabelsList()).orElse("");
+    }
+
+    /**
+     * Returns the holders of the volume's current data: those with slots, or else those on which data was left behind.
+     */
+    public static List<VolumeHolder> currentHolders(ClusterState state, String volume) {
+        List<VolumeHolder> holders = state.objectNamed(KindCase.VOLUME, volume).stream()
+                .flatMap(record -> record.getVolume().getHoldersList().stream())
+                .filter(holder -> !holder.getOutdated() && !holder.getDeleting())
+                .toList();
+        List<VolumeHolder> used = holders.stream().filter(holder -> !users(state, volume, holder).isEmpty()).toList();
+        if (!used.isEmpty()) {
+            return used;
+        }
+        List<VolumeHolder> claimed =
+                holders.stream().filter(holder -> VolumeRecords.users(holder).findAny().isPresent()).toList();
+        return claimed.isEmpty() ? holders : claimed;
+    }
+
+    /** Returns the services that have used the volume and still mount it. */
+    public static List<Service> users(ClusterState state, String volume) {
+        return currentHolders(state, volume).stream().flatMap(holder -> users(state, volume, holder).stream())
+                .distinct().toList();
+    }
+
+    private static List<Service> users(ClusterState state, String volume, VolumeHolder holder) {
+        List<Service> users = new ArrayList<>();
+        for (SlotKey slot : VolumeRecords.users(holder).toList()) {
+            state.service(slot.getServiceId())
+                    .filter(service -> !service.getRemoved() && mounts(state, service, slot.getSlot(), volume))
+                    .ifPresent(users::add);
+        }
+        return users;
+    }
+
+    /** Only a task has the expansion of a templated name. */
+    private static boolean mounts(ClusterState state, Service service, int slot, String volume) {
+        return state.currentRevision(service).filter(revision -> LocalVolumes.uses(revision.getTask(), volume))
+                .isPresent()
+                || Slot.of(state, new SlotId(service.getId(), slot)).lastDesired()
+                        .filter(task -> LocalVolumes.of(state, task).contains(volume)).isPresent();
+    }
+
+    /** Returns the location of the newest snapshot, preferring the cluster. */
+    public static Optional<BackupLocation> newest(VolumeBackups backups) {
+        return backups.getLocationsList().stream()
+                .filter(location -> location.hasNewest() && !isDeleting(location))
+                .max(Comparator.comparingLong((BackupLocation location) -> location.getNewest().getTime().getSeconds())
+                        .thenComparing(location -> !location.getNodeId().isEmpty()));
+    }
+
+    public static boolean isDeleting(BackupLocation location) {
+        return !location.getDeleteOrderId().isEmpty();
+    }
+
+    /** Returns the location to which the backup node saves for a destination, adding it if it is new. */
+    static BackupLocation.Builder location(VolumeBackups.Builder backups, BackupDestination destination) {
+        String nodeId = destination.getS3().isEmpty() ? backups.getNodeId() : "";
+        for (BackupLocation.Builder location : backups.getLocationsBuilderList()) {
+            if (location.getDestination().getS3().equals(destination.getS3()) && location.getNodeId().equals(nodeId)) {
+                return location;
+            }
+        }
+        return backups.addLocationsBuilder().setDestination(destination).setNodeId(nodeId);
+    }
+
+    /** Adds the node's name, for a message or a response. */
+    public static BackupLocation withNodeName(ClusterState state, BackupLocation location) {
+        return location.toBuilder().setNodeName(nodeName(state, location.getNodeId())).build();
+    }
+
+    public static String nodeName(ClusterState state, String nodeId) {
+        return state.node(nodeId).map(node -> NodeReference.of(state, node)).orElse(nodeId);
+    }
+
+    /** Returns the volumes whose policy needs the secret. */
+    public static List<String> volumesUsingSecret(ClusterState state, String secret) {
+        return all(state).stream()
+                .filter(record -> record.getVolumeBackups().getPolicy().getDestinationsList().stream()
+                        .anyMatch(destination -> destination.getCredentialsSecret().equalsIgnoreCase(secret)
+                                || destination.getPasswordSecret().equalsIgnoreCase(secret)))
+                .map(NamedObject::getName)
+                .toList();
+    }
+}

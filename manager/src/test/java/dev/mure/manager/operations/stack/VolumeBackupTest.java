@@ -1,0 +1,339 @@
+package dev.mure.manager.operations.stack;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import dev.mure.manager.api.common.SpecSamples;
+import dev.mure.manager.api.control.stack.ExportedStack;
+import dev.mure.manager.operations.object.BackUpVolume;
+import dev.mure.manager.operations.object.BackupViews;
+import dev.mure.manager.operations.object.PutFile;
+import dev.mure.manager.operations.object.RemoveFile;
+import dev.mure.manager.operations.object.RemoveVolumeBackups;
+import dev.mure.manager.operations.object.SetBackupPolicy;
+import dev.mure.manager.planning.Scenario;
+import dev.mure.manager.planning.StateTime;
+import dev.mure.manager.planning.explain.Explanations;
+import dev.mure.manager.planning.explain.ManagerObservations;
+import dev.mure.manager.planning.storage.BackupRecords;
+import dev.mure.manager.planning.storage.NodeVolumeOrders;
+import dev.mure.manager.planning.storage.VolumeRecords;
+import dev.mure.manager.planning.storage.VolumeResults;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.spec.BackupSetting;
+import dev.mure.spec.InvalidSpecException;
+import dev.mure.v1.BackupLocation;
+import dev.mure.v1.BackupOrder;
+import dev.mure.v1.BackupPolicy;
+import dev.mure.v1.BackupRepository;
+import dev.mure.v1.DeployStackResponse;
+import dev.mure.v1.Explanation;
+import dev.mure.v1.FileKind;
+import dev.mure.v1.Mount;
+import dev.mure.v1.Mutation;
+import dev.mure.v1.Node;
+import dev.mure.v1.RemoveFileRequest;
+import dev.mure.v1.RemoveVolumeBackupsRequest;
+import dev.mure.v1.ReplicatedMode;
+import dev.mure.v1.RolloutState;
+import dev.mure.v1.ServeOrder;
+import dev.mure.v1.ServiceSpec;
+import dev.mure.v1.SnapshotResult;
+import dev.mure.v1.StackFile;
+import dev.mure.v1.StackSpec;
+import dev.mure.v1.Task;
+import dev.mure.v1.VolumeBackups;
+import dev.mure.v1.VolumeBackupsView;
+import dev.mure.v1.VolumeOrder;
+import dev.mure.v1.VolumeOrders;
+import dev.mure.v1.VolumeResult;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Tests the backups of a stack's volume, from the decisions through the planner to orders, results and problems. */
+class VolumeBackupTest {
+
+    private static final String S3 = "s3=https://s3.test/bucket,credentials=key,password=pw";
+
+    private final StackScenario stack = new StackScenario();
+    private final Scenario cluster = stack.cluster.setWallTime(Instant.parse("2027-01-01T02:58:00Z"));
+    private int lastId;
+
+    @BeforeEach
+    void deployDatabaseOnN1() throws Exception {
+        cluster.withRestic("n1").withRestic("n2");
+        secret("key", "export AWS_ACCESS_KEY_ID=the-id\nAWS_SECRET_ACCESS_KEY='the/key'\n");
+        secret("pw", "the password\n");
+        deploy("db:1");
+        assertThat(BackupRecords.currentHolders(stack.state(), "data").getFirst().getNodeId()).isEqualTo("n1");
+    }
+
+    private void secret(String name, String content) throws RejectedException {
+        stack.decide(new PutFile("s" + ++lastId, FileKind.FILE_KIND_SECRET,
+                StackFile.newBuilder().setName(name).setData(ByteString.copyFromUtf8(content)).build()));
+    }
+
+    private static BackupPolicy policy(String cron, String... destinations) throws InvalidSpecException {
+        BackupPolicy.Builder policy = BackupPolicy.newBuilder();
+        BackupSetting.SCHEDULE.set(policy, List.of(cron));
+        if (destinations.length > 0) {
+            BackupSetting.TO.set(policy, List.of(destinations));
+        }
+        return policy.build();
+    }
+
+    private DeployStackResponse deploy(String image, BackupPolicy... policy) throws RejectedException {
+        StackSpec.Builder spec = StackSpec.newBuilder().setName("shop");
+        ServiceSpec.Builder db = spec.addServicesBuilder().getSpecBuilder()
+                .mergeFrom(SpecSamples.redis("shop_db", image))
+                .setReplicated(ReplicatedMode.newBuilder().setReplicas(1));
+        db.getTaskBuilder().getContainerBuilder().addMountsBuilder().setType(Mount.Type.VOLUME).setSource("data")
+                .setTarget("/data");
+        List.of(policy).forEach(given -> spec.addVolumesBuilder().setName("data").setBackupPolicy(given));
+        DeployStackResponse response = stack.deploy(false, spec.build());
+        assertThat(stack.runToEnd()).isEqualTo(RolloutState.ROLLOUT_STATE_COMPLETED);
+        return response;
+    }
+
+    private List<String> set(BackupPolicy policy) throws RejectedException {
+        return stack.decide(new SetBackupPolicy("data", Optional.of(policy), "")).getWarningsList();
+    }
+
+    private void backUp() throws RejectedException {
+        stack.decide(new BackUpVolume("data"));
+    }
+
+    private void pass(int minutes) {
+        for (int i = 0; i < minutes; i++) {
+            cluster.advance(60_000).settle();
+        }
+    }
+
+    private VolumeBackups backups() {
+        return BackupRecords.find(stack.state(), "data").orElseThrow().getVolumeBackups();
+    }
+
+    private List<VolumeOrder> orders(String node) {
+        return NodeVolumeOrders.of(stack.state(), node).getOrdersList();
+    }
+
+    private void report(String node, VolumeResult.Builder result) {
+        result.setOrderId(orders(node).getLast().getId());
+        cluster.commit(VolumeResults.record(stack.state(), node, result.build(), cluster.now()).stream()
+                .map(Mutation::toBuilder).toArray(Mutation.Builder[]::new));
+    }
+
+    /** Reports a snapshot for each empty error. */
+    private void save(String node, String... errors) {
+        VolumeResult.Builder result = VolumeResult.newBuilder();
+        for (String error : errors) {
+            SnapshotResult.Builder saved = result.addSnapshotsBuilder().setError(error);
+            if (error.isEmpty()) {
+                saved.getSnapshotBuilder().setId("snap" + ++lastId)
+                        .setTime(StateTime.wallTime(stack.state(), cluster.now()));
+            }
+        }
+        report(node, result);
+    }
+
+    private List<Explanation> explain() {
+        return new Explanations(stack.state(), cluster.now(),
+                new ManagerObservations(Optional.empty(), Optional.empty(), Map.of(), Optional.empty())).all();
+    }
+
+    private Explanation explanation(String cause) {
+        assertThat(explain()).extracting(Explanation::getCause).contains(cause);
+        return explain().stream().filter(found -> found.getCause().equals(cause)).findFirst().orElseThrow();
+    }
+
+    @Test
+    void aScheduleAloneBacksUpToAnotherNode() throws Exception {
+        assertThat(set(policy("@hourly"))).isEmpty();
+        assertThat(orders("n2")).isEmpty();
+        pass(2);
+        ServeOrder serve = orders("n1").getFirst().getServe();
+        assertThat(serve.getReaderNodeId()).isEqualTo("n2");
+        assertThat(serve.getMaxPause().getSeconds()).isEqualTo(10);
+        BackupOrder order = orders("n2").getFirst().getBackup();
+        assertThat(order.getKeep().getLast()).isEqualTo(6);
+        assertThat(order.getRepositories(0).getPassword()).isNotEmpty().isEqualTo(backups().getPassword());
+        cluster.leaderChange();
+        assertThat(orders("n2").getFirst().getBackup()).isEqualTo(order);
+
+        save("n2", "");
+        assertThat(orders("n1")).isEmpty();
+        assertThat(NodeVolumeOrders.of(stack.state(), "n2").getBackedUpVolumesList()).containsExactly("data");
+        assertThat(VolumeRecords.holder(stack.state(), "data", "n1").orElseThrow().getGeneration()).isOne();
+        VolumeBackupsView view = BackupViews.of(stack.state(), "data").orElseThrow();
+        assertThat(view.hasNewest()).isTrue();
+        assertThat(view.toString()).doesNotContain(backups().getPassword(), "password");
+        assertThat(explain()).isEmpty();
+    }
+
+    @Test
+    void retriesWithNewOrdersAndThenReportsTheFailureUntilABackupSucceeds() throws Exception {
+        backUp();
+        Set<String> ids = new HashSet<>();
+        for (int i = 0; i < 3; i++) {
+            assertThat(explain()).isEmpty();
+            ids.add(orders("n2").getFirst().getId());
+            report("n2", VolumeResult.newBuilder().setError("connection lost").setRetryable(true));
+            assertThat(orders("n2")).isEmpty();
+            pass(1);
+        }
+        assertThat(ids).hasSize(3);
+        Explanation failed = explanation("backup-failed");
+        assertThat(failed.getSummary()).isEqualTo("the backup of volume data failed: connection lost");
+        assertThat(failed.getDetailsList()).containsExactly("volume data has no backup");
+        backUp();
+        save("n2", "");
+        assertThat(explain()).isEmpty();
+    }
+
+    @Test
+    void aRunThatHangsIsOverdueAndThenFails() throws Exception {
+        set(policy("@hourly"));
+        pass(2);
+        cluster.advance(Duration.ofMinutes(76).toMillis()).settle();
+        assertThat(explanation("backup-overdue").getSummary()).endsWith(
+                "it was due at 2027-01-01 04:00 UTC, but the previous one has not finished");
+        cluster.advance(Duration.ofHours(11).toMillis()).settle();
+        assertThat(explanation("backup-failed").getSummary()).endsWith("it did not finish within 12 hours");
+        assertThat(orders("n2")).as("the next run").hasSize(1);
+    }
+
+    @Test
+    void aFailedDestinationDoesNotDiscardTheOthersSnapshot() throws Exception {
+        set(policy("", "cluster", S3));
+        backUp();
+        save("n2", "", "wrong password");
+        Explanation failed = explanation("backup-failed");
+        assertThat(failed.getSummary()).endsWith("failed: https://s3.test/bucket: wrong password");
+        assertThat(failed.getDetails(0)).endsWith("old (node n2)");
+    }
+
+    @Test
+    void withoutASecondNodeTheHolderSavesOnlyToS3() throws Exception {
+        cluster.nodeDown("n2").removeNode("n2").settle();
+        assertThatThrownBy(this::backUp).hasMessageContaining("needs a second node");
+        assertThat(set(policy("", "cluster", S3))).singleElement().asString().contains("needs a second node");
+        backUp();
+        assertThat(orders("n1").getLast().getBackup().getRepositoriesList()).containsExactly(
+                BackupRepository.newBuilder().setS3("https://s3.test/bucket").setAccessKeyId("the-id")
+                        .setSecretAccessKey("the/key").setPassword("the password").build());
+        save("n1", "");
+        assertThat(explanation("backup-failed").getSummary()).contains("needs a second node");
+    }
+
+    @Test
+    void anotherNodeTakesOverAndTheOldRepositoryStaysUntilAUserDeletesIt() throws Exception {
+        backUp();
+        save("n2", "");
+        cluster.availability("n3", Node.Availability.ACTIVE).nodeUp("n3").withRestic("n3");
+        backUp();
+        cluster.nodeDown("n2");
+        pass(1);
+        save("n3", "");
+        cluster.nodeUp("n2").withRestic("n2");
+        assertThat(backups().getLocationsList()).extracting(BackupLocation::getNodeId).containsExactly("n2", "n3");
+        assertThat(NodeVolumeOrders.of(stack.state(), "n2")).isEqualTo(VolumeOrders.getDefaultInstance());
+
+        stack.decide(new RemoveVolumeBackups(
+                RemoveVolumeBackupsRequest.newBuilder().setVolume("data").setNode("n2").build(), () -> "delete"));
+        assertThat(orders("n2").getFirst().hasDeleteRepository()).isTrue();
+        report("n2", VolumeResult.newBuilder());
+        assertThat(backups().getLocationsList()).extracting(BackupLocation::getNodeId).containsExactly("n3");
+        stack.decide(new RemoveVolumeBackups(RemoveVolumeBackupsRequest.newBuilder().setVolume("data").build(),
+                () -> "delete"));
+        report("n3", VolumeResult.newBuilder());
+        assertThat(BackupRecords.all(stack.state())).isEmpty();
+    }
+
+    @Test
+    void secretsAreCheckedProtectedAndRotated() throws Exception {
+        assertThatThrownBy(() -> set(policy("", S3.replace("=pw", "=hunter2"))))
+                .hasMessageContaining("password= names does not exist").hasMessageNotContaining("hunter2");
+        secret("plain", "id:hunter2");
+        assertThatThrownBy(() -> set(policy("", S3.replace("=key", "=plain"))))
+                .hasMessageContaining("AWS_ACCESS_KEY_ID=").hasMessageNotContaining("hunter2");
+        set(policy("", S3));
+        assertThatThrownBy(() -> stack.decide(new RemoveFile(
+                RemoveFileRequest.newBuilder().setKind(FileKind.FILE_KIND_SECRET).setFile("pw").build())))
+                .hasMessage("secret 'pw' is in use by the backups of the following volume: data");
+        secret("key", """
+                [other]
+                aws_access_key_id = x
+                [default]
+                aws_access_key_id = new
+                aws_secret_access_key = k\r
+                region = eu-west-1
+                """);
+        backUp();
+        BackupRepository repository = orders("n2").getFirst().getBackup().getRepositories(0);
+        assertThat(List.of(repository.getAccessKeyId(), repository.getSecretAccessKey(), repository.getRegion()))
+                .containsExactly("new", "k", "eu-west-1");
+    }
+
+    @Test
+    void aDeploymentChangesThePolicyWithoutARestartAndRollsBack() throws Exception {
+        List<Task> tasks = List.copyOf(stack.state().tasks());
+        assertThat(StackScenario.effects(deploy("db:1", policy("@daily")))).containsExactly("data CREATED",
+                "shop_db UNCHANGED");
+        assertThat(deploy("db:1", policy("@daily")).getRolloutIndex()).isZero();
+        assertThat(deploy("db:1", policy("@hourly")).getChanges(0).getDifferencesList())
+                .containsExactly("backup-schedule: @daily -> @hourly");
+        assertThat(new ExportedStack(stack.state(), "shop").export().getStack().getVolumes(0).getBackupPolicy())
+                .isEqualTo(backups().getPolicy());
+        stack.rollBack();
+        stack.runToEnd();
+        assertThat(backups().getPolicy().getSchedule().getCron()).isEqualTo("@daily");
+        assertThat(set(policy("@weekly"))).singleElement().asString().contains("its next deployment undoes");
+        assertThat(StackScenario.effects(deploy("db:1"))).containsExactly("data REMOVED", "shop_db UNCHANGED");
+        assertThat(BackupRecords.all(stack.state())).isEmpty();
+        assertThat(stack.state().tasks()).containsExactlyElementsOf(tasks);
+    }
+
+    @Test
+    void removingTheStackKeepsTheBackupsAndEndsTheAlarm() throws Exception {
+        deploy("db:1", policy("@hourly", "cluster", S3));
+        pass(2);
+        save("n2", "", "denied");
+        stack.remove();
+        pass(2);
+        assertThat(backups().hasPolicy()).isFalse();
+        assertThat(backups().hasProblem()).isFalse();
+        assertThat(BackupRecords.newest(backups())).isPresent();
+    }
+
+    @Test
+    void aPolicyFromACommandSurvivesDeploymentsAndRestsWithoutAService() throws Exception {
+        set(policy("@hourly"));
+        deploy("db:2");
+        assertThat(backups().getStatus().hasNextDue()).isTrue();
+        stack.remove();
+        pass(3);
+        assertThat(backups().hasPolicy()).isTrue();
+        assertThat(backups().getStatus().getRunsList()).isEmpty();
+    }
+
+    @Test
+    void explainsHowToRestoreTheVolumeOfADeadMachine() throws Exception {
+        backUp();
+        save("n2", "");
+        cluster.nodeDown("n1");
+        pass(5);
+        Explanation down = explanation("node-down");
+        assertThat(down.getDetailsList()).anyMatch(line -> line.matches("the newest backup of volume data is 5m.*"));
+        assertThat(down.getStep()).endsWith("'mure node rm n1 && mure volume restore data'");
+        cluster.removeNode("n1").settleFor(6_000);
+        assertThat(explanation("data-elsewhere").getCommand()).isEqualTo("mure volume restore data");
+    }
+}

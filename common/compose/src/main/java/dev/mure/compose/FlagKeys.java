@@ -172,6 +172,9 @@ public record FlagKeys(List<Key> keys, Map<String, String> composeKeys, List<Str
                 throw item.error("expected a value as --" + key.name() + " takes it, not KEY: VALUE");
             }
             String text = item.text().strip();
+            if (item.isUnquoted() && text.matches("[0-9][0-9_]*")) {
+                text = text.replace("_", "");
+            }
             if (!text.isEmpty()) {
                 texts.add(switch (key.kind()) {
                     case BOOLEAN -> String.valueOf(Scalars.parseBoolean(item));

@@ -76,7 +76,9 @@ final class StackDeploy implements Command {
         FlagSpecs specs = FlagSpecs.command("[OPTIONS] STACK",
                 "Deploy an application from compose files as a single unit.", "",
                 "Each service is updated once its dependencies are healthy. If one fails, all are rolled back and"
-                        + " the command exits with 11. STACK is optional if the file has a name.")
+                        + " the command exits with 11. STACK is optional if the file has a name.",
+                "",
+                "Mure's own settings, such as domains and schedules, go under x-mure: see 'mure help x-mure'.")
                 .aliases("up")
                 .flag(BUILD, "Build the services that have 'build' with your docker, and send their images to the"
                         + " cluster. With --plan, the images are built but not sent.")

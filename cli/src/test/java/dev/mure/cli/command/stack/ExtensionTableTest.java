@@ -13,6 +13,7 @@ import dev.mure.compose.ComposeWriter;
 import dev.mure.compose.yaml.ComposeException;
 import dev.mure.spec.BackupPolicies;
 import dev.mure.spec.BackupSetting;
+import dev.mure.spec.SpecDefaults;
 import dev.mure.v1.BackupPolicy;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.StackSpec;
@@ -110,7 +111,10 @@ class ExtensionTableTest {
         assertThat(SERVICES.fields().keySet())
                 .allSatisfy(flag -> assertThat(EVERY_KEY).contains(' ' + ExtensionTable.keyOf(flag) + ':'));
 
-        assertThat(export(read(EVERY_KEY))).isEqualTo(EVERY_KEY);
+        StackSpec.Builder stored = read(EVERY_KEY).toBuilder();
+        stored.getServicesBuilderList().forEach(service -> service.setSpec(SpecDefaults.complete(service.getSpec())));
+
+        assertThat(export(stored.build())).isEqualTo(EVERY_KEY);
     }
 
     @Test
@@ -131,6 +135,7 @@ class ExtensionTableTest {
             schedule: 17 3 * * *, job-timeout: 90  | schedule: {cron: 17 3 * * *}, job_timeout: 1m30s
             schedule: {cron: "@daily"}, schedule-timezone: UTC | schedule: {cron: "@daily", time_zone: UTC}
             schedule: none, domain: null           | keep_order: false
+            max-unavailable: 1_000                 | max_unavailable: 1000
             volume-elsewhere: yes                  | task: {placement: {volumes_elsewhere: true}}
             update-canary: 10%, update-canary-wait: 1.5 | update: {canary: 10%, canary_wait: 1500ms}
             update-pause-after: "1, 50%"           | update: {pause_after: [1, 50%]}

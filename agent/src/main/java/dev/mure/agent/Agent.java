@@ -1,5 +1,7 @@
 package dev.mure.agent;
 
+import java.time.InstantSource;
+import dev.mure.agent.runtime.FailedTaskLogs;
 import dev.mure.agent.dockerapi.DockerSocketProxy;
 import dev.mure.agent.dockerapi.OverlayNetworks;
 import dev.mure.agent.images.DataDisks;
@@ -146,9 +148,11 @@ final class Agent {
                 TaskNetworking networks =
                         new TaskNetworking(engineNetworks, nodeId, StateDirectory.meshKeyFile(stateDirectory, nodeId));
                 PushedImageStore pushedImages = new PushedImageStore(stateDirectory, runtime.imageLoader());
+                FailedTaskLogs failedLogs = FailedTaskLogs.open(stateDirectory.resolve("failed-task-logs"),
+                        runtime.access(), InstantSource.system());
                 TaskRegistry tasks = new TaskRegistry(nodeId, runtime, networks, pushedImages, outbox,
                         SupervisionSettings.defaults(), cluster.record().isCleanedUp(nodeId),
-                        () -> cluster.update(record -> record.withCleanedUpNode(nodeId)));
+                        () -> cluster.update(record -> record.withCleanedUpNode(nodeId)), Optional.of(failedLogs));
                 EngineMonitor engine = EngineMonitor.start(runtime, ENGINE_POLL_INTERVAL);
                 ImageCleanup images = new ImageCleanup(imageCleanupPercent, runtime.images(),
                         new DataDisks(() -> engine.description().map(RuntimeDescription::dataDirectories)
@@ -161,7 +165,7 @@ final class Agent {
             SslContext anonymousSslContext = GrpcTls.anonymousClient(tls);
             TaskStreams streams = new TaskStreams(runtime,
                     () -> new NodeScope(cluster.record().clusterId(), nodeId),
-                    address -> dial(sslContext, address, TaskStreams.FLOW_CONTROL_WINDOW_BYTES));
+                    address -> dial(sslContext, address, TaskStreams.FLOW_CONTROL_WINDOW_BYTES), Optional.of(failedLogs));
             pushedImages.start(address -> dial(sslContext, address, PushedImageStore.FLOW_CONTROL_WINDOW_BYTES),
                     tasks::pushedImagesInUse);
             CredentialRenewal renewal =
@@ -206,7 +210,7 @@ final class Agent {
                                 () -> cluster.record().managers(),
                                 overlays));
                 try {
-                    runUntilLeft(session, leaver, networks, pushedImages);
+                    runUntilLeft(session, leaver, networks, pushedImages, failedLogs);
                 } finally {
                     dockerProxy.ifPresent(DockerSocketProxy::close);
                     networks.closePorts();
@@ -251,7 +255,8 @@ final class Agent {
     }
 
     private void runUntilLeft(SessionClient session, SwarmLeaver leaver, TaskNetworking networks,
-            PushedImageStore pushedImages) throws WrongClusterException, IOException, InterruptedException {
+            PushedImageStore pushedImages, FailedTaskLogs failedLogs)
+            throws WrongClusterException, IOException, InterruptedException {
         try {
             session.run();
         } catch (InterruptedException e) {
@@ -261,6 +266,7 @@ final class Agent {
             leaver.finish();
             networks.leave();
             pushedImages.deleteAll();
+            failedLogs.deleteAll();
             enrolment.deleteIdentity();
             cluster.update(_ -> ClusterRecord.NONE);
             log.info("This node left the swarm");

@@ -1,5 +1,7 @@
 package dev.mure.agent.streams;
 
+import dev.mure.agent.runtime.TaskAccess;
+import dev.mure.agent.runtime.FailedTaskLogs;
 import dev.mure.agent.runtime.CommandProcesses;
 import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerRuntime;
@@ -9,7 +11,6 @@ import dev.mure.agent.runtime.NodeScope;
 import dev.mure.agent.runtime.RunningCommand;
 import dev.mure.v1.AgentStreamMessage;
 import dev.mure.v1.DispatchGrpc;
-import dev.mure.v1.LogPart;
 import dev.mure.v1.OpenStream;
 import dev.mure.v1.PortConfig;
 import dev.mure.v1.TaskCommand;
@@ -47,9 +48,15 @@ public final class TaskStreams implements AutoCloseable {
     private final ContainerRuntime runtime;
     private final Supplier<NodeScope> scope;
     private final SharedChannels channels;
+    private final Optional<FailedTaskLogs> failedLogs;
     private final Semaphore permits = new Semaphore(MAX_STREAMS);
     private final ExecutorService executor =
             Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("task-stream-", 0).factory());
+
+    /** Creates an instance for a node that does not retain the logs of failed tasks. */
+    public TaskStreams(ContainerRuntime runtime, Supplier<NodeScope> scope, Function<String, ManagedChannel> dial) {
+        this(runtime, scope, dial, Optional.empty());
+    }
 
     /**
      * Creates an instance with no open streams.
@@ -57,8 +64,10 @@ public final class TaskStreams implements AutoCloseable {
      * @param scope the node whose containers are accessible
      * @param dial opens a channel to a manager; this class closes the channel
      */
-    public TaskStreams(ContainerRuntime runtime, Supplier<NodeScope> scope, Function<String, ManagedChannel> dial) {
+    public TaskStreams(ContainerRuntime runtime, Supplier<NodeScope> scope, Function<String, ManagedChannel> dial,
+            Optional<FailedTaskLogs> failedLogs) {
         this.runtime = runtime;
+        this.failedLogs = failedLogs;
         this.scope = scope;
         this.channels = new SharedChannels(dial);
     }
@@ -74,16 +83,13 @@ public final class TaskStreams implements AutoCloseable {
      * @throws ContainerRuntimeException if the task cannot provide the requested stream
      */
     public void open(OpenStream request) throws ContainerRuntimeException, InterruptedException {
-        ExistingContainer existing = runtime.find(scope.get(), request.getTaskId())
-                .orElseThrow(() -> new ContainerRuntimeException(ContainerRuntimeException.Kind.NO_SUCH_CONTAINER,
-                        "task " + request.getTaskId() + " has no container"));
         if (!permits.tryAcquire()) {
             throw new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE,
                     "this node has " + MAX_STREAMS + " open streams: close some");
         }
         boolean started = false;
         try {
-            StreamHandler handler = createHandler(existing.container(), request);
+            StreamHandler handler = createHandler(request);
             try {
                 executor.execute(() -> {
                     try (handler) {
@@ -132,10 +138,19 @@ public final class TaskStreams implements AutoCloseable {
                 throws IOException, ContainerRuntimeException, StatusException, InterruptedException;
     }
 
-    private StreamHandler createHandler(ContainerRef container, OpenStream request)
-            throws ContainerRuntimeException, InterruptedException {
+    private StreamHandler createHandler(OpenStream request) throws ContainerRuntimeException, InterruptedException {
+        String taskId = request.getTaskId();
+        Optional<ExistingContainer> existing = runtime.find(scope.get(), taskId);
+        if (existing.isEmpty()) {
+            FailedTaskLogs retained = failedLogs.filter(logs -> request.hasLog() && logs.has(taskId))
+                    .orElseThrow(() -> new ContainerRuntimeException(ContainerRuntimeException.Kind.NO_SUCH_CONTAINER,
+                            "task " + taskId + " has no container"));
+            return new StreamHandler(() -> {}, call -> retained.read(taskId, request.getLog(), logSink(call)));
+        }
+        ContainerRef container = existing.get().container();
         return switch (request.getKindCase()) {
-            case LOG -> new StreamHandler(() -> {}, readLog(container, request.getLog()));
+            case LOG -> new StreamHandler(() -> {},
+                    call -> runtime.access().readLog(container, request.getLog(), logSink(call)));
             case COMMAND -> run(container, request.getStreamId(), request.getCommand());
             case PORT -> connect(container, request.getPort());
             case RECEIVE_IMAGE, SEND_BLOBS, KIND_NOT_SET ->
@@ -171,14 +186,14 @@ public final class TaskStreams implements AutoCloseable {
         }
     }
 
-    private StreamBody readLog(ContainerRef container, LogPart part) {
-        return call -> runtime.access().readLog(container, part, lines -> {
+    private static TaskAccess.LogSink logSink(BlockingClientCall<AgentStreamMessage, TaskInput> call) {
+        return lines -> {
             try {
                 send(call, TaskOutput.newBuilder().setLog(lines).build());
             } catch (StatusException e) {
                 throw new IOException("the manager closed the stream", e);
             }
-        });
+        };
     }
 
     private static void sendError(BlockingClientCall<AgentStreamMessage, TaskInput> call, Exception cause)

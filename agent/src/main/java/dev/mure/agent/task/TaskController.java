@@ -1,5 +1,6 @@
 package dev.mure.agent.task;
 
+import dev.mure.agent.runtime.FailedTaskLogs;
 import dev.mure.agent.files.FileContentCache;
 import dev.mure.agent.runtime.ContainerHealth;
 import dev.mure.agent.runtime.ContainerRef;
@@ -95,7 +96,8 @@ final class TaskController {
     TaskController(String taskId, NodeScope scope, ContainerRuntime runtime, FileContentCache files,
             NetworkAccess networks, PushedImageProvider pushedImages, StatusSink statuses,
             SupervisionSettings settings, ContainerState container, Optional<ExistingContainer> found,
-            Predicate<String> mayStartAfter, Predicate<String> hasSuccessor, Consumer<TaskController> onEnd) {
+            Predicate<String> mayStartAfter, Predicate<String> hasSuccessor, Consumer<TaskController> onEnd,
+            Optional<FailedTaskLogs> failedLogs) {
         this.taskId = taskId;
         this.runtime = runtime;
         this.settings = settings;
@@ -108,7 +110,7 @@ final class TaskController {
         present = !(container instanceof ContainerState.Absent);
         supervisor = Thread.ofVirtual().name("task-" + taskId)
                 .unstarted(new RestartingLoop(new TaskSupervisor(this, scope, runtime, files, networks, pushedImages,
-                        reporter, settings, onEnd), log::error));
+                        reporter, settings, onEnd, failedLogs), log::error));
     }
 
     String taskId() {

@@ -1,5 +1,6 @@
 package dev.mure.agent.task;
 
+import dev.mure.agent.runtime.FailedTaskLogs;
 import dev.mure.agent.files.FileContentCache;
 import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerRuntime;
@@ -37,6 +38,7 @@ public final class TaskRegistry implements AutoCloseable {
     private final ConcurrentHashMap<String, TaskController> tasks = new ConcurrentHashMap<>();
     private final FileContentCache files;
     private final VolumeRemover volumes;
+    private final Optional<FailedTaskLogs> failedLogs;
     private final PredecessorContainers predecessors;
 
     // Written by the session thread before the first assignment.
@@ -50,7 +52,7 @@ public final class TaskRegistry implements AutoCloseable {
     /** Creates a registry for a node that has no image store, and no predecessor containers to clean up. */
     public TaskRegistry(String nodeId, ContainerRuntime runtime, NetworkAccess networks, StatusSink statuses,
             SupervisionSettings settings) {
-        this(nodeId, runtime, networks, PushedImageProvider.NONE, statuses, settings, true, () -> {});
+        this(nodeId, runtime, networks, PushedImageProvider.NONE, statuses, settings, true, () -> {}, Optional.empty());
     }
 
     /**
@@ -58,10 +60,12 @@ public final class TaskRegistry implements AutoCloseable {
      *
      * @param cleanedUp true if the containers of predecessor nodes on this host are already cleaned up
      * @param onCleanedUp called when that cleanup is done
+     * @param failedLogs empty if the logs of failed tasks are not retained
      */
     public TaskRegistry(String nodeId, ContainerRuntime runtime, NetworkAccess networks,
             PushedImageProvider pushedImages, StatusSink statuses, SupervisionSettings settings, boolean cleanedUp,
-            Runnable onCleanedUp) {
+            Runnable onCleanedUp, Optional<FailedTaskLogs> failedLogs) {
+        this.failedLogs = failedLogs;
         this.nodeId = nodeId;
         this.files = new FileContentCache(nodeId);
         this.runtime = runtime;
@@ -266,7 +270,7 @@ public final class TaskRegistry implements AutoCloseable {
         NodeScope nodeScope = scope.orElseThrow(() -> new IllegalStateException("assignments before adopt()"));
         TaskController task =
                 new TaskController(taskId, nodeScope, runtime, files, networks, pushedImages, statuses, settings,
-                        container, found, this::mayStartAfter, this::hasSuccessor, this::onTaskEnd);
+                        container, found, this::mayStartAfter, this::hasSuccessor, this::onTaskEnd, failedLogs);
         task.start();
         return task;
     }

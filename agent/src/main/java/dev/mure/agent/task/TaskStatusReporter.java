@@ -92,8 +92,10 @@ final class TaskStatusReporter {
     /**
      * Reports a pending failure with the container's last output lines. Call it on the task's thread, without the lock,
      * and after the termination was announced, because a successor that waits to start does not need the output.
+     *
+     * @return the container whose failure was reported; empty if no failure was pending
      */
-    void flushPendingFailure() throws InterruptedException {
+    Optional<ContainerRef> flushPendingFailure() throws InterruptedException {
         if (pendingFailure.isPresent()) {
             PendingFailure failure = pendingFailure.get();
             TaskStatus.Builder status = failure.status.toBuilder().addAllLastOutput(lastOutput(failure.container));
@@ -103,7 +105,9 @@ final class TaskStatusReporter {
             }
             statuses.report(taskId, status.build(), ReportPriority.IMMEDIATE);
             pendingFailure = Optional.empty();
+            return Optional.of(failure.container);
         }
+        return Optional.empty();
     }
 
     private List<String> lastOutput(ContainerRef exited) throws InterruptedException {

@@ -1,5 +1,7 @@
 package dev.mure.agent.task;
 
+import dev.mure.agent.runtime.ContainerRef;
+import dev.mure.agent.runtime.FailedTaskLogs;
 import dev.mure.agent.files.FileContentCache;
 import dev.mure.agent.files.TaskFile;
 import dev.mure.agent.files.UnusableFileException;
@@ -50,6 +52,7 @@ final class TaskSupervisor implements Runnable {
     private final NetworkAccess networks;
     private final PushedImageProvider pushedImages;
     private final TaskStatusReporter reporter;
+    private final Optional<FailedTaskLogs> failedLogs;
     private final SupervisionSettings settings;
     private final Consumer<TaskController> onEnd;
     private Backoff backoff;
@@ -62,7 +65,7 @@ final class TaskSupervisor implements Runnable {
      */
     TaskSupervisor(TaskController task, NodeScope scope, ContainerRuntime runtime, FileContentCache files,
             NetworkAccess networks, PushedImageProvider pushedImages, TaskStatusReporter reporter,
-            SupervisionSettings settings, Consumer<TaskController> onEnd) {
+            SupervisionSettings settings, Consumer<TaskController> onEnd, Optional<FailedTaskLogs> failedLogs) {
         this.task = task;
         this.scope = scope;
         this.runtime = runtime;
@@ -72,6 +75,7 @@ final class TaskSupervisor implements Runnable {
         this.reporter = reporter;
         this.settings = settings;
         this.onEnd = onEnd;
+        this.failedLogs = failedLogs;
         backoff = Backoff.none(settings);
     }
 
@@ -93,7 +97,11 @@ final class TaskSupervisor implements Runnable {
             terminationAnnounced = true;
             onEnd.accept(task);
         }
-        reporter.flushPendingFailure();
+        Optional<ContainerRef> failed = reporter.flushPendingFailure();
+        if (failed.isPresent() && failedLogs.isPresent()) {
+            // After the report, which starts the replacement, and before this thread can remove the container.
+            failedLogs.get().save(task.assignment().getServiceId(), failed.get());
+        }
         if (task.isDone()) {
             onEnd.accept(task);
         } else if (action == Action.WAIT) {

@@ -2,6 +2,7 @@ package dev.mure.agent.task;
 
 import static org.awaitility.Awaitility.await;
 
+import java.util.Optional;
 import dev.mure.agent.runtime.FakeRuntime;
 import dev.mure.agent.runtime.NetworkAccess;
 import dev.mure.agent.runtime.NetworkAttachments;
@@ -90,7 +91,7 @@ abstract class SupervisionTestBase {
             public void report(VolumeDeletion volume) {
                 volumeReports.add(volume.getName() + ": " + volume.getError());
             }
-        }, settings, cleanedUp, onCleanedUp);
+        }, settings, cleanedUp, onCleanedUp, Optional.empty());
     }
 
     void run(String taskId) {

@@ -70,7 +70,8 @@ public final class ServiceLogs implements Command {
     public ExitCode run(Invocation invocation) {
         Flags flags = invocation.flags();
         ReadLogsRequest.Builder request =
-                ReadLogsRequest.newBuilder().setRange(range(flags, invocation.environment().time().now()));
+                ReadLogsRequest.newBuilder().setWithRetainedFailures(true)
+                        .setRange(range(flags, invocation.environment().time().now()));
         if (forStack) {
             request.setStack(flags.onlyArgument("STACK"));
         } else {

@@ -31,7 +31,8 @@ public final class EventsCommand implements Command {
     public CommandSpec spec() {
         return FlagSpecs.command("[OPTIONS]",
                 "Show events of services, nodes, secrets, configs, networks and domains, and who caused them.", "",
-                "Streams until interrupted, or until --until. Managers retain events for one day, at most 10,000.")
+                "Streams until interrupted, or until --until. Managers retain events for one day, at most 10,000."
+                        + " Failed tasks raise 'task-failed' events, at most one a minute per service.")
                 .value("--since", "TIME",
                         "Show events since this time: 2026-01-02T13:23:37Z, seconds since 1970, or 42m for 42"
                                 + " minutes ago. Default: now.")

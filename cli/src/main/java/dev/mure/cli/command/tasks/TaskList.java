@@ -44,6 +44,7 @@ public final class TaskList {
         FilterFlag filters = new FilterFlag(invocation.flags(), "desired-state", "id", "name", "node");
         ListTasksRequest.Builder request =
                 ListTasksRequest.newBuilder().addAllIds(filters.valuesOf("id")).addAllNames(filters.valuesOf("name"))
+                        .setWithRetainedFailures(true)
                         .setConsistency(StaleReads.consistency(invocation.flags()));
         for (String state : filters.valuesOf("desired-state")) {
             request.addDesiredStates(parseTaskState(state));

@@ -106,7 +106,7 @@ class ServiceTasksTest extends TestWithManager {
 
         assertThat(ListTasksRequest.parseFrom(manager.bodies("ListTasks").getFirst()))
                 .isEqualTo(ListTasksRequest.newBuilder().addServices("redis").addDesiredStates(TASK_STATE_RUNNING)
-                        .addIds("ab")
+                        .addIds("ab").setWithRetainedFailures(true)
                         .addNames("redis.1").addNodes("h1").addNodes("mine").build());
         assertThat(mure("service", "ps", "-f", "desired-state=flying", "redis").err())
                 .isEqualTo("mure: invalid value \"flying\" for "

@@ -1,5 +1,7 @@
 package dev.mure.manager.api.control;
 
+import dev.mure.v1.FailedTask;
+import dev.mure.manager.state.events.TaskFailures;
 import dev.mure.docker.StackLabel;
 import dev.mure.manager.api.common.AppliedState;
 import dev.mure.manager.api.common.Statuses;
@@ -62,12 +64,29 @@ public final class StreamCalls implements ControlMethods.MethodGroup {
                 throw new RejectedException(RejectedException.Kind.NOT_FOUND,
                         "no such stack: " + ObjectLookup.formatReference(request.getStack()));
             }
-            return new TaskLogs.Selection(current -> servicesOf(current, request.getStack()), Optional.empty());
+            return new TaskLogs.Selection(current -> servicesOf(current, request.getStack()), Optional.empty(),
+                    request.getWithRetainedFailures());
         }
         Optional<Task> task = findTask(state, request.getTarget());
+        if (task.isEmpty() && request.getWithRetainedFailures()) {
+            task = findRetainedFailure(state, request.getTarget());
+        }
         String service =
                 task.isPresent() ? task.get().getServiceId() : findService(state, request.getTarget()).getId();
-        return new TaskLogs.Selection(_ -> List.of(service), task.map(Task::getId));
+        return new TaskLogs.Selection(_ -> List.of(service), task.map(Task::getId), request.getWithRetainedFailures());
+    }
+
+    /** Resolves a prefix of a failed task's id. A service's exact name takes precedence. */
+    private static Optional<Task> findRetainedFailure(ClusterState state, String target) {
+        if (state.serviceByName(target).isPresent()) {
+            return Optional.empty();
+        }
+        List<Task> matches = state.services().stream()
+                .flatMap(service -> TaskFailures.retained(state, service.getId(), state.clockMillis()).stream())
+                .map(FailedTask::getTask)
+                .filter(task -> task.getId().startsWith(target))
+                .toList();
+        return matches.size() == 1 ? Optional.of(matches.getFirst()) : Optional.empty();
     }
 
     private static List<String> servicesOf(ClusterState state, String stack) {

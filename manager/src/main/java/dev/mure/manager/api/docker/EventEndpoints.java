@@ -1,5 +1,6 @@
 package dev.mure.manager.api.docker;
 
+import dev.mure.manager.state.events.TaskFailures;
 import dev.mure.docker.EventDocument;
 import dev.mure.node.template.JsonTreeWriter;
 import dev.mure.v1.ControlGrpc;
@@ -50,8 +51,9 @@ final class EventEndpoints {
 
     private static void write(WatchEventsResponse response, DockerResponse.Sink sink) throws IOException {
         for (Event event : response.getEventsList()) {
-            // Docker's clients would take the event of a pushed image for one of their engine's images.
-            if (!event.getType().equals("image")) {
+            // Docker's clients would take the event of a pushed image for one of their engine's images, and
+            // may take any event of a service for a change of its spec.
+            if (!event.getType().equals("image") && !event.getAction().equals(TaskFailures.EVENT_ACTION)) {
                 sink.write((JsonTreeWriter.compact(EventDocument.of(event)) + '\n').getBytes(StandardCharsets.UTF_8));
             }
         }

@@ -1,5 +1,8 @@
 package dev.mure.manager.api.streams;
 
+import java.util.LinkedHashMap;
+import dev.mure.v1.FailedTask;
+import dev.mure.manager.state.events.TaskFailures;
 import dev.mure.manager.api.common.AppliedState;
 import dev.mure.manager.api.common.StreamThread;
 import dev.mure.manager.state.limits.Limits;
@@ -24,7 +27,6 @@ import io.grpc.Status;
 import io.grpc.StatusException;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
-import java.util.Collection;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
@@ -50,13 +52,27 @@ public final class TaskLogs {
      *
      * @param serviceIds resolves the ids of their services
      * @param taskId a single task; if empty, all tasks of the services
+     * @param withRetainedFailures true to include the failed tasks that have left the task history
      */
-    public record Selection(Function<ClusterState, List<String>> serviceIds, Optional<String> taskId) {
+    public record Selection(Function<ClusterState, List<String>> serviceIds, Optional<String> taskId,
+            boolean withRetainedFailures) {
 
-        private Collection<Task> tasks(ClusterState state) {
-            return taskId.isPresent()
-                    ? state.task(taskId.get()).stream().toList()
-                    : serviceIds.apply(state).stream().flatMap(id -> state.tasksOfService(id).stream()).toList();
+        /** Returns the tasks by id. */
+        private Map<String, Task> tasks(ClusterState state) {
+            Map<String, Task> tasks = new LinkedHashMap<>();
+            taskId.flatMap(state::task).ifPresent(task -> tasks.put(task.getId(), task));
+            for (String serviceId : serviceIds.apply(state)) {
+                if (taskId.isEmpty()) {
+                    state.tasksOfService(serviceId).forEach(task -> tasks.put(task.getId(), task));
+                }
+                if (withRetainedFailures) {
+                    TaskFailures.retained(state, serviceId, state.clockMillis()).stream()
+                            .map(FailedTask::getTask)
+                            .filter(task -> taskId.isEmpty() || taskId.get().equals(task.getId()))
+                            .forEach(task -> tasks.put(task.getId(), task));
+                }
+            }
+            return tasks;
         }
 
         /** True if more tasks may still start to write logs. */
@@ -160,8 +176,9 @@ public final class TaskLogs {
                             || !Collections.disjoint(delta.services(), selection.serviceIds.apply(state.current())))) {
                 while (true) {
                     ClusterState snapshot = state.current();
-                    addedTaskIds.removeIf(id -> snapshot.task(id).isEmpty());
-                    for (Task task : selection.tasks(snapshot)) {
+                    Map<String, Task> tasks = selection.tasks(snapshot);
+                    addedTaskIds.retainAll(tasks.keySet());
+                    for (Task task : tasks.values()) {
                         if (!hasLog(task) || addedTaskIds.contains(task.getId())) {
                             continue;
                         }
@@ -238,6 +255,9 @@ public final class TaskLogs {
         /** Reports a problem once per unreachable node, and once per task whose log cannot be read. */
         private void reportProblem(Task task, String reason, boolean taskSpecific) {
             ClusterState snapshot = state.current();
+            if (taskSpecific && selection.taskId.isEmpty() && snapshot.task(task.getId()).isEmpty()) {
+                return; // The log was not retained, which would otherwise be reported on every read for a week.
+            }
             String node = snapshot.node(task.getNodeId()).map(Node::getName).orElse(task.getNodeId());
             String message = taskSpecific
                     ? taskName(snapshot, task) + "@" + node + ": " + reason

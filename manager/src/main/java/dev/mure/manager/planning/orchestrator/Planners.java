@@ -31,10 +31,11 @@ public final class Planners {
     /**
      * Returns all planners.
      *
-     * <p>The order affects correctness in three places. The rollout and volume planners must see terminated tasks before
+     * <p>The order affects correctness in four places. The rollout and volume planners must see terminated tasks before
      * the restart policy handles them, so that a failure is counted exactly once, while the failed task is still
      * desired. A task that is prepared away from its data must be replaced before any planner can start it. A
-     * job's timer must see the job's next tasks, or it would start over between two of them. The rest of the order
+     * job's timer must see the job's next tasks, or it would start over between two of them. A failure must be recorded
+     * before its task is pruned. The rest of the order
      * saves passes: tasks are first removed, then created, started, scheduled and finally pruned.
      *
      * @param ids the source of ids for new tasks
@@ -50,7 +51,7 @@ public final class Planners {
     public static List<Planner> forForecast(IdSource ids) {
         return inOrder(ids).stream()
                 .filter(planner -> !(planner instanceof SchedulePlanner || planner instanceof ImagePruningPlanner
-                        || planner instanceof JobTimeoutPlanner || planner instanceof BackupPlanner))
+                        || planner instanceof JobTimeoutPlanner || planner instanceof FailurePlanner || planner instanceof BackupPlanner))
                 .toList();
     }
 
@@ -81,6 +82,7 @@ public final class Planners {
                 new Scheduler(batchSize),
                 new SchedulePlanner(),
                 new BackupPlanner(ids),
+                new FailurePlanner(),
                 new ReaperPlanner(),
                 new NetworkRemovalPlanner(),
                 new FilePlanner(),

@@ -1,5 +1,7 @@
 package dev.mure.manager.state.events;
 
+import dev.mure.v1.Task;
+import dev.mure.v1.FailureHistory;
 import com.google.protobuf.util.Timestamps;
 import dev.mure.docker.DockerText;
 import dev.mure.docker.NodeDocument;
@@ -31,8 +33,8 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Derives user-visible events from the difference between two states. Task-level changes, which are too numerous, and
- * Mure's internal bookkeeping produce no events.
+ * Derives user-visible events from the difference between two states. Mure's internal bookkeeping produces no
+ * events. Neither do task-level changes, which are too numerous, except the failures that a planner has selected.
  *
  * @param author the user who caused the change; empty if no user requested it
  */
@@ -63,6 +65,7 @@ record EventDeriver(ClusterState before, ClusterState after, String author) {
         delta.services().forEach(id -> after.service(id).ifPresent(service -> events.addAll(ofFailedRuns(service))));
         delta.services().forEach(id -> after.service(id).ifPresent(service -> events.addAll(ofRequests(service))));
         delta.services().forEach(id -> after.service(id).flatMap(this::ofLateVerdict).ifPresent(events::add));
+        delta.services().forEach(id -> after.service(id).flatMap(this::ofFailedTasks).ifPresent(events::add));
         return events;
     }
 
@@ -110,6 +113,29 @@ record EventDeriver(ClusterState before, ClusterState after, String author) {
             }
         }
         return events;
+    }
+
+    /** Describes the newest of the failures that have just been marked as reported, and counts the others. */
+    private Optional<Event> ofFailedTasks(Service service) {
+        FailureHistory history = TaskFailures.of(after, service.getId());
+        long count = history.getReportedCount() - TaskFailures.of(before, service.getId()).getReportedCount();
+        if (count <= 0) {
+            return Optional.empty();
+        }
+        Task task = history.getNewest().getTask();
+        Map<String, String> attributes = nameAttributes(service.getName());
+        attributes.put("task.id", task.getId());
+        attributes.put("task.error", task.getStatus().getError());
+        attributes.put("task.node", after.node(task.getNodeId()).map(Node::getName).orElse(task.getNodeId()));
+        attributes.put("revision", Long.toString(task.getRevision()));
+        if (count > 1) {
+            attributes.put("omitted", Long.toString(count - 1));
+        }
+        // By service, because a crash loop soon pushes this task out of the retained failures.
+        if (task.getStatus().getContainer().getStarted()) {
+            attributes.put("logs", "mure service logs " + service.getName());
+        }
+        return Optional.of(event("service", TaskFailures.EVENT_ACTION, service.getId(), attributes));
     }
 
     /** Returns an event for a new verdict against an update that has completed, whose state therefore does not tell. */

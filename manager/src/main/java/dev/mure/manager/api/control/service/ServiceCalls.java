@@ -153,7 +153,7 @@ public final class ServiceCalls implements ControlMethods.MethodGroup {
             return ResultPage.of(state.revisionsOf(service.getId()).stream(),
                     revision -> new PageCursor(service.getName(), service.getId(), 0, revision.getNumber(), ""),
                     revision -> viewWithChanges(state, revision)
-                            .setRevision(revision.toBuilder().clearSentFields())
+                            .setRevision(revision.toBuilder().clearSentFields().clearFailureHistory())
                             .setRelease(Releases.of(state, revision))
                             .setCurrent(revision.getNumber() == service.getRevision())
                             .setRollbackTarget(target.filter(number -> number == revision.getNumber()).isPresent())

@@ -1,5 +1,7 @@
 package dev.mure.manager.api.control.service;
 
+import dev.mure.v1.FailedTask;
+import dev.mure.manager.state.events.TaskFailures;
 import dev.mure.manager.api.common.PageCursor;
 import dev.mure.manager.api.common.ResultPage;
 import dev.mure.manager.operations.ObjectLookup;
@@ -27,15 +29,41 @@ record TaskQuery(ListTasksRequest request) {
     ResultPage<TaskView> run(ClusterState state, long nowMillis) throws RejectedException {
         ServiceViews views = new ServiceViews(state);
         TaskCells cells = new TaskCells(state, nowMillis);
-        return ResultPage.of(serviceCursors(state).flatMap(service -> state.tasksOfService(service.id())
-                .stream()
-                .filter(task -> matches(state, task))
-                .map(task -> new PositionedTask(service.forTask(task), task))), PositionedTask::cursor,
-                positioned -> withRevision(state, views.task(positioned.task, cells.of(positioned.task))),
+        return ResultPage.of(serviceCursors(state).flatMap(service -> tasksOf(state, service, nowMillis))
+                .filter(positioned -> matches(state, positioned.task)), PositionedTask::cursor,
+                positioned -> positioned.retained.map(failed -> retainedView(state, failed))
+                        .orElseGet(() -> withRevision(state, views.task(positioned.task, cells.of(positioned.task)))),
                 new ResultPage.PageRequest(request.getPageSize(), request.getPageToken()));
     }
 
-    private record PositionedTask(PageCursor cursor, Task task) {}
+    /**
+     * @param retained present if the task has left the task history
+     */
+    private record PositionedTask(PageCursor cursor, Task task, Optional<FailedTask> retained) {}
+
+    private Stream<PositionedTask> tasksOf(ClusterState state, PageCursor service, long nowMillis) {
+        Stream<PositionedTask> tasks = state.tasksOfService(service.id()).stream()
+                .map(task -> new PositionedTask(service.forTask(task), task, Optional.empty()));
+        if (!request.getWithRetainedFailures()) {
+            return tasks;
+        }
+        return Stream.concat(tasks, TaskFailures.retained(state, service.id(), nowMillis).stream()
+                .map(failed -> new PositionedTask(service.forTask(failed.getTask()), failed.getTask(),
+                        Optional.of(failed))));
+    }
+
+    private static TaskView retainedView(ClusterState state, FailedTask failed) {
+        Task task = failed.getTask();
+        TaskView.Builder view = TaskView.newBuilder()
+                .setTask(task)
+                .setImage(failed.getImage())
+                .setServiceName(state.service(task.getServiceId()).map(Service::getName).orElse(""))
+                .setNodeName(state.node(task.getNodeId()).map(Node::getName).orElse(""))
+                .setGlobal(!task.getOnlyNodeId().isEmpty());
+        state.revision(task.getServiceId(), task.getRevision())
+                .ifPresent(revision -> view.setRelease(Releases.of(state, revision)));
+        return view.build();
+    }
 
     private TaskView withRevision(ClusterState state, TaskView view) {
         Optional<Revision> revision = state.revision(view.getTask().getServiceId(), view.getTask().getRevision());

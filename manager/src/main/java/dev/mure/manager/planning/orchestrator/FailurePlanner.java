@@ -1,0 +1,160 @@
+package dev.mure.manager.planning.orchestrator;
+
+import dev.mure.manager.planning.Changes;
+import dev.mure.manager.planning.EffectiveTaskState;
+import dev.mure.manager.planning.Plan;
+import dev.mure.manager.planning.Planner;
+import dev.mure.manager.planning.TimerKey;
+import dev.mure.manager.state.events.TaskFailures;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.DesiredState;
+import dev.mure.v1.FailedTask;
+import dev.mure.v1.FailureHistory;
+import dev.mure.v1.Revision;
+import dev.mure.v1.Service;
+import dev.mure.v1.Task;
+import dev.mure.v1.TaskState;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * Records failed tasks in their service's {@link FailureHistory} before they are pruned, and decides when an event
+ * reports them.
+ *
+ * <p>A service's first failure is reported immediately. The interval between its events then doubles up to an hour. It
+ * is also at least a minute per failing service, so that all crash loops together raise about one event a minute.
+ */
+final class FailurePlanner implements Planner {
+
+    private static final int RETAINED_FAILURES = 5;
+    private static final long MIN_INTERVAL_MILLIS = Duration.ofMinutes(1).toMillis();
+    private static final long MAX_BACKOFF_MILLIS = Duration.ofHours(1).toMillis();
+    /** An older failure that is not in the record happened under a leader that records none, and is no news. */
+    private static final long MAX_AGE_MILLIS = Duration.ofMinutes(10).toMillis();
+
+    @Override
+    public Plan plan(ClusterState state, Changes changed, long nowMillis) {
+        Set<String> withFailures = new HashSet<>();
+        for (Task task : changed.tasksIn(state)) {
+            if (isRecentFailure(task, nowMillis)) {
+                withFailures.add(task.getServiceId());
+            }
+        }
+        Plan.Builder plan = new Plan.Builder();
+        long failingServices = 0; // Counted when the first event is due.
+        for (Service service : changed.affectedServicesIn(state)) {
+            FailureHistory history = TaskFailures.of(state, service.getId());
+            if (withFailures.contains(service.getId())) {
+                history = withNewFailures(state, service, history, nowMillis);
+            }
+            if (service.getRemoved() || history.getFailedCount() == 0) {
+                continue;
+            }
+            if (hasUnreported(history) && nowMillis < nextEventMillis(history)) {
+                plan.wakeAt(TimerKey.service(service.getId()), nextEventMillis(history));
+            } else if (hasUnreported(history)) {
+                if (failingServices == 0) {
+                    failingServices = countFailingServices(state, nowMillis);
+                }
+                if (!isFailing(TaskFailures.of(state, service.getId()), nowMillis)) {
+                    failingServices++;
+                }
+                history = reported(history, failingServices, nowMillis);
+            }
+            store(state, service, history, plan);
+        }
+        return plan.build();
+    }
+
+    private static boolean isRecentFailure(Task task, long nowMillis) {
+        TaskState observed = task.getStatus().getState();
+        return (observed == TaskState.TASK_STATE_FAILED || observed == TaskState.TASK_STATE_REJECTED)
+                && !EffectiveTaskState.timedOutOnRegistry(task)
+                && nowMillis - task.getStatus().getClockMillis() < MAX_AGE_MILLIS;
+    }
+
+    /** Looks at all of the service's tasks, because the newest failure marks all earlier ones as recorded. */
+    private static FailureHistory withNewFailures(ClusterState state, Service service, FailureHistory history,
+            long nowMillis) {
+        long recordedVersion = history.getNewest().getTask().getStatus().getVersion();
+        List<Task> failures = state.tasksOfService(service.getId()).stream()
+                .filter(task -> task.getStatus().getVersion() > recordedVersion && isRecentFailure(task, nowMillis))
+                .sorted(Comparator.comparingLong(task -> task.getStatus().getVersion()))
+                .toList();
+        FailureHistory.Builder next = history.toBuilder().setFailedCount(history.getFailedCount() + failures.size());
+        for (Task task : failures) {
+            next.setNewest(copyOf(state, task));
+            if (task.getStatus().getContainer().getStarted()) {
+                next.addRetained(next.getNewest());
+            }
+            if (next.getRetainedCount() > RETAINED_FAILURES) {
+                next.removeRetained(0);
+            }
+        }
+        return next.build();
+    }
+
+    private static FailedTask copyOf(ClusterState state, Task task) {
+        return FailedTask.newBuilder()
+                .setTask(Task.newBuilder()
+                        .setMeta(task.getMeta())
+                        .setId(task.getId())
+                        .setServiceId(task.getServiceId())
+                        .setRevision(task.getRevision())
+                        .setSlot(task.getSlot())
+                        .setNodeId(task.getNodeId())
+                        .setOnlyNodeId(task.getOnlyNodeId())
+                        .setScheduledRun(task.getScheduledRun())
+                        .setDesired(DesiredState.newBuilder().setState(TaskState.TASK_STATE_SHUTDOWN))
+                        .setStatus(task.getStatus().toBuilder().clearLastOutput()))
+                .setImage(state.revision(task.getServiceId(), task.getRevision())
+                        .map(revision -> revision.getTask().getContainer().getImage())
+                        .orElse(""))
+                .build();
+    }
+
+    private static boolean hasUnreported(FailureHistory history) {
+        return history.getReportedCount() < history.getFailedCount();
+    }
+
+    private static long nextEventMillis(FailureHistory history) {
+        return history.getReportedClockMillis() + history.getEventIntervalMillis();
+    }
+
+    /** True until the service has gone without an event for twice its interval, which resets the backoff. */
+    private static boolean isFailing(FailureHistory history, long nowMillis) {
+        return nowMillis < nextEventMillis(history) + history.getEventIntervalMillis();
+    }
+
+    private static long countFailingServices(ClusterState state, long nowMillis) {
+        return state.services().stream()
+                .filter(service -> isFailing(TaskFailures.of(state, service.getId()), nowMillis))
+                .count();
+    }
+
+    private static FailureHistory reported(FailureHistory history, long failingServices, long nowMillis) {
+        long backoff =
+                isFailing(history, nowMillis) ? Math.min(2 * history.getEventIntervalMillis(), MAX_BACKOFF_MILLIS) : 0;
+        return history.toBuilder()
+                .setReportedCount(history.getFailedCount())
+                .setReportedClockMillis(nowMillis)
+                .setEventIntervalMillis(Math.max(backoff, failingServices * MIN_INTERVAL_MILLIS))
+                .build();
+    }
+
+    /** Writes the newest revision first, so that no prefix of the plan loses the record. */
+    private static void store(ClusterState state, Service service, FailureHistory history, Plan.Builder plan) {
+        boolean newest = true;
+        for (Revision revision : List.copyOf(state.revisionsOf(service.getId())).reversed()) {
+            if (newest && !revision.getFailureHistory().equals(history)) {
+                plan.put(revision.toBuilder().setFailureHistory(history).build());
+            } else if (!newest && revision.hasFailureHistory()) {
+                plan.put(revision.toBuilder().clearFailureHistory().build());
+            }
+            newest = false;
+        }
+    }
+}

@@ -1,0 +1,40 @@
+package dev.mure.manager.state.events;
+
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.FailedTask;
+import dev.mure.v1.FailureHistory;
+import dev.mure.v1.Revision;
+import java.time.Duration;
+import java.util.List;
+
+/** Reads the record of a service's failed tasks. */
+public final class TaskFailures {
+
+    /** The action of a service's event for failed tasks. Docker has no such event. */
+    public static final String EVENT_ACTION = "task-failed";
+
+    /** Agents retain the log of a failed task for as long. */
+    private static final Duration RETENTION = Duration.ofDays(7);
+
+    private TaskFailures() {}
+
+    /** Returns the service's record; the default instance if no task has failed. */
+    public static FailureHistory of(ClusterState state, String serviceId) {
+        FailureHistory history = FailureHistory.getDefaultInstance();
+        for (Revision revision : state.revisionsOf(serviceId)) {
+            if (revision.hasFailureHistory()) {
+                history = revision.getFailureHistory();
+            }
+        }
+        return history;
+    }
+
+    /** Returns the failed tasks that have left the task history, but whose nodes retain their logs; oldest first. */
+    public static List<FailedTask> retained(ClusterState state, String serviceId, long nowMillis) {
+        return of(state, serviceId).getRetainedList().stream()
+                .filter(failed -> state.task(failed.getTask().getId()).isEmpty()
+                        && state.node(failed.getTask().getNodeId()).isPresent()
+                        && nowMillis - failed.getTask().getStatus().getClockMillis() < RETENTION.toMillis())
+                .toList();
+    }
+}

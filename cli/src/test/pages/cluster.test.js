@@ -46,6 +46,21 @@ test('the log buffer strips control sequences, is bounded, and tracks resume pos
   assert.deepEqual(log.received(), [{ taskId: 't', position: { at: line.at, number: 3000 } }]);
 });
 
+test('the log buffer orders the lines of all tasks by time, and keeps the order within a task', () => {
+  const log = new LogBuffer();
+  /** @param {string} taskId @param {string[]} seconds */
+  function append(taskId, seconds) {
+    log.append({ source: { taskId } });
+    log.append({ log: { taskId, log: { lines: seconds.map((second) => ({ at: `2026-01-01T00:00:${second}Z`, text: btoa(second) })) } } });
+  }
+  append('a', ['01.500', '03', '02.250']);
+  append('b', ['01', '01.500000001', '04']);
+  assert.deepEqual(
+    log.lines.map((line) => line.text),
+    ['01', '01.500', '01.500000001', '03', '02.250', '04'],
+  );
+});
+
 test('parses messages across chunk boundaries, and throws the error of the end frame', async () => {
   const end = '{"error":{"code":"not_found","message":"gone"}}';
   const bytes = Buffer.from(`\0\0\0\0\x07{"a":1}\x04\0\0\0\0\x02\0\0\0${String.fromCharCode(end.length)}${end}`);

@@ -1,7 +1,5 @@
 package dev.mure.agent;
 
-import java.time.InstantSource;
-import dev.mure.agent.runtime.FailedTaskLogs;
 import dev.mure.agent.dockerapi.DockerSocketProxy;
 import dev.mure.agent.dockerapi.OverlayNetworks;
 import dev.mure.agent.images.DataDisks;
@@ -10,6 +8,7 @@ import dev.mure.agent.images.pushed.PushedImageStore;
 import dev.mure.agent.network.HostCommandRunner;
 import dev.mure.agent.routes.RouteAssembler;
 import dev.mure.agent.runtime.ContainerRuntime;
+import dev.mure.agent.runtime.FailedTaskLogs;
 import dev.mure.agent.runtime.NodeScope;
 import dev.mure.agent.runtime.RuntimeDescription;
 import dev.mure.agent.runtime.docker.DockerNetworks;
@@ -61,6 +60,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashSet;
@@ -165,7 +165,8 @@ final class Agent {
             SslContext anonymousSslContext = GrpcTls.anonymousClient(tls);
             TaskStreams streams = new TaskStreams(runtime,
                     () -> new NodeScope(cluster.record().clusterId(), nodeId),
-                    address -> dial(sslContext, address, TaskStreams.FLOW_CONTROL_WINDOW_BYTES), Optional.of(failedLogs));
+                    address -> dial(sslContext, address, TaskStreams.FLOW_CONTROL_WINDOW_BYTES),
+                    Optional.of(failedLogs));
             pushedImages.start(address -> dial(sslContext, address, PushedImageStore.FLOW_CONTROL_WINDOW_BYTES),
                     tasks::pushedImagesInUse);
             CredentialRenewal renewal =

@@ -2,8 +2,8 @@ package dev.mure.agent.runtime;
 
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.Timestamp;
-import dev.mure.features.ProtoTime;
 import dev.mure.agent.runtime.TaskAccess.LogSink;
+import dev.mure.features.ProtoTime;
 import dev.mure.v1.LogLine;
 import dev.mure.v1.LogLines;
 import dev.mure.v1.LogPart;

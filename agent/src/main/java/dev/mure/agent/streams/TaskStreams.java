@@ -1,14 +1,14 @@
 package dev.mure.agent.streams;
 
-import dev.mure.agent.runtime.TaskAccess;
-import dev.mure.agent.runtime.FailedTaskLogs;
 import dev.mure.agent.runtime.CommandProcesses;
 import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerRuntime;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.ExistingContainer;
+import dev.mure.agent.runtime.FailedTaskLogs;
 import dev.mure.agent.runtime.NodeScope;
 import dev.mure.agent.runtime.RunningCommand;
+import dev.mure.agent.runtime.TaskAccess;
 import dev.mure.v1.AgentStreamMessage;
 import dev.mure.v1.DispatchGrpc;
 import dev.mure.v1.OpenStream;

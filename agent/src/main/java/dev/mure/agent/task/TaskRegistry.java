@@ -1,12 +1,12 @@
 package dev.mure.agent.task;
 
-import dev.mure.agent.runtime.FailedTaskLogs;
 import dev.mure.agent.files.FileContentCache;
 import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerRuntime;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.ContainerState;
 import dev.mure.agent.runtime.ExistingContainer;
+import dev.mure.agent.runtime.FailedTaskLogs;
 import dev.mure.agent.runtime.NetworkAccess;
 import dev.mure.agent.runtime.NodeScope;
 import dev.mure.agent.runtime.images.PushedImageProvider;

@@ -1,14 +1,14 @@
 package dev.mure.agent.task;
 
-import dev.mure.agent.runtime.ContainerRef;
-import dev.mure.agent.runtime.FailedTaskLogs;
 import dev.mure.agent.files.FileContentCache;
 import dev.mure.agent.files.TaskFile;
 import dev.mure.agent.files.UnusableFileException;
+import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerRequest;
 import dev.mure.agent.runtime.ContainerRuntime;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.ExistingContainer;
+import dev.mure.agent.runtime.FailedTaskLogs;
 import dev.mure.agent.runtime.NetworkAccess;
 import dev.mure.agent.runtime.NetworkAttachments;
 import dev.mure.agent.runtime.NodeScope;

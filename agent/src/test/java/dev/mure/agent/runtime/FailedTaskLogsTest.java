@@ -2,7 +2,6 @@ package dev.mure.agent.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.io.RandomAccessFile;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Timestamp;
 import dev.mure.v1.LogLine;
@@ -12,6 +11,7 @@ import dev.mure.v1.LogPosition;
 import dev.mure.v1.LogRange;
 import dev.mure.v1.TaskCommand;
 import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -125,7 +125,8 @@ class FailedTaskLogsTest implements TaskAccess {
     void limitsTheNodesTotal() throws Exception {
         Files.createDirectories(state.resolve("logs"));
         for (int i = 0; i < 300; i++) {
-            try (RandomAccessFile sparse = new RandomAccessFile(state.resolve("logs/s" + i + ".t" + i).toFile(), "rw")) {
+            try (RandomAccessFile sparse =
+                    new RandomAccessFile(state.resolve("logs/s" + i + ".t" + i).toFile(), "rw")) {
                 sparse.setLength(FailedTaskLogs.MAX_TASK_BYTES);
             }
         }

@@ -2,7 +2,6 @@ package dev.mure.agent.task;
 
 import static org.awaitility.Awaitility.await;
 
-import java.util.Optional;
 import dev.mure.agent.runtime.FakeRuntime;
 import dev.mure.agent.runtime.NetworkAccess;
 import dev.mure.agent.runtime.NetworkAttachments;
@@ -19,6 +18,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;

@@ -415,10 +415,11 @@ class WebUiIT {
         driver.assertShows(driver.locator(".events tr:has(.changes)").first(), "shop_api", "replicas 2 → 3", "carol");
         driver.assertAccessible("events");
 
+        mure("service create -d --name report --schedule @yearly search:5.1");
         try (RunningUi readOnlyUi = RunningUi.start(remoteUser("bob", "read-only", directory))) {
             browser.open(readOnlyUi.address());
             driver.assertShows(driver.locator("header"), "remote", "bob, read-only");
-            for (String route : List.of("services/shop_api", "nodes/a1", "stacks/shop")) {
+            for (String route : List.of("services/shop_api", "services/report", "nodes/a1", "stacks/shop")) {
                 driver.navigate("#/" + route);
                 driver.assertHeading(route.substring(route.indexOf('/') + 1) + " .*");
                 assertThat(driver.locator("main button:not(.quiet), a[href^='#/shell'], .revisions button"))
@@ -434,6 +435,27 @@ class WebUiIT {
         driver.confirm("mure stack rollback shop", "Roll back");
         eventually(() -> assertThat(runningTasks("shop_cart")).map(TaskView::getImage).containsExactly("cart:1.4"));
         carol.run("stack", "rm", "shop").succeeded();
+    }
+
+    @Test
+    void runsAScheduledJobAndShowsItsFailureAfterTheTaskIsGone() {
+        mure("service create -d --name report --schedule @yearly search:5.1");
+        driver.navigate("#/services/report");
+        driver.assertShows(driver.panel("Runs"), "@yearly", "The job has not run yet.");
+        driver.click(head, "Run now");
+        driver.confirm("mure service update --force report", "Run now");
+        driver.assertShows(driver.locator("[data-run='1']"), "failed", "non-zero exit (3)", "manual");
+        driver.assertAccessible("job");
+
+        mure("service scale -d report=0");
+        eventually(() -> assertThat(cluster.control().tasks("report")).isEmpty());
+        browser.open(ui.address());
+        driver.locator("nav >> text=Events").click();
+        driver.assertShows(driver.panel("Events"), "report had a failed task on", "report failed its run 1");
+        driver.navigate("#/services/report");
+        driver.click(driver.panel("Tasks"), "Show history");
+        driver.click(driver.panel("Tasks"), "Logs of report.1");
+        driver.assertShows(driver.panel("Logs"), "of report.1", "IndexError");
     }
 
     /** Returns the CLI of a remote user who connects through a context. */

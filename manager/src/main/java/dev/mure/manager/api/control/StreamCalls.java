@@ -1,7 +1,5 @@
 package dev.mure.manager.api.control;
 
-import dev.mure.v1.FailedTask;
-import dev.mure.manager.state.events.TaskFailures;
 import dev.mure.docker.StackLabel;
 import dev.mure.manager.api.common.AppliedState;
 import dev.mure.manager.api.common.Statuses;
@@ -11,8 +9,10 @@ import dev.mure.manager.api.streams.TaskLogs;
 import dev.mure.manager.operations.ObjectLookup;
 import dev.mure.manager.operations.RequestChecks;
 import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.events.TaskFailures;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.ControlGrpc;
+import dev.mure.v1.FailedTask;
 import dev.mure.v1.ReadLog;
 import dev.mure.v1.ReadLogsRequest;
 import dev.mure.v1.ReadLogsResponse;

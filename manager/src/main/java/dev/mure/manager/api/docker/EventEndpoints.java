@@ -1,7 +1,7 @@
 package dev.mure.manager.api.docker;
 
-import dev.mure.manager.state.events.TaskFailures;
 import dev.mure.docker.EventDocument;
+import dev.mure.manager.state.events.TaskFailures;
 import dev.mure.node.template.JsonTreeWriter;
 import dev.mure.v1.ControlGrpc;
 import dev.mure.v1.Event;

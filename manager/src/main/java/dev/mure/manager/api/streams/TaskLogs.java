@@ -1,14 +1,13 @@
 package dev.mure.manager.api.streams;
 
-import java.util.LinkedHashMap;
-import dev.mure.v1.FailedTask;
-import dev.mure.manager.state.events.TaskFailures;
 import dev.mure.manager.api.common.AppliedState;
 import dev.mure.manager.api.common.StreamThread;
+import dev.mure.manager.state.events.TaskFailures;
 import dev.mure.manager.state.limits.Limits;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.AgentStreamMessage;
+import dev.mure.v1.FailedTask;
 import dev.mure.v1.LogLine;
 import dev.mure.v1.LogLines;
 import dev.mure.v1.LogPart;
@@ -29,6 +28,7 @@ import io.grpc.stub.StreamObserver;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

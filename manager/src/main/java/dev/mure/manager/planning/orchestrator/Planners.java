@@ -51,7 +51,8 @@ public final class Planners {
     public static List<Planner> forForecast(IdSource ids) {
         return inOrder(ids).stream()
                 .filter(planner -> !(planner instanceof SchedulePlanner || planner instanceof ImagePruningPlanner
-                        || planner instanceof JobTimeoutPlanner || planner instanceof FailurePlanner || planner instanceof BackupPlanner))
+                        || planner instanceof JobTimeoutPlanner || planner instanceof FailurePlanner
+                        || planner instanceof BackupPlanner))
                 .toList();
     }
 

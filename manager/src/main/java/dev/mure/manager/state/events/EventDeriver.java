@@ -1,7 +1,5 @@
 package dev.mure.manager.state.events;
 
-import dev.mure.v1.Task;
-import dev.mure.v1.FailureHistory;
 import com.google.protobuf.util.Timestamps;
 import dev.mure.docker.DockerText;
 import dev.mure.docker.NodeDocument;
@@ -12,6 +10,7 @@ import dev.mure.manager.state.store.StateDelta;
 import dev.mure.v1.DivergedNode;
 import dev.mure.v1.DomainCertificate;
 import dev.mure.v1.Event;
+import dev.mure.v1.FailureHistory;
 import dev.mure.v1.Label;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.NamedObject.KindCase;
@@ -22,6 +21,7 @@ import dev.mure.v1.RolloutState;
 import dev.mure.v1.ScheduledRun;
 import dev.mure.v1.ServerCertificate;
 import dev.mure.v1.Service;
+import dev.mure.v1.Task;
 import dev.mure.v1.TrafficVerdict;
 import dev.mure.v1.VolumeBackups;
 import java.util.ArrayList;

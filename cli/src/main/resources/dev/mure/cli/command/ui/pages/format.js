@@ -213,6 +213,15 @@ function describeRequestsEvent({ revision, 'problem.message': problem }) {
     : { description: 'is no longer failing requests', reason: `revision ${revision} has recovered or stopped` };
 }
 
+/** @param {Record<string, string>} attributes */
+function describeTaskFailure({ omitted, 'task.node': node, 'task.error': error = '' }) {
+  const count = 1 + Number(omitted ?? 0);
+  return {
+    description: count > 1 ? `had ${formatNumber(count)} failed tasks, the last on ${node}` : `had a failed task on ${node}`,
+    reason: error,
+  };
+}
+
 /** Describes an event. `description` is displayed after the name. @param {v1.EventJson} event */
 export function describeEvent({ action, type, attributes = [] }) {
   const values = Object.fromEntries(attributes.map(({ key, value }) => [key, value ?? '']));
@@ -226,6 +235,8 @@ export function describeEvent({ action, type, attributes = [] }) {
     description: lifecycleLabel ?? UPDATE_STATE_LABELS[values['updatestate.new'] ?? ''] ?? 'changed',
     reason: values['updatestate.error'] ?? values['updatestate.message'] ?? '',
     changes,
+    ...(action === 'task-failed' ? describeTaskFailure(values) : {}),
+    ...('run.result' in values ? { description: `failed its run ${values['run.number']}`, reason: values['run.error'] ?? '' } : {}),
     ...(type === 'domain' ? describeDomainEvent(values) : {}),
     ...(type === 'service' && 'problem.new' in values ? describeRequestsEvent(values) : {}),
   };

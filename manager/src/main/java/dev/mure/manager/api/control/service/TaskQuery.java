@@ -1,7 +1,5 @@
 package dev.mure.manager.api.control.service;
 
-import dev.mure.v1.FailedTask;
-import dev.mure.manager.state.events.TaskFailures;
 import dev.mure.manager.api.common.PageCursor;
 import dev.mure.manager.api.common.ResultPage;
 import dev.mure.manager.operations.ObjectLookup;
@@ -10,8 +8,10 @@ import dev.mure.manager.planning.explain.TaskCells;
 import dev.mure.manager.planning.images.PushedImages;
 import dev.mure.manager.planning.images.Releases;
 import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.events.TaskFailures;
 import dev.mure.manager.state.spec.TaskName;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.FailedTask;
 import dev.mure.v1.ListTasksRequest;
 import dev.mure.v1.Node;
 import dev.mure.v1.Revision;

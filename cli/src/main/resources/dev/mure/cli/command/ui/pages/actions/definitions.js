@@ -6,7 +6,7 @@ import { pluralize } from '../format.js';
 import { html } from '../preact.js';
 import { DrainPlan, RolloutPlan } from './plans.js';
 
-/** @typedef {v1.Action_KindJson | 'SCALE' | 'ROLL_BACK_STACK'} Kind */
+/** @typedef {v1.Action_KindJson | 'SCALE' | 'RUN_NOW' | 'ROLL_BACK_STACK'} Kind */
 /** @typedef {{kind?: Kind, target?: string, targetName?: string, revision?: string}} Action */
 
 /**
@@ -80,10 +80,16 @@ const rollBack = ({ target: service, targetName: name = '', revision: toRevision
 
 /** Reads the current spec. The returned `update` builds a request that is rejected after a concurrent change. @param {Action} action */
 async function readService({ target }) {
-  const { id: service, specVersion, spec = {}, desiredTasks = 0 } = (await call('GetService', { service: target })).service ?? {};
+  const {
+    id: service,
+    specVersion,
+    spec = {},
+    desiredTasks = 0,
+    scheduleStatus,
+  } = (await call('GetService', { service: target })).service ?? {};
   /** @param {v1.ServiceSpecJson} changes @param {v1.UpdateServiceRequestJson} [options] @returns {v1.UpdateServiceRequestJson} */
   const update = (changes, options) => ({ service, specVersion, spec: { ...spec, ...changes }, ...options });
-  return { spec, name: spec.name ?? '', desiredTasks, update };
+  return { spec, name: spec.name ?? '', desiredTasks, runs: scheduleStatus?.runs ?? [], update };
 }
 
 /** @param {Action} action @returns {Promise<ActionForm>} */
@@ -108,13 +114,36 @@ async function updateImage(action) {
   };
 }
 
+/** Builds the request of `service update --force`. @param {Awaited<ReturnType<typeof readService>>} service */
+const forcedUpdate = ({ spec, update }) =>
+  update({ task: { ...spec.task, forceUpdate: String(Number(spec.task?.forceUpdate ?? 0) + 1) } }, { imageChoice: 'IMAGE_CHOICE_KEEP' });
+
+/** @param {Action} action @returns {Promise<ActionForm>} */
+async function runNow(action) {
+  const service = await readService(action);
+  const { name, spec, runs } = service;
+  const isRunning = runs.some((run) => run.state === 'RUNNING');
+  const isScaledToZero = spec.replicatedJob?.totalCompletions === 0;
+  const text = isRunning
+    ? 'The run in progress is stopped, and the job starts over.'
+    : 'The job runs once now. Its schedule does not change.';
+  return {
+    title: `Run ${name} now`,
+    button: () => 'Run now',
+    command: () => ['service', 'update', '--force', name],
+    plan: async () => ({
+      content: html`<p>${isScaledToZero ? 'The job is scaled to 0, so it would run nothing.' : text}</p>`,
+      disabled: isScaledToZero,
+    }),
+    run: (_, request) => call('UpdateService', { ...forcedUpdate(service), request }),
+  };
+}
+
 /** @param {Action} action @returns {Promise<ActionForm>} */
 async function restart(action) {
-  const { spec, name, update } = await readService(action);
-  const forced = update(
-    { task: { ...spec.task, forceUpdate: String(Number(spec.task?.forceUpdate ?? 0) + 1) } },
-    { imageChoice: 'IMAGE_CHOICE_KEEP' },
-  );
+  const service = await readService(action);
+  const { name } = service;
+  const forced = forcedUpdate(service);
   return {
     title: `Restart ${name}`,
     button: () => 'Restart',
@@ -224,6 +253,7 @@ export const ACTIONS = {
   ROLL_BACK: { label: 'Roll back', create: rollBack },
   UPDATE_IMAGE: { label: 'Update image', create: updateImage },
   RESTART: { label: 'Restart', create: restart },
+  RUN_NOW: { label: 'Run now', create: runNow },
   SCALE: { label: 'Scale', create: scale },
   DRAIN_NODE: { label: 'Drain', create: drain },
   ACTIVATE_NODE: { label: 'Activate', create: activate },

@@ -1,4 +1,4 @@
-// Buffers the latest log lines of many tasks, with each task's position for resuming on another manager.
+// Buffers the latest log lines of many tasks in time order, with each task's position for resuming on another manager.
 /** @import * as v1 from 'mure/v1' */
 import { decodeBase64 } from './api.js';
 
@@ -6,12 +6,15 @@ const MAX_LINES = 2000;
 // biome-ignore lint/suspicious/noControlCharactersInRegex: the pattern exists to strip terminal control sequences
 const CONTROL_SEQUENCES = /\x1b\[[0-?]*[ -/]*[@-~]|\x1b\][^\x07\x1b]*(?:\x07|\x1b\\)|[\x00-\x08\x0a-\x1f\x7f]/g;
 
-/** @typedef {{key: number, source: string, text: string, at?: string, isError?: boolean}} Line */
+/** @typedef {{key: number, order: string, source: string, text: string, at?: string, isError?: boolean}} Line */
+
+/** Pads the fraction, which has 0 to 9 digits, so that timestamps compare as text. @param {string} timestamp */
+const sortable = (timestamp) => timestamp.slice(0, 19) + timestamp.slice(20, -1).padEnd(9, '0');
 
 export class LogBuffer {
   /** @type {Line[]} */
   lines = [];
-  /** @type {Map<string, {name: string, decoder: TextDecoder, position?: v1.LogPositionJson}>} */
+  /** @type {Map<string, {name: string, decoder: TextDecoder, order: string, position?: v1.LogPositionJson}>} */
   #tasks = new Map();
   #nextKey = 0;
 
@@ -24,14 +27,20 @@ export class LogBuffer {
   append({ source, log, trouble }) {
     if (source?.taskId && !this.#tasks.has(source.taskId)) {
       const name = `${source.serviceName}${source.slot ? `.${source.slot}` : ''}@${source.nodeName}`;
-      this.#tasks.set(source.taskId, { name, decoder: new TextDecoder() });
+      this.#tasks.set(source.taskId, { name, decoder: new TextDecoder(), order: '' });
     }
-    if (trouble) this.lines.push({ key: this.#nextKey++, source: 'mure', text: trouble, isError: true });
+    if (trouble) {
+      this.lines.push({ key: this.#nextKey++, order: this.lines.at(-1)?.order ?? '', source: 'mure', text: trouble, isError: true });
+    }
     const task = this.#tasks.get(log?.taskId ?? '');
     if (!task) return;
     for (const { at, number, text: encoded } of log?.log?.lines ?? []) {
       const text = task.decoder.decode(decodeBase64(encoded), { stream: true }).replace(CONTROL_SEQUENCES, '');
-      this.lines.push({ key: this.#nextKey++, source: task.name, text, at });
+      // A task's own lines keep their order, even if its node's clock was set back.
+      const order = sortable(at ?? '');
+      if (order > task.order) task.order = order;
+      const index = this.lines.findLastIndex((line) => line.order <= task.order) + 1;
+      this.lines.splice(index, 0, { key: this.#nextKey++, order: task.order, source: task.name, text, at });
       task.position = { at, number };
     }
     task.position = log?.log?.caughtUp ?? task.position;

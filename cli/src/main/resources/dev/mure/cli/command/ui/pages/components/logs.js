@@ -22,7 +22,7 @@ function useLog(selector, tail) {
     /** @type {ReturnType<typeof setTimeout> | undefined} */
     let timer;
     const unsubscribe = subscribe('ReadLogs', {
-      request: () => ({ ...selector, range: { follow: true, tail }, received: log.received() }),
+      request: () => ({ ...selector, range: { follow: true, tail }, withRetainedFailures: true, received: log.received() }),
       onMessage(message) {
         log.append(message);
         timer ??= setTimeout(() => {
@@ -90,7 +90,7 @@ export function Logs({ selector, taskCount, selectedTask, onShowAll }) {
         ${visibleLines.map(
           (line) => html`
             <div key=${line.key} class=${line.isError ? 'note' : ''}>
-              ${showTimes && html`<time>${line.at && formatTime(line.at)}</time>`}<span class="source">${line.source}</span><span>${line.text}</span>
+              ${showTimes && html`<time title=${line.at && new Date(line.at).toLocaleString()}>${line.at && formatTime(line.at)}</time>`}<span class="source">${line.source}</span><span>${line.text}</span>
             </div>`,
         )}
         ${error && html`<div class="note">${error}</div>`}

@@ -80,7 +80,7 @@ export function EventsPage() {
       onInput=${(/** @type {{target: HTMLInputElement}} */ event) => setQuery(event.target.value)} />`;
   return html`
     <${PageHeader} title=${events ? pluralize(events.length, 'event') : 'Events'}
-      subtitle=${error ?? 'Events are retained for one day. Task-level changes produce no events.'} />
+      subtitle=${error ?? 'Events are retained for one day. Of tasks, only failures are listed.'} />
     <${Panel} title="Events" note="newest first, live" toolbar=${toolbar}>
       <table class="events">
         <thead><tr><th>Time</th><th class="wide">Type</th><th>Event</th><th>User</th></tr></thead>

@@ -23,6 +23,7 @@ import { routeTo } from '../routes.js';
 import { Domains } from './domains.js';
 import { Revisions, Settings } from './revisions.js';
 import { Rollout, Slots } from './rollout.js';
+import { Runs } from './runs.js';
 import { Tasks } from './tasks.js';
 import { Traffic } from './traffic.js';
 
@@ -50,7 +51,7 @@ function ServiceActions({ snapshot: { summary, service } }) {
     // To the user, both actions are "Roll back".
     ...offered.filter((kind) => kind !== 'ROLL_BACK' || !offered.includes('ABORT')),
     'UPDATE_IMAGE',
-    ...(summary.rollout ? [] : ['RESTART']),
+    ...(summary.rollout ? [] : [service.scheduleStatus ? 'RUN_NOW' : 'RESTART']),
     ...(service.spec?.replicated ? ['SCALE'] : []),
   ];
   const primaryKind = suggested?.kind === 'ROLL_BACK' && offered.includes('ABORT') ? 'ABORT' : suggested?.kind;
@@ -85,6 +86,7 @@ function ServiceDetails({ snapshot }) {
             ? html`<${Rollout} view=${rollout} course=${course} cells=${summary.cells} />`
             : tasks.length > 0 && html`<${Slots} tasks=${tasks} cells=${summary.cells} />`
         }
+        ${service.scheduleStatus && html`<${Runs} schedule=${service.spec?.schedule} status=${service.scheduleStatus} />`}
         ${domains?.some((domain) => domain.target) && html`<${Traffic} id=${id} currentRevision=${summary.revision} verdict=${finalVerdict} />`}
         <${Logs} selector=${{ target: id }} taskCount=${summary.desired ?? 0} selectedTask=${selectedTask} onShowAll=${() => setSelectedTask(undefined)} />
         <${Tasks} id=${id} tasks=${tasks} usage=${usage} onShowLog=${setSelectedTask} />

@@ -41,7 +41,8 @@ export function Tasks({ id, tasks, usage, onShowLog }) {
   const [showHistory, setShowHistory] = useState(false);
   const [limit, setLimit] = useState(PAGE_SIZE);
   const history = useQuery(
-    (signal) => (showHistory ? call('ListTasks', { services: [id], pageSize: limit + 1, ...STALE }, signal) : undefined),
+    (signal) =>
+      showHistory ? call('ListTasks', { services: [id], pageSize: limit + 1, withRetainedFailures: true, ...STALE }, signal) : undefined,
     [showHistory, limit, showHistory && tasks],
   ).data;
   /** @param {v1.TaskViewJson} view */

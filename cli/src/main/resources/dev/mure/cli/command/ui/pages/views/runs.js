@@ -1,0 +1,35 @@
+// The last runs of a scheduled job.
+/** @import * as v1 from 'mure/v1' */
+import { useTick, wallNow } from '../cluster/clock.js';
+import { Panel } from '../components/panels.js';
+import { enumLabel, formatAge, formatDuration, joinNonEmpty } from '../format.js';
+import { html } from '../preact.js';
+
+/** @type {Partial<Record<v1.ScheduledRun_StateJson, string>>} */
+const INDICATORS = { RUNNING: 'rolling', SUCCEEDED: 'runs', FAILED: 'broken' };
+
+/** @param {{run: v1.ScheduledRunJson}} props */
+function RunRow({ run: { number = '0', state = 'STATE_UNSPECIFIED', due, missedSince, startedAt = '', endedAt, error } }) {
+  return html`
+    <tr data-run=${number}>
+      <th scope="row">${number}</th>
+      <td><i class="dot ${INDICATORS[state] ?? 'idle'}" /> ${enumLabel(state)}${error && html`<p class="error">${error}</p>`}</td>
+      <td><time datetime=${startedAt} title=${new Date(startedAt).toLocaleString()}>${formatAge(startedAt, wallNow())}</time></td>
+      <td>${formatDuration((endedAt ? Date.parse(endedAt) : wallNow()) - Date.parse(startedAt))}</td>
+      <td class="wide muted">${due ? joinNonEmpty(['schedule', missedSince && 'late']) : 'manual'}</td>
+    </tr>`;
+}
+
+/** @param {{schedule?: v1.ScheduleJson, status: v1.ScheduleStatusJson}} props */
+export function Runs({ schedule, status: { runs = [] } }) {
+  useTick(1000);
+  const note = schedule ? html`on schedule <code>${schedule.cron}</code>, ${schedule.timeZone ?? 'UTC'}` : 'no longer on a schedule';
+  if (!runs.length) return html`<${Panel} title="Runs" note=${note}><p class="muted">The job has not run yet.</p><//>`;
+  return html`
+    <${Panel} title="Runs" note=${note}>
+      <table>
+        <thead><tr><th>Run</th><th>Result</th><th>Started</th><th>Duration</th><th class="wide">Trigger</th></tr></thead>
+        <tbody>${runs.toReversed().map((run) => html`<${RunRow} key=${run.number} run=${run} />`)}</tbody>
+      </table>
+    <//>`;
+}

@@ -16,6 +16,7 @@ import dev.mure.manager.api.control.object.ImageCalls;
 import dev.mure.manager.api.control.object.NetworkCalls;
 import dev.mure.manager.api.control.object.VolumeBackupCalls;
 import dev.mure.manager.api.control.object.VolumeCalls;
+import dev.mure.manager.api.control.object.VolumeMoveCalls;
 import dev.mure.manager.api.control.overview.ClusterWatches;
 import dev.mure.manager.api.control.service.ServiceCalls;
 import dev.mure.manager.api.control.service.ServiceWatches;
@@ -252,6 +253,7 @@ final class ManagerServer {
                 new StackCalls(cluster.decisions, cluster.reads, ids, state::nowMillis, agents.queries),
                 new FileCalls(ids),
                 new VolumeCalls(),
+                new VolumeMoveCalls(ids, agents.queries),
                 new UsageCalls(state, agents.usage, agents.traffic),
                 new VolumeBackupCalls(ids, agents.queries),
                 new NetworkCalls(ids, state),

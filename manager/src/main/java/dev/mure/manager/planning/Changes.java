@@ -65,7 +65,7 @@ public record Changes(SortedSet<String> nodes, SortedSet<String> services, Sorte
      *
      * <p>A task that was deleted while it used capacity on a node counts as changed too, and so do the other tasks in a
      * deleted task's slot, which may have been waiting for the deletion. So do tasks whose service got a new registry
-     * login, and held-back tasks that may have been waiting for a removed service. A change of the cluster's settings
+     * login, and held-back tasks that may have been waiting for a removed service or a move. A change of the cluster's settings
      * affects everything.
      */
     public static Changes between(ClusterState before, StateDelta delta, ClusterState after) {
@@ -85,7 +85,19 @@ public record Changes(SortedSet<String> nodes, SortedSet<String> services, Sorte
         }
         ServiceLogins.affectedTasks(after, delta.objects()).map(Task::getId).forEach(tasks::add);
         heldBackByRemovals(before, delta, after).map(Task::getId).forEach(tasks::add);
-        return new Changes(delta.nodes(), services, tasks, delta.objects());
+        SortedSet<String> nodes = nodesOfMoves(delta, after);
+        if (nodes.isEmpty()) {
+            return new Changes(delta.nodes(), services, tasks, delta.objects());
+        }
+        after.unassignedTasks().forEach(task -> tasks.add(task.getId()));
+        return new Changes(union(nodes, delta.nodes()), services, tasks, delta.objects());
+    }
+
+    /** Returns the sources and targets of the changed moves, whose fences may have closed or opened. */
+    private static SortedSet<String> nodesOfMoves(StateDelta delta, ClusterState after) {
+        return ids(delta.objects().stream().flatMap(id -> after.object(id).stream()).map(NamedObject::getVolumeMove)
+                .flatMap(move -> Stream.of(move.getSourceNodeId(), move.getTargetNodeId()))
+                .filter(id -> !id.isEmpty()));
     }
 
     /**

@@ -30,6 +30,10 @@ public enum PlacementFailure {
     ADDRESS,
     /** The node is about to delete a volume with the same name as one of the task's. */
     VOLUME,
+    /** The node has an outdated copy of one of the task's volumes. */
+    VOLUME_OUTDATED,
+    /** One of the task's volumes is being moved from or to the node. */
+    VOLUME_MOVING,
     /** A task of a removed service is still stopping on the node and uses the same data. */
     DATA_IN_USE;
 
@@ -49,6 +53,8 @@ public enum PlacementFailure {
             case MAX_REPLICAS -> "max replicas per node limit exceed on " + nodes;
             case HOST_PORT -> "host-mode port already in use on " + nodes;
             case DATA_IN_USE -> "a removed service still uses its data on " + nodes;
+            case VOLUME_OUTDATED -> "its volume is outdated on " + nodes;
+            case VOLUME_MOVING -> "its volume is being moved or restored on " + nodes;
             case VOLUME -> "its volume is being removed from " + nodes;
         };
     }

@@ -304,8 +304,13 @@ public final class Scenario {
 
     /** Reconnects the node with an agent that has rsync and restic. */
     public Scenario withRestic(String node) {
-        return commit(nodes.reconnectWith(node,
-                description -> description.setVolumeSupport(VolumeSupport.newBuilder().setRestic(true))));
+        return reportVolumeSupport(node, "");
+    }
+
+    /** Opens a new session in which the agent reports whether it can transfer volumes. */
+    public Scenario reportVolumeSupport(String node, String problem) {
+        return commit(nodes.reconnectWith(node, description -> description
+                .setVolumeSupport(VolumeSupport.newBuilder().setProblem(problem).setRestic(true))));
     }
 
     /** Sets the hostname that the node reports. */

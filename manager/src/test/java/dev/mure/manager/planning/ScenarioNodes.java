@@ -53,13 +53,13 @@ final class ScenarioNodes {
     // ---- sessions
 
     /**
-     * Opens a new session. The previous description is reused if it included network membership; otherwise the default
+     * Opens a new session. The previous description is reused if it included network membership or volume support; otherwise the default
      * is used.
      */
     Mutation.Builder reconnect(String node) {
         return openSession(node, leader.state().node(node)
                 .map(Node::getDescription)
-                .filter(NodeDescription::hasNetworks)
+                .filter(description -> description.hasNetworks() || description.hasVolumeSupport())
                 .orElseGet(() -> NodeDescription.newBuilder().setHostname(node)
                         .setFeatureLevel(FeatureLevel.CURRENT).build()));
     }

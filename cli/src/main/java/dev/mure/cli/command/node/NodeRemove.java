@@ -62,6 +62,13 @@ final class NodeRemove implements Command {
      */
     private static String describeLostVolume(VolumeGone volume, String node, boolean release) {
         String message = "volume " + volume.getName() + " was lost with " + node;
+        if (volume.getBackedUp()) {
+            return message + "; 'mure volume restore " + volume.getName() + "' restores its newest backup";
+        }
+        if (!volume.getOutdatedNode().isEmpty()) {
+            return message + "; 'mure volume move --use-outdated " + volume.getName() + " " + volume.getOutdatedNode()
+                    + "' returns to the outdated copy there";
+        }
         if (volume.getUsersCount() == 0) {
             return message;
         }

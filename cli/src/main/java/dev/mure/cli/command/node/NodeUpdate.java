@@ -6,12 +6,16 @@ import dev.mure.cli.command.Flags;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.command.LabelEdits;
 import dev.mure.cli.command.RemovalWarnings;
+import dev.mure.cli.command.volume.NodeVolumes;
 import dev.mure.cli.format.HumanDuration;
 import dev.mure.cli.format.Table;
 import dev.mure.cli.process.CliUsageException;
+import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.features.ProtoTime;
 import dev.mure.v1.CertificateRole;
+import dev.mure.v1.ListNodesRequest;
+import dev.mure.v1.ListNodesResponse;
 import dev.mure.v1.Node;
 import dev.mure.v1.NodeView;
 import dev.mure.v1.PlanNodeUpdateRequest;
@@ -39,6 +43,8 @@ final class NodeUpdate implements Command {
                                 + " shows. The current agent is refused instead; its tasks run until its machine is stopped.")
                 .flag("--plan", "Dry run: show where the node's tasks would move and how long it would take. Exits"
                         + " with 1 if a task could not be rescheduled.")
+                .flag("--move-volumes",
+                        "With --availability drain: first move the node's volumes to other nodes, one by one. The node is drained only if all have moved.")
                 .flag("--wait",
                         "With --availability drain: wait until the node's tasks have left, and show what blocks"
                                 + " them.")
@@ -50,7 +56,7 @@ final class NodeUpdate implements Command {
     public ExitCode run(Invocation invocation) {
         Flags flags = invocation.flags();
         String node = flags.onlyArgument("NODE");
-        if (!flags.hasOtherThan("--wait", "--quiet", "--plan")) {
+        if (!flags.hasOtherThan("--wait", "--quiet", "--plan", "--move-volumes")) {
             throw new CliUsageException(
                     "nothing to change: give --availability, --label-add, --label-rm, --role or --agent");
         }
@@ -68,6 +74,9 @@ final class NodeUpdate implements Command {
         }
         if (flags.isSet("--wait") && request.getAvailability() != Node.Availability.DRAIN) {
             throw new CliUsageException("--wait requires --availability drain: only a drain moves tasks off a node");
+        }
+        if (flags.isSet("--move-volumes") && request.getAvailability() != Node.Availability.DRAIN) {
+            throw new CliUsageException("--move-volumes requires --availability drain");
         }
         String role = flags.value("--role");
         if (role != null) {
@@ -92,9 +101,15 @@ final class NodeUpdate implements Command {
             PlanNodeUpdateResponse plan = invocation.client()
                     .call(PlanNodeUpdateRequest.newBuilder().setUpdate(request).build(),
                             PlanNodeUpdateResponse.getDefaultInstance());
+            if (flags.isSet("--move-volumes")) {
+                plan = new NodeVolumes(invocation, idOf(invocation, node)).printPlans(plan);
+            }
             warnings.print(invocation);
             invocation.out().append(NodePlanText.print(node, plan));
             return NodePlanText.countBlocked(plan) == 0 ? ExitCode.OK : ExitCode.FAILURE;
+        }
+        if (flags.isSet("--move-volumes")) {
+            new NodeVolumes(invocation, idOf(invocation, node)).moveAll();
         }
         int tasks = flags.isSet("--wait") ? DrainFollower.countTasks(invocation, node) : 0;
         String id = invocation.client()
@@ -109,6 +124,17 @@ final class NodeUpdate implements Command {
             new DrainFollower(invocation, node, id, tasks).awaitEmpty();
         }
         return ExitCode.OK;
+    }
+
+    private static String idOf(Invocation invocation, String node) {
+        List<NodeView> found = NodeFinder.find(invocation.client()
+                .call(ListNodesRequest.getDefaultInstance(), ListNodesResponse.getDefaultInstance()).getNodesList(),
+                node);
+        if (found.size() != 1) {
+            throw new CommandException(ExitCode.FAILURE,
+                    "node " + node + (found.isEmpty() ? " not found" : " is ambiguous: use its id"));
+        }
+        return found.getFirst().getNode().getId();
     }
 
     private static RemovalWarnings removalWarnings(Invocation invocation, String node) {

@@ -6,6 +6,8 @@ import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Invocation;
 import dev.mure.cli.connect.ControlApiException;
 import dev.mure.cli.process.ExitCode;
+import dev.mure.v1.CancelVolumeMoveRequest;
+import dev.mure.v1.CancelVolumeMoveResponse;
 import dev.mure.v1.ReleaseVolumeRequest;
 import dev.mure.v1.ReleaseVolumeResponse;
 import java.util.List;
@@ -16,12 +18,12 @@ import picocli.CommandLine.Model.CommandSpec;
 public final class VolumeCommands implements CommandGroup {
     @Override
     public String description() {
-        return "Manage volumes: list, back up, restore and remove them.";
+        return "Manage volumes: list, move, back up, restore and remove them.";
     }
 
     @Override
     public List<String> verbs() {
-        return List.of("backup", "backups", "inspect", "ls", "release", "rm", "update");
+        return List.of("backup", "backups", "cancel", "inspect", "ls", "move", "release", "rm", "update");
     }
 
     @Override
@@ -29,13 +31,35 @@ public final class VolumeCommands implements CommandGroup {
         return switch (name) {
             case "backup" -> new VolumeBackUp();
             case "backups" -> new SnapshotList();
+            case "cancel" -> new VolumeCancel();
             case "inspect" -> new VolumeInspect();
             case "ls", "list" -> new VolumeList();
+            case "move" -> new VolumeMoveCommand();
             case "release" -> new VolumeRelease();
             case "rm", "remove" -> new VolumeRemove();
             case "update" -> new VolumeUpdate();
             default -> null;
         };
+    }
+
+    /** {@code mure volume cancel}. */
+    private static final class VolumeCancel implements Command {
+
+        @Override
+        public CommandSpec spec() {
+            return FlagSpecs.command("VOLUME", "Cancel the move or restore of a volume.", "",
+                    "The data stays where it was, and tasks that were stopped start there again.").build();
+        }
+
+        @Override
+        public ExitCode run(Invocation invocation) {
+            String volume = invocation.flags().onlyArgument("VOLUME");
+            invocation.client().call(
+                    CancelVolumeMoveRequest.newBuilder().setRequest(invocation.newRequestId(0)).setName(volume).build(),
+                    CancelVolumeMoveResponse.getDefaultInstance());
+            invocation.out().append(volume).append('\n');
+            return ExitCode.OK;
+        }
     }
 
     /** {@code mure volume release}. */

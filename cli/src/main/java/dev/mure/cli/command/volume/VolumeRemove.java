@@ -27,6 +27,8 @@ final class VolumeRemove implements Command {
                 .flag("-f", "--force", "Do not fail if the volume does not exist.")
                 .flag("--backups", "Delete the volume's backups in the cluster instead. Those in S3 stay.")
                 .value("--node", "NODE", "With --backups: only those on this node.")
+                .flag("--outdated",
+                        "Delete only the old copies that moves and restores have left behind. The volume may be in use.")
                 .build();
     }
 
@@ -36,6 +38,9 @@ final class VolumeRemove implements Command {
         if (flags.has("--node") && !flags.isSet("--backups")) {
             throw new CliUsageException("--node needs --backups: a volume is deleted on all nodes");
         }
+        if (flags.isSet("--backups") && flags.isSet("--outdated")) {
+            throw new CliUsageException("--backups can't be used with --outdated");
+        }
         ExitCode exitCode = ExitCode.OK;
         for (String volume : flags.requireArguments("VOLUME")) {
             try {
@@ -44,7 +49,8 @@ final class VolumeRemove implements Command {
                     continue;
                 }
                 RemoveVolumeResponse response = invocation.client().call(RemoveVolumeRequest.newBuilder()
-                        .setRequest(invocation.newRequestId(0)).setName(volume).build(),
+                        .setRequest(invocation.newRequestId(0)).setName(volume).setOutdated(flags.isSet("--outdated"))
+                        .build(),
                         RemoveVolumeResponse.getDefaultInstance());
                 invocation.out().append(volume).append('\n');
                 if (response.getAwaitedNodesCount() > 0) {

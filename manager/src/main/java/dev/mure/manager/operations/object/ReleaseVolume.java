@@ -18,6 +18,7 @@ public record ReleaseVolume(String name) implements Decision<ReleaseVolumeRespon
     @Override
     public DecisionResult<ReleaseVolumeResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
         NamedObject volume = VolumeViews.find(pending, name);
+        MoveStart.requireNoMove(pending, name);
         NamedObject released = SlotRelease.of(pending, volume);
         if (released.equals(volume)) {
             throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "volume " + volume.getName()

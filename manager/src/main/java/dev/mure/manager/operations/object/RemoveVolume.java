@@ -29,20 +29,32 @@ import java.util.Optional;
  * Requests that the nodes holding a volume delete it. Old tasks that used the volume are removed first, because their
  * containers would keep it in use; they are retained only as history.
  */
-public record RemoveVolume(String name) implements Decision<RemoveVolumeResponse> {
+public record RemoveVolume(String name, boolean outdatedOnly) implements Decision<RemoveVolumeResponse> {
+
+    public RemoveVolume(String name) {
+        this(name, false);
+    }
 
     @Override
     public DecisionResult<RemoveVolumeResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
         NamedObject volume = VolumeViews.find(pending, name);
+        MoveStart.requireNoMove(pending, name);
+        List<VolumeHolder> holders = volume.getVolume().getHoldersList().stream()
+                .filter(holder -> !outdatedOnly || holder.getOutdated()).toList();
+        if (holders.isEmpty()) {
+            throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION,
+                    "volume " + name + " has no outdated copy");
+        }
         for (Service service : pending.services()) {
-            if (!service.getRemoved() && uses(pending, service, volume.getName())) {
+            if (!outdatedOnly && !service.getRemoved() && uses(pending, service, volume.getName())) {
                 throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "volume " + volume.getName()
                         + " is in use by service " + service.getName() + ": remove the service, or its mount, first");
             }
         }
         List<Mutation> mutations = new ArrayList<>();
-        mutations.add(Mutation.newBuilder().setPutObject(VolumeDeletions.markForDeletion(volume)).build());
-        for (VolumeHolder holder : volume.getVolume().getHoldersList()) {
+        mutations.add(
+                Mutation.newBuilder().setPutObject(VolumeDeletions.markForDeletion(volume, holders::contains)).build());
+        for (VolumeHolder holder : holders) {
             pending.tasksOnNode(holder.getNodeId())
                     .stream()
                     .filter(task -> LocalVolumes.uses(ExpandedSpec.of(pending, task), volume.getName()))
@@ -50,8 +62,7 @@ public record RemoveVolume(String name) implements Decision<RemoveVolumeResponse
                     .forEach(task -> mutations.add(remove(task)));
         }
         return new DecisionResult<>(mutations, Optional.empty(), RemoveVolumeResponse.newBuilder()
-                .addAllAwaitedNodes(volume.getVolume()
-                        .getHoldersList()
+                .addAllAwaitedNodes(holders
                         .stream()
                         .flatMap(holder -> pending.node(holder.getNodeId()).stream())
                         .filter(node -> node.getState() == NodeState.NODE_STATE_DOWN)

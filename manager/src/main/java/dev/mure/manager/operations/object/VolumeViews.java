@@ -1,18 +1,27 @@
 package dev.mure.manager.operations.object;
 
 import dev.mure.manager.operations.ObjectLookup;
+import dev.mure.manager.planning.storage.BackupRecords;
+import dev.mure.manager.planning.storage.MoveUsers;
+import dev.mure.manager.planning.storage.VolumeMoves;
 import dev.mure.manager.planning.storage.VolumeRecords;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.Node;
 import dev.mure.v1.NodeState;
 import dev.mure.v1.Service;
 import dev.mure.v1.SlotKey;
+import dev.mure.v1.Task;
 import dev.mure.v1.VolumeGone;
 import dev.mure.v1.VolumeHolder;
+import dev.mure.v1.VolumeMove;
+import dev.mure.v1.VolumeMoveView;
 import dev.mure.v1.VolumeNode;
 import dev.mure.v1.VolumeView;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 
 /** Builds the API views of volumes. */
@@ -37,11 +46,31 @@ public final class VolumeViews {
     public VolumeView view(NamedObject volume) {
         VolumeView.Builder view = VolumeView.newBuilder().setVolume(volume);
         BackupViews.of(state, volume.getName()).ifPresent(view::setBackups);
-        volume.getVolume().getHoldersList().forEach(holder -> view.addNodes(nodeView(holder)));
+        volume.getVolume().getHoldersList().forEach(holder -> view.addNodes(nodeView(volume.getName(), holder)));
+        VolumeMoves.active(state, volume.getName()).ifPresent(move -> view.setMove(moveView(move)));
         return view.build();
     }
 
-    private VolumeNode nodeView(VolumeHolder holder) {
+    public VolumeMoveView moveView(NamedObject object) {
+        VolumeMove move = object.getVolumeMove();
+        VolumeMoveView.Builder view = VolumeMoveView.newBuilder().setId(object.getName()).setMove(move)
+                .setSourceName(VolumeMoves.nodeName(state, move.getSourceNodeId()))
+                .setTargetName(VolumeMoves.nodeName(state, move.getTargetNodeId()))
+                .setActivity(VolumeMoves.activity(state, move));
+        if (move.getPhase() == VolumeMove.Phase.COMPLETED) {
+            view.setLeftOutdated(VolumeRecords.holder(state, move.getVolumes(0), move.getSourceNodeId())
+                    .filter(VolumeHolder::getOutdated).isPresent());
+            for (Task task : MoveUsers.followers(state, move.toBuilder().setSourceNodeId(move.getTargetNodeId()))) {
+                if (TaskStates.isDesired(task) && !TaskStates.isRunning(task)) {
+                    String error = task.getStatus().getError();
+                    view.addStarting(MoveUsers.slotName(state, task) + (error.isEmpty() ? "" : ": " + error));
+                }
+            }
+        }
+        return view.build();
+    }
+
+    private VolumeNode nodeView(String volume, VolumeHolder holder) {
         Optional<Node> node = state.node(holder.getNodeId());
         return VolumeNode.newBuilder()
                 .setId(holder.getNodeId())
@@ -50,28 +79,39 @@ public final class VolumeViews {
                         .orElse(holder.getNodeId()))
                 .setRemoved(node.isEmpty())
                 .setState(node.map(Node::getState).orElse(NodeState.NODE_STATE_UNKNOWN))
-                .addAllUsers(VolumeRecords.users(holder).map(this::slotName).toList())
+                .addAllUsers(VolumeRecords.currentUsers(state, volume, holder).stream().map(this::slotName).toList())
+                .setOutdated(holder.getOutdated())
+                .setBindsTasks(VolumeRecords.users(holder)
+                        .anyMatch(slot -> state.service(slot.getServiceId()).filter(Service::hasGlobal).isEmpty()))
                 .setDeleting(holder.getDeleting())
                 .setError(holder.getError())
                 .build();
     }
 
-    /** Describes a volume that was lost with a node. Slots of removed services are omitted. */
-    public VolumeGone lostVolume(NamedObject volume, String nodeId) {
-        return VolumeGone.newBuilder()
-                .setName(volume.getName())
-                .addAllUsers(VolumeRecords.holder(volume, nodeId)
-                        .stream()
-                        .flatMap(VolumeRecords::users)
-                        .filter(slot -> state.service(slot.getServiceId())
-                                .filter(service -> !service.getRemoved())
-                                .isPresent())
-                        .map(this::slotName)
-                        .toList())
-                .build();
+    /** Describes the volumes whose current data is lost with a node. An outdated or deleted copy is no loss. */
+    public List<VolumeGone> lostVolumes(String nodeId) {
+        List<VolumeGone> lost = new ArrayList<>();
+        for (NamedObject volume : VolumeRecords.onNode(state, nodeId)) {
+            VolumeHolder holder = VolumeRecords.holder(volume, nodeId).orElseThrow();
+            if (!holder.getOutdated() && !holder.getDeleting()) {
+                lost.add(VolumeGone.newBuilder().setName(volume.getName())
+                        .addAllUsers(VolumeRecords.currentUsers(state, volume.getName(), holder).stream()
+                                .map(this::slotName).toList())
+                        .setBackedUp(hasBackupOutside(volume.getName(), nodeId))
+                        .setOutdatedNode(VolumeRecords.newestOutdatedNodeId(state, volume.getName())
+                                .map(id -> VolumeMoves.nodeName(state, id)).orElse(""))
+                        .build());
+            }
+        }
+        return lost;
     }
 
-    /** Falls back to the service id if the service no longer exists. */
+    private boolean hasBackupOutside(String volume, String nodeId) {
+        return BackupRecords.findOrCreate(state, volume).getVolumeBackups().getLocationsList().stream()
+                .anyMatch(location -> location.hasNewest() && location.getDeleteOrderId().isEmpty()
+                        && !location.getNodeId().equals(nodeId) && !state.isNodeRemoved(location.getNodeId()));
+    }
+
     private String slotName(SlotKey slot) {
         return state.service(slot.getServiceId()).map(Service::getName).orElse(slot.getServiceId()) + '.'
                 + slot.getSlot();

@@ -271,6 +271,8 @@ final class FindingText {
             case NOT_AVAILABLE ->
                     NodeUnavailability.of(node).map(NodeUnavailability::description).orElse("not available");
             case OLDER_AGENT -> "its agent is older: " + version(node);
+            case VOLUME_OUTDATED -> "its volume is outdated there";
+            case VOLUME_MOVING -> "its volume is being moved or restored there";
             case VOLUME -> "a volume of that name is being removed there";
             case DATA_IN_USE -> "a task of a removed service is still stopping on its data there";
             case MAX_REPLICAS -> "it already has the service's maximum replicas per node";

@@ -16,6 +16,7 @@ import dev.mure.manager.planning.TimerKey;
 import dev.mure.manager.planning.scheduler.ClusterCapacity;
 import dev.mure.manager.planning.storage.DataLocator;
 import dev.mure.manager.planning.storage.LocalVolumes;
+import dev.mure.manager.planning.storage.MoveFence;
 import dev.mure.manager.planning.storage.RemovalFence;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
@@ -99,6 +100,7 @@ final class EvictionPlanner implements Planner {
         private final Plan.Builder plan;
         private final DataLocator dataLocator;
         private final RemovalFence fence;
+        private final MoveFence moves;
 
         Evictions(ClusterState state, Service service, long nowMillis, Plan.Builder plan) {
             this.state = state;
@@ -109,6 +111,7 @@ final class EvictionPlanner implements Planner {
             this.plan = plan;
             this.dataLocator = new DataLocator(state);
             this.fence = new RemovalFence(state);
+            this.moves = new MoveFence(state);
         }
 
         void run() {
@@ -158,10 +161,10 @@ final class EvictionPlanner implements Planner {
 
         /**
          * True if the slot's task must be evicted. A slot that a rollout replaces anyway is left to the rollout, unless
-         * the eviction's successor is already running.
+         * the eviction's successor is already running. A task whose volume is being moved serves until the move stops it.
          */
         private boolean needsEviction(Slot slot) {
-            return servingTask(slot).filter(task -> Eviction.isDue(state, task))
+            return servingTask(slot).filter(task -> Eviction.isDue(state, task) && moves.moveOf(task).isEmpty())
                     .filter(task -> !rolloutInProgress || current.isUpToDate(task)
                             || successor(slot).filter(TaskStates::isRunning).isPresent())
                     .isPresent();
@@ -285,7 +288,7 @@ final class EvictionPlanner implements Planner {
          */
         private void cancelUnneededSuccessor(Slot slot) {
             Optional<Task> old = servingTask(slot);
-            if (old.isPresent() && !Eviction.isDue(state, old.get())) {
+            if (old.isPresent() && !Eviction.isDue(state, old.get()) && !moves.holdsBack(old.get())) {
                 successor(slot)
                         .filter(task -> task.getPredecessorId().equals(old.get().getId())
                                 || task.getDesired().getState() == TaskState.TASK_STATE_READY)

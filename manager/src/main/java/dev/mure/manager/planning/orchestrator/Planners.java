@@ -13,6 +13,7 @@ import dev.mure.manager.planning.schedule.SchedulePlanner;
 import dev.mure.manager.planning.scheduler.Scheduler;
 import dev.mure.manager.planning.storage.BackupPlanner;
 import dev.mure.manager.planning.storage.MisplacedTaskPlanner;
+import dev.mure.manager.planning.storage.MovePlanner;
 import dev.mure.manager.planning.storage.VolumePlanner;
 import dev.mure.manager.planning.traffic.DomainHandoverPlanner;
 import java.util.List;
@@ -33,9 +34,9 @@ public final class Planners {
      *
      * <p>The order affects correctness in four places. The rollout and volume planners must see terminated tasks before
      * the restart policy handles them, so that a failure is counted exactly once, while the failed task is still
-     * desired. A task that is prepared away from its data must be replaced before any planner can start it. A
-     * job's timer must see the job's next tasks, or it would start over between two of them. A failure must be recorded
-     * before its task is pruned. The rest of the order
+     * desired. A task that is prepared away from its data must be replaced before any planner can start it, also after a
+     * cancelled move. A job's timer must see the job's next tasks, or it would start over between two of them. A failure
+     * must be recorded before its task is pruned. The rest of the order
      * saves passes: tasks are first removed, then created, started, scheduled and finally pruned.
      *
      * @param ids the source of ids for new tasks
@@ -46,13 +47,13 @@ public final class Planners {
 
     /**
      * Returns the planners for a forecast. It runs until no timer is left, so it must not follow schedules or wait for
-     * pruning. Its jobs never complete, so they must not time out.
+     * pruning. Its jobs never complete, so they must not time out, and neither must its moves.
      */
     public static List<Planner> forForecast(IdSource ids) {
         return inOrder(ids).stream()
                 .filter(planner -> !(planner instanceof SchedulePlanner || planner instanceof ImagePruningPlanner
                         || planner instanceof JobTimeoutPlanner || planner instanceof FailurePlanner
-                        || planner instanceof BackupPlanner))
+                        || planner instanceof BackupPlanner || planner instanceof MovePlanner))
                 .toList();
     }
 
@@ -66,6 +67,7 @@ public final class Planners {
         return List.of(
                 new LivenessPlanner(),
                 new VolumePlanner(),
+                new MovePlanner(ids),
                 new MisplacedTaskPlanner(ids),
                 new MeshPlanner(),
                 new RemovalPlanner(batchSize),

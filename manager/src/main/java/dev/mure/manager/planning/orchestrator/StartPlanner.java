@@ -9,6 +9,7 @@ import dev.mure.manager.planning.RestartDelay;
 import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.SlotId;
 import dev.mure.manager.planning.TimerKey;
+import dev.mure.manager.planning.storage.MoveFence;
 import dev.mure.manager.planning.storage.RemovalFence;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
@@ -24,7 +25,8 @@ import java.util.TreeMap;
  * The only gate through which a held-back task (desired state READY) may start. The gate opens when the task's restart
  * delay is over, no other task holds the slot, and every other task of the slot has terminated or is on a node that is
  * down. Unlike in SwarmKit, no timeout opens the gate, so the orchestrator never causes a slot to run twice. A task
- * also never starts on data that a removed service still uses ({@link RemovalFence}).
+ * also never starts on data that a removed service still uses ({@link RemovalFence}), or that is changing places
+ * ({@link MoveFence}).
  *
  * <p>A task that was lost with its node may still be running, and the node may return at any moment. Its successor is
  * therefore started only once it is prepared, and the lost task is shut down in the same step; until then, whichever
@@ -39,12 +41,13 @@ final class StartPlanner implements Planner {
     public Plan plan(ClusterState state, Changes changed, long nowMillis) {
         Plan.Builder plan = new Plan.Builder();
         RemovalFence fence = new RemovalFence(state);
+        MoveFence moves = new MoveFence(state);
         for (Slot slot : slotsToReconcile(state, changed)) {
             slot.tasks()
                     .stream()
                     .filter(task -> isHeldBack(state, task))
                     .reduce((older, newer) -> newer)
-                    .filter(task -> !fence.holdsBack(task))
+                    .filter(task -> !fence.holdsBack(task) && !moves.holdsBack(task))
                     .ifPresent(task -> startIfAllowed(state, slot, task, nowMillis, plan));
         }
         return plan.build();

@@ -56,7 +56,7 @@ final class RolloutDraft {
 
     /**
      * Suspends the deadlines of slots that cannot currently be updated, because the node that they are pinned to
-     * accepts no tasks, the registry is unavailable, or a removed service still uses their data. Restarts the deadlines
+     * accepts no tasks, the registry is unavailable, or their data is still in use or being moved. Restarts the deadlines
      * of slots that can be updated again.
      */
     void suspendDeadlines(Set<Integer> updatable, long deadlineMillis) {

@@ -124,6 +124,9 @@ final class RolloutRound {
             rollback = failures.onVerdict();
         }
         if (rollback.isEmpty() && isProgressDeadlineRunning()) {
+            if (nowMillis >= progress.rollout().getProgressDeadlineClockMillis()) {
+                swaps.lastMovingMillis(transitions).ifPresent(at -> progress.recordProgress(at, policy));
+            }
             long deadline = progress.rollout().getProgressDeadlineClockMillis();
             wakeAt(deadline);
             if (nowMillis >= deadline) {

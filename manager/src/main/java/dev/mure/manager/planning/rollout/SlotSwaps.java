@@ -8,7 +8,9 @@ import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.TimerKey;
 import dev.mure.manager.planning.scheduler.ClusterCapacity;
+import dev.mure.manager.planning.storage.MoveFence;
 import dev.mure.manager.planning.storage.RemovalFence;
+import dev.mure.manager.planning.storage.VolumeMoves;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Service;
@@ -33,6 +35,7 @@ final class SlotSwaps {
     private final RolloutDraft progress;
     private final SlotOrder order;
     private final RemovalFence fence;
+    private final MoveFence moves;
     private final IdSource ids;
     private final long nowMillis;
     private final Plan.Builder plan;
@@ -45,6 +48,7 @@ final class SlotSwaps {
         this.progress = progress;
         this.order = new SlotOrder(state, service, policy.config().getOrder());
         this.fence = new RemovalFence(state);
+        this.moves = new MoveFence(state);
         this.ids = ids;
         this.nowMillis = nowMillis;
         this.plan = plan;
@@ -75,11 +79,20 @@ final class SlotSwaps {
     }
 
     /**
-     * Returns the reason why the new task cannot start, if a task of a removed service still uses its data. The old
+     * Returns the reason why the new task cannot start, if a task of a removed service still uses its data, or the data is being moved. The old
      * task keeps serving meanwhile.
      */
     Optional<String> dataWaitReason(SlotTransition transition) {
-        return transition.successor().flatMap(fence::blockerOf).map(fence::describe);
+        return transition.successor().flatMap(fence::blockerOf).map(fence::describe)
+                .or(() -> transition.successor().flatMap(moves::awaitedBy)
+                        .map(move -> VolumeMoves.describe(state, move)));
+    }
+
+    /** Returns the latest state time at which a move may have delayed one of the slots. */
+    Optional<Long> lastMovingMillis(List<SlotTransition> transitions) {
+        return moves.lastMovingMillis(
+                transitions.stream().flatMap(transition -> transition.slot().desiredTasks().stream()).toList(),
+                nowMillis);
     }
 
     /**
@@ -182,7 +195,7 @@ final class SlotSwaps {
                 createTask(transition);
             }
         } else if (successor.getDesired().getState() == TaskState.TASK_STATE_READY && maySurge
-                && transition.canStartAlongside() && !fence.holdsBack(successor)) {
+                && transition.canStartAlongside() && !fence.holdsBack(successor) && !moves.holdsBack(successor)) {
             if (ClusterCapacity.fitsAlongside(state, successor)) {
                 plan.setDesiredState(successor, TaskState.TASK_STATE_RUNNING);
                 return true;

@@ -7,6 +7,7 @@ import dev.mure.manager.planning.HeldNodes;
 import dev.mure.manager.planning.RolloutStates;
 import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.StateTime;
+import dev.mure.manager.planning.storage.MoveFence;
 import dev.mure.manager.planning.traffic.HeldStops;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
@@ -114,7 +115,12 @@ final class SlotTransition {
     private boolean isEvictionSuccessor(CurrentSpec target, List<Task> desired, Task task) {
         return desired.stream()
                 .anyMatch(other -> other.getRevision() == task.getRevision() && !target.isUpToDate(other)
-                        && EffectiveTaskState.mayBeRunning(state, other) && Eviction.isDue(state, other));
+                        && EffectiveTaskState.mayBeRunning(state, other) && mustLeave(state, other));
+    }
+
+    /** True if an eviction or the move of a volume replaces the task with one of the same spec. */
+    private static boolean mustLeave(ClusterState state, Task task) {
+        return Eviction.isDue(state, task) || new MoveFence(state).holdsBack(task);
     }
 
     private static List<Task> superfluous(ClusterState state, CurrentSpec target, List<Task> desired,
@@ -146,7 +152,7 @@ final class SlotTransition {
                 || (TaskStates.isRunning(primary) && !TaskStates.isRunning(other) && !target.isUpToDate(primary));
         boolean sameSpec = other.getRevision() == primary.getRevision()
                 || (target.isUpToDate(primary) && target.isUpToDate(other));
-        boolean forEviction = sameSpec && Eviction.isDue(state, primary)
+        boolean forEviction = sameSpec && mustLeave(state, primary)
                 && (!rolloutInProgress || target.isUpToDate(primary) || TaskStates.isRunning(other));
         if (!(held || isNewer) || forEviction) {
             return false;

@@ -1,10 +1,12 @@
 package dev.mure.manager.planning.scheduler;
 
 import dev.mure.manager.planning.PlacementFailure;
+import dev.mure.manager.planning.storage.MoveUsers;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.ResourceDemand;
 import dev.mure.manager.state.store.SharedSlot;
 import dev.mure.manager.state.store.TaskStates;
+import dev.mure.v1.NetworkAddress;
 import dev.mure.v1.Node;
 import dev.mure.v1.Revision;
 import dev.mure.v1.Service;
@@ -61,6 +63,27 @@ public final class ClusterCapacity {
             capacity.exclude(demand);
             return capacity.fits(demand);
         }).orElse(true);
+    }
+
+    /**
+    * Returns the reason why the node cannot accept successors for all of the tasks, such as
+    * {@code db.1 cannot run on n3: scheduling constraints not satisfied on it: not met: node.hostname==n2}.
+    */
+    public static Optional<String> successorsBlocker(ClusterState state, Node node, List<Task> tasks) {
+        NodeCapacity capacity = NodeCapacity.of(state, node);
+        for (Task task : tasks) {
+            TaskRequirements requirements = TaskRequirements.of(state, task);
+            Optional<PlacementFailure> failure = capacity.findFailure(requirements, ResourceDemand.NONE);
+            if (failure.isPresent()) {
+                RejectedNode rejected = new UnschedulableReasons(state).describe(capacity, failure.get(), requirements,
+                        ResourceDemand.NONE);
+                return Optional.of(MoveUsers.slotName(state, task) + " cannot run on " + node.getName() + ": "
+                        + failure.get().describe(1).replace("1 node", "it")
+                        + UnschedulableReasons.summary(List.of(rejected)));
+            }
+            List<NetworkAddress> _ = capacity.reserve(requirements, ResourceDemand.NONE);
+        }
+        return Optional.empty();
     }
 
     private static NodeCapacity capacityWithOverlap(ClusterState state, Node node, Task task) {

@@ -185,7 +185,7 @@ final class NodeRanking {
 
     private Optional<PlacementFailure> dataFailure(Task task, TaskClass taskClass, Candidate candidate) {
         if (!taskClass.data.allows(candidate.nodeId())) {
-            return Optional.of(PlacementFailure.VOLUME);
+            return Optional.of(taskClass.data.excluded().getOrDefault(candidate.nodeId(), PlacementFailure.VOLUME));
         }
         return taskClass.claims.isEmpty()
                 ? Optional.empty()

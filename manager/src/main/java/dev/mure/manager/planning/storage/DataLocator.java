@@ -1,6 +1,7 @@
 package dev.mure.manager.planning.storage;
 
 import dev.mure.manager.planning.EffectiveTaskState;
+import dev.mure.manager.planning.PlacementFailure;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.NamedObject;
@@ -8,6 +9,7 @@ import dev.mure.v1.SlotKey;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
 import dev.mure.v1.VolumeHolder;
+import dev.mure.v1.VolumeMove;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -33,15 +35,20 @@ import java.util.stream.Stream;
  * </ol>
  *
  * <p>The rules ignore a node from which a user has released the slot. A node that is about to delete a volume is
- * closed to every task that mounts it. An instance serves one snapshot of the state.
+ * closed to every task that mounts it, and so is a node with an outdated copy.
+ *
+ * <p>The target of a move is closed too. Once the {@link MoveFence} has closed, so is the source, and the held-back tasks
+ * of the slots that move are prepared on the target. An instance serves one snapshot of the state.
  */
 public final class DataLocator {
 
     private final ClusterState state;
+    private final MoveFence fence;
     private final Map<String, VolumeIndex> indexes = new HashMap<>();
 
     public DataLocator(ClusterState state) {
         this.state = state;
+        this.fence = new MoveFence(state);
     }
 
     /** Returns the nodes that all of the task's volumes allow. */
@@ -59,9 +66,43 @@ public final class DataLocator {
         for (String volume : LocalVolumes.of(state, task)) {
             Optional<SortedSet<String>> required =
                     followsItsData(task) ? requiredNodes(volume, task, liveTasks) : Optional.empty();
-            allowed = allowed.intersect(new DataNodes(required, index(volume).deletingNodes));
+            DataNodes nodes = new DataNodes(required, index(volume).closedNodes);
+            allowed = allowed
+                    .intersect(index(volume).move.map(move -> duringMove(nodes, move, volume, task)).orElse(nodes));
         }
         return allowed;
+    }
+
+    private DataNodes duringMove(DataNodes nodes, VolumeMove move, String volume, Task task) {
+        String target = move.getTargetNodeId();
+        if (!VolumeMoves.isFenced(move)) {
+            return target.equals(move.getSourceNodeId())
+                    ? nodes
+                    : nodes.without(target, PlacementFailure.VOLUME_MOVING);
+        }
+        if (followsMove(volume, task) && !VolumeMoves.isFirstCopy(move)
+                && task.getDesired().getState() == TaskState.TASK_STATE_READY) {
+            return DataNodes.only(target);
+        }
+        // A task without data of its own would otherwise start empty while the data is on its way.
+        if (followsMove(volume, task) || (move.getSourceLost() && nodeWithOwnData(volume, task).isEmpty())) {
+            return DataNodes.only(target).without(target, PlacementFailure.VOLUME_MOVING);
+        }
+        return nodes.without(move.getSourceNodeId(), PlacementFailure.VOLUME_MOVING).without(target,
+                PlacementFailure.VOLUME_MOVING);
+    }
+
+    /** True if the slot's data is behind a closed fence. This applies even to a task that may otherwise leave its data. */
+    private boolean followsMove(String volume, Task task) {
+        return index(volume).move.filter(VolumeMoves::isFenced).filter(move -> nodeWithOwnData(volume, task)
+                .filter(node -> node.equals(move.getSourceNodeId())
+                        || (node.equals(move.getTargetNodeId()) && move.getPhase() == VolumeMove.Phase.SWITCHED))
+                .isPresent()).isPresent();
+    }
+
+    /** Returns the move that concerns the task, if any. */
+    Optional<VolumeMove> moveOf(Task task) {
+        return fence.moveOf(task);
     }
 
     /** True if the task is on the only node that has its data, so a replacement could not run elsewhere. */
@@ -72,6 +113,7 @@ public final class DataLocator {
     /** True if the task's slot has data of its own on a node other than the task's, and must return to it. */
     boolean isAwayFromItsData(Task task) {
         return followsItsData(task) && LocalVolumes.of(state, task).stream()
+                .filter(volume -> !followsMove(volume, task))
                 .flatMap(volume -> nodeWithOwnData(volume, task).stream())
                 .anyMatch(node -> !node.equals(task.getNodeId()));
     }
@@ -127,7 +169,8 @@ public final class DataLocator {
             default -> true;
         };
         return mayHaveStarted && TaskStates.occupiesNode(task) && !EffectiveTaskState.isLost(state, task)
-                && LocalVolumes.of(state, task).contains(volume);
+                && LocalVolumes.of(state, task).contains(volume)
+                && index(volume).closedNodes.get(task.getNodeId()) != PlacementFailure.VOLUME_OUTDATED;
     }
 
     private static boolean wasObservedStarting(Task task) {
@@ -149,17 +192,19 @@ public final class DataLocator {
     private VolumeIndex index(String volume) {
         return indexes.computeIfAbsent(volume,
                 _ -> new VolumeIndex(state.objectNamed(NamedObject.KindCase.VOLUME, volume)
-                        .map(object -> object.getVolume().getHoldersList()).orElse(List.of())));
+                        .map(object -> object.getVolume().getHoldersList()).orElse(List.of()), fence.moveOf(volume)));
     }
 
     /** A volume's record, indexed because thousands of pending tasks may look it up. */
     private static final class VolumeIndex {
         final Map<SlotKey, String> nodeBySlot = new HashMap<>();
-        final SortedSet<String> deletingNodes = new TreeSet<>();
+        final SortedMap<String, PlacementFailure> closedNodes = new TreeMap<>();
+        final Optional<VolumeMove> move;
         private final Map<String, Set<String>> servicesByNode = new HashMap<>();
         private final Map<String, Set<SlotKey>> releasedByNode = new HashMap<>();
 
-        VolumeIndex(List<VolumeHolder> holders) {
+        VolumeIndex(List<VolumeHolder> holders, Optional<VolumeMove> move) {
+            this.move = move;
             for (VolumeHolder holder : holders) {
                 String node = holder.getNodeId();
                 Set<SlotKey> released = Set.copyOf(holder.getReleasedSlotsList());
@@ -172,7 +217,9 @@ public final class DataLocator {
                 holder.getStartingSlotsList().stream().filter(slot -> !released.contains(slot))
                         .forEach(slot -> nodeBySlot.putIfAbsent(slot, node));
                 if (holder.getDeleting()) {
-                    deletingNodes.add(node);
+                    closedNodes.put(node, PlacementFailure.VOLUME);
+                } else if (holder.getOutdated()) {
+                    closedNodes.put(node, PlacementFailure.VOLUME_OUTDATED);
                 }
             }
         }

@@ -1,8 +1,13 @@
 package dev.mure.manager.planning.storage;
 
+import dev.mure.manager.planning.PlacementFailure;
 import java.util.Collections;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
 import java.util.SortedSet;
+import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
@@ -10,20 +15,29 @@ import java.util.TreeSet;
  *
  * @param required the ids of the nodes that have the data; an empty optional if any node is allowed; an empty set if
  *     the data is split across nodes
- * @param excluded the ids of nodes that are about to delete a volume of the same name
+ * @param excluded the ids of the nodes that are closed to the task, each with the reason
  */
-public record DataNodes(Optional<SortedSet<String>> required, SortedSet<String> excluded) {
+public record DataNodes(Optional<SortedSet<String>> required, SortedMap<String, PlacementFailure> excluded) {
 
     /** Allows every node. */
-    public static final DataNodes ANY = new DataNodes(Optional.empty(), Collections.emptySortedSet());
+    public static final DataNodes ANY = new DataNodes(Optional.empty(), Collections.emptySortedMap());
 
     public DataNodes {
         required = required.map(Collections::unmodifiableSortedSet);
-        excluded = Collections.unmodifiableSortedSet(excluded);
+        excluded = Collections.unmodifiableSortedMap(excluded);
     }
 
     public boolean allows(String nodeId) {
-        return required.map(nodes -> nodes.contains(nodeId)).orElse(true) && !excluded.contains(nodeId);
+        return required.map(nodes -> nodes.contains(nodeId)).orElse(true) && !excluded.containsKey(nodeId);
+    }
+
+    static DataNodes only(String nodeId) {
+        return new DataNodes(Optional.of(new TreeSet<>(Set.of(nodeId))), Collections.emptySortedMap());
+    }
+
+    /** Returns these nodes with one more excluded. */
+    DataNodes without(String nodeId, PlacementFailure reason) {
+        return intersect(new DataNodes(Optional.empty(), new TreeMap<>(Map.of(nodeId, reason))));
     }
 
     /** True if the given node is the only one that has the data. */
@@ -33,8 +47,8 @@ public record DataNodes(Optional<SortedSet<String>> required, SortedSet<String> 
 
     /** Returns the nodes that both allow. */
     DataNodes intersect(DataNodes other) {
-        SortedSet<String> allExcluded = new TreeSet<>(excluded);
-        allExcluded.addAll(other.excluded);
+        SortedMap<String, PlacementFailure> allExcluded = new TreeMap<>(excluded);
+        allExcluded.putAll(other.excluded);
         return new DataNodes(required.isPresent() && other.required.isPresent()
                 ? Optional.of(intersection(required.get(), other.required.get()))
                 : required.or(other::required), allExcluded);

@@ -6,6 +6,7 @@ import dev.mure.manager.state.store.ClusterState;
 import dev.mure.spec.placement.Constraints;
 import dev.mure.v1.Node;
 import dev.mure.v1.Task;
+import dev.mure.v1.VolumeMove;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -32,6 +33,13 @@ public final class DataWaitReason {
      * @param schedulerReason the reason why available nodes reject the task, for example {@code no suitable node (…)}
      */
     public String describe(Task task, String schedulerReason) {
+        Optional<VolumeMove> move = dataLocator.moveOf(task);
+        if (move.isPresent()) {
+            return dataLocator.allowedNodes(task).allows(move.get().getTargetNodeId())
+                    && VolumeMoves.isFenced(move.get())
+                            ? prefixForTarget(state, move.get()) + schedulerReason
+                            : VolumeMoves.describe(state, move.get());
+        }
         Map<String, SortedSet<String>> nodesByVolume = dataLocator.bindingVolumes(task);
         String volumes = String.join(", ", nodesByVolume.keySet());
         String release =
@@ -56,6 +64,11 @@ public final class DataWaitReason {
         return "its data (" + volumes + ") is on " + names(nodes) + (problems.contains(Optional.<String>empty())
                 ? ": " + schedulerReason
                 : ", " + problems.getFirst().orElseThrow() + advice);
+    }
+
+    /** Returns the text that precedes the scheduler's reason if the target of a move rejects a successor. */
+    static String prefixForTarget(ClusterState state, VolumeMove move) {
+        return VolumeMoves.describe(state, move) + ": ";
     }
 
     /** True if the node meets the task's constraints, regardless of its availability, or was removed. */

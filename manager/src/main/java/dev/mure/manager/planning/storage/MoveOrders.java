@@ -71,12 +71,6 @@ final class MoveOrders {
         return volume + "-before-" + SET_ASIDE_TIME.format(ProtoTime.toInstant(move.getStartedAt()));
     }
 
-    /** Returns a generation above that of every copy of the volume. */
-    static long nextGeneration(ClusterState state, String volume) {
-        return 1 + record(state, volume).getVolume().getHoldersList().stream().mapToLong(VolumeHolder::getGeneration)
-                .reduce(1, Math::max);
-    }
-
     private static Optional<VolumeOrder> stepOrder(ClusterState state, NamedObject object, String volume) {
         VolumeMove move = object.getVolumeMove();
         VolumeOrder.Builder order = VolumeOrder.newBuilder().setId(stepOrderId(object, volume))
@@ -87,9 +81,9 @@ final class MoveOrders {
             if (move.getPhase() != VolumeMove.Phase.FINISHING) {
                 return Optional.empty();
             }
-            order.setMark(MarkOrder.newBuilder().setGeneration(nextGeneration(state, volume)));
+            order.setMark(MarkOrder.newBuilder().setGeneration(move.getGeneration()));
         } else if (move.getPhase() == VolumeMove.Phase.SWITCHED) {
-            order.setAdopt(AdoptOrder.newBuilder().setGeneration(generation(state, volume, move.getTargetNodeId()))
+            order.setAdopt(AdoptOrder.newBuilder().setGeneration(move.getGeneration())
                     .setSetAsideAs(setAsideName(move, volume)).addAllLabels(labels));
         } else if (move.getPhase() == VolumeMove.Phase.EXTRACTING || server.isEmpty()) {
             VolumeRestore restore = move.getRestore();

@@ -152,7 +152,11 @@ public final class PredecessorNodes {
                 .addAllStartingSlots(VolumeRecords.sorted(
                         merged.stream().flatMap(holder -> holder.getStartingSlotsList().stream())))
                 .setDeleting(merged.stream().anyMatch(VolumeHolder::getDeleting))
+                .setGeneration(merged.stream().mapToLong(VolumeHolder::getGeneration).max().orElse(0))
                 .build();
+        if (!merged.isEmpty() && merged.stream().allMatch(VolumeHolder::getOutdated)) {
+            newHolder = VolumeRecords.retainSlots(newHolder, _ -> false).toBuilder().setOutdated(true).build();
+        }
         return VolumeRecords.with(volume, Stream.concat(others.stream(), Stream.of(newHolder)).toList());
     }
 }

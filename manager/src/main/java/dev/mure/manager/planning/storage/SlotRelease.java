@@ -29,7 +29,10 @@ public final class SlotRelease {
     public static NamedObject of(ClusterState state, NamedObject volume) {
         List<VolumeHolder> holders = new ArrayList<>();
         for (VolumeHolder holder : volume.getVolume().getHoldersList()) {
-            holders.add(VolumeRecords.retainSlots(holder, slot -> isRunningOn(state, slot, holder)));
+            VolumeHolder retained = VolumeRecords.retainSlots(holder, slot -> isRunningOn(state, slot, holder));
+            // Without its generation, the node may also start over with a volume that was deleted there.
+            boolean abandoned = !holder.getOutdated() && VolumeRecords.users(retained).findAny().isEmpty();
+            holders.add(abandoned ? retained.toBuilder().clearGeneration().build() : retained);
         }
         DataLocator dataLocator = new DataLocator(state);
         for (Task task : state.unassignedTasks()) {

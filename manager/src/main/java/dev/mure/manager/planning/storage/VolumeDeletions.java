@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /** Tracks the volumes that nodes must delete, and the results of these deletions. */
@@ -29,17 +30,19 @@ public final class VolumeDeletions {
                 .collect(Collectors.toUnmodifiableSet());
     }
 
-    /** Marks a volume for deletion on all nodes that hold it. */
-    public static NamedObject markForDeletion(NamedObject volume) {
+    /** Marks a volume for deletion on the nodes of the matching holders. */
+    public static NamedObject markForDeletion(NamedObject volume, Predicate<VolumeHolder> filter) {
         return VolumeRecords.with(volume, volume.getVolume()
                 .getHoldersList()
                 .stream()
-                .map(holder -> holder.toBuilder()
-                        .clearSlots()
-                        .clearStartingSlots()
-                        .clearReleasedSlots()
-                        .setDeleting(true)
-                        .build())
+                .map(holder -> !filter.test(holder)
+                        ? holder
+                        : holder.toBuilder()
+                                .clearSlots()
+                                .clearStartingSlots()
+                                .clearReleasedSlots()
+                                .setDeleting(true)
+                                .build())
                 .toList());
     }
 

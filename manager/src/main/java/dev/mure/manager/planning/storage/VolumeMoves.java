@@ -1,5 +1,7 @@
 package dev.mure.manager.planning.storage;
 
+import dev.mure.manager.planning.Eviction;
+import dev.mure.manager.planning.HeldNodes;
 import dev.mure.manager.state.spec.NodeReference;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.NamedObject;
@@ -11,6 +13,9 @@ import java.util.Optional;
 
 /** Looks up moves and restores in the state, and interprets their phases. */
 public final class VolumeMoves {
+
+    /** The time that a phase behind the fence may take, beyond what its work is known to need. */
+    public static final long PHASE_TIMEOUT_MILLIS = 10 * 60_000;
 
     private static final String ID_PREFIX = "volume-move/";
 
@@ -51,12 +56,57 @@ public final class VolumeMoves {
     }
 
     /** True if the move has issued orders for a step whose results are still missing, or that has failed. */
-    static boolean awaitsResults(VolumeMoveOrBuilder move) {
+    public static boolean awaitsResults(VolumeMoveOrBuilder move) {
         return switch (move.getPhase()) {
             case EXTRACTING, COPYING, CATCHING_UP, FINISHING, SWITCHED ->
                     move.getDoneVolumesCount() < move.getVolumesCount();
             case PREPARING, STOPPING, COMPLETED, CANCELLED, PHASE_UNSPECIFIED, UNRECOGNIZED -> false;
         };
+    }
+
+    /** True if no task may start on the move's volumes, neither on its source nor on its target. */
+    static boolean isFenced(VolumeMoveOrBuilder move) {
+        return isActive(move) && (move.getSourceLost() || !isFirstCopy(move));
+    }
+
+    /** True until the target has a complete mirror. */
+    static boolean isFirstCopy(VolumeMoveOrBuilder move) {
+        return move.getPhase() == VolumeMove.Phase.EXTRACTING || move.getPhase() == VolumeMove.Phase.COPYING;
+    }
+
+    /** Returns, for example, {@code volume dbdata is being moved to n3}. */
+    public static String describe(ClusterState state, VolumeMove move) {
+        return (move.getVolumesCount() == 1 ? "volume " : "volumes ") + String.join(", ", move.getVolumesList())
+                + (move.getVolumesCount() == 1 ? " is" : " are")
+                + (move.hasRestore() ? " being restored on " : " being moved to ")
+                + nodeName(state, move.getTargetNodeId());
+    }
+
+    /** Returns the current phase in words, for example {@code copying to n3, pass 1}. */
+    public static String activity(ClusterState state, VolumeMove move) {
+        String target = nodeName(state, move.getTargetNodeId());
+        String activity = switch (move.getPhase()) {
+            case EXTRACTING -> "extracting the snapshot on " + nodeName(state, move.getRestore().getNodeId());
+            case COPYING, CATCHING_UP ->
+                    "copying to " + target + (move.hasRestore() ? "" : ", pass " + (move.getPasses() + 1));
+            case PREPARING -> MoveUsers.tasksOn(state, move.getSourceNodeId(), move).stream()
+                    .filter(task -> Eviction.isStartedJob(state, task)).findFirst()
+                    .map(job -> "waiting for job " + MoveUsers.slotName(state, job) + " to finish")
+                    .orElse("preparing the tasks on " + target);
+            case STOPPING -> "stopping the tasks";
+            case FINISHING -> move.getUseOutdated()
+                    ? "marking the copy on " + target + " as current"
+                    : "copying the last changes to " + target;
+            case SWITCHED -> state.node(move.getTargetNodeId()).filter(HeldNodes::isReadyAndNotHeld).isPresent()
+                    ? "switching to the data on " + target
+                    : "waiting for " + target + ", which is down and has taken over the data";
+            case COMPLETED -> "completed";
+            case CANCELLED -> "cancelled";
+            case PHASE_UNSPECIFIED, UNRECOGNIZED -> "in an unknown phase";
+        };
+        return isActive(move) && !move.getMessage().isEmpty()
+                ? activity + " (will retry: " + move.getMessage() + ")"
+                : activity;
     }
 
     /** Returns the node that executes the current step. */

@@ -80,7 +80,10 @@ public final class VolumePlanner implements Planner {
         if (!TaskStates.isDesired(task) || state.node(task.getNodeId()).isEmpty()) {
             return List.of();
         }
-        List<String> volumes = LocalVolumes.of(state, task);
+        List<String> volumes = LocalVolumes.of(state, task).stream()
+                .filter(volume -> VolumeRecords.holder(state, volume, task.getNodeId())
+                        .filter(VolumeHolder::getOutdated).isEmpty())
+                .toList();
         return EffectiveTaskState.isLost(state, task)
                 ? volumes.stream().filter(volume -> task.getStatus().getVersion() > versionOf(state, volume)).toList()
                 : volumes;

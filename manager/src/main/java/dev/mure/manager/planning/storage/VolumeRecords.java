@@ -1,5 +1,7 @@
 package dev.mure.manager.planning.storage;
 
+import dev.mure.manager.planning.Slot;
+import dev.mure.manager.planning.SlotId;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Mount;
 import dev.mure.v1.NamedObject;
@@ -184,6 +186,15 @@ public final class VolumeRecords {
         return state.objectNamed(NamedObject.KindCase.VOLUME, volume).flatMap(record -> holder(record, nodeId));
     }
 
+    /** Returns the node with the volume's newest outdated copy, if any. */
+    public static Optional<String> newestOutdatedNodeId(ClusterState state, String volume) {
+        return state.objectNamed(NamedObject.KindCase.VOLUME, volume).stream()
+                .flatMap(record -> record.getVolume().getHoldersList().stream())
+                .filter(holder -> holder.getOutdated() && !holder.getDeleting())
+                .max(Comparator.comparingLong(VolumeHolder::getGeneration))
+                .map(VolumeHolder::getNodeId);
+    }
+
     /** Returns the recorded name of a removed node. */
     static Optional<String> removedNodeName(ClusterState state, String nodeId) {
         return onNode(state, nodeId).stream().flatMap(volume -> holder(volume, nodeId).stream())
@@ -215,6 +226,17 @@ public final class VolumeRecords {
 
     static SlotKey slotOf(Task task) {
         return SlotKey.newBuilder().setServiceId(task.getServiceId()).setSlot(task.getSlot()).build();
+    }
+
+    /** Returns those of the holder's slots that exist, and whose tasks still mount the volume. */
+    public static List<SlotKey> currentUsers(ClusterState state, String volume, VolumeHolder holder) {
+        return users(holder).filter(key -> {
+            Slot slot = Slot.of(state, new SlotId(key.getServiceId(), key.getSlot()));
+            List<Task> tasks =
+                    slot.desiredTasks().isEmpty() ? slot.lastDesired().stream().toList() : slot.desiredTasks();
+            return state.service(key.getServiceId()).filter(service -> !service.getRemoved()).isPresent()
+                    && tasks.stream().anyMatch(task -> LocalVolumes.of(state, task).contains(volume));
+        }).toList();
     }
 
     /** Returns the slots whose data is, or may be, on the holder's node. */

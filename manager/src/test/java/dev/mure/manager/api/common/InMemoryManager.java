@@ -18,6 +18,7 @@ import dev.mure.manager.api.control.object.ImageCalls;
 import dev.mure.manager.api.control.object.NetworkCalls;
 import dev.mure.manager.api.control.object.VolumeBackupCalls;
 import dev.mure.manager.api.control.object.VolumeCalls;
+import dev.mure.manager.api.control.object.VolumeMoveCalls;
 import dev.mure.manager.api.control.overview.ClusterWatches;
 import dev.mure.manager.api.control.service.ServiceCalls;
 import dev.mure.manager.api.control.service.ServiceWatches;
@@ -337,7 +338,8 @@ public final class InMemoryManager implements AutoCloseable {
         ServerServiceDefinition control = ControlMethods.of(decisions, reads,
                 new ServiceCalls(forecaster, reads, ids, state::nowMillis, watches, this::queryAgent),
                 new StackCalls(decisions, reads, ids, state::nowMillis, this::queryAgent),
-                new FileCalls(ids), new VolumeCalls(), new NetworkCalls(ids, state), new ImageCalls(state, streams),
+                new FileCalls(ids), new VolumeCalls(), new VolumeMoveCalls(ids, this::queryAgent),
+                new NetworkCalls(ids, state), new ImageCalls(state, streams),
                 new UsageCalls(state, new UsageQuery(state, this::queryAgent, () -> state.nowMillis() * 1_000_000),
                         new TrafficQuery(this::queryAgent, () -> state.nowMillis() * 1_000_000)),
                 new VolumeBackupCalls(ids, this::queryAgent),

@@ -6,7 +6,7 @@ import dev.mure.manager.operations.NextState;
 import dev.mure.manager.operations.ObjectLookup;
 import dev.mure.manager.operations.object.VolumeViews;
 import dev.mure.manager.planning.storage.NodeRemoval;
-import dev.mure.manager.planning.storage.VolumeRecords;
+
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
@@ -48,13 +48,10 @@ record RemoveNode(RemoveNodeRequest request, Membership membership, KnownLeader 
         }
         requireDown(node, request.getForce());
         List<Mutation> mutations = NodeRemoval.of(pending, node, request.getReleaseVolumes());
-        VolumeViews volumes = new VolumeViews(pending);
+
         return new DecisionResult<>(mutations, Optional.empty(), RemoveNodeResponse.newBuilder()
                 .setId(node.getId())
-                .addAllVolumes(VolumeRecords.onNode(pending, node.getId())
-                        .stream()
-                        .map(volume -> volumes.lostVolume(volume, node.getId()))
-                        .toList())
+                .addAllVolumes(new VolumeViews(pending).lostVolumes(node.getId()))
                 .setIndex(NextState.index(pending, mutations))
                 .build());
     }

@@ -21,7 +21,8 @@ public final class VolumeCalls implements ControlMethods.MethodGroup {
     @Override
     public void addTo(ControlMethods methods) {
         methods.list(ControlGrpc.getListVolumesMethod(), VolumeCalls::list);
-        methods.write(ControlGrpc.getRemoveVolumeMethod(), request -> new RemoveVolume(request.getName()));
+        methods.write(ControlGrpc.getRemoveVolumeMethod(),
+                request -> new RemoveVolume(request.getName(), request.getOutdated()));
         methods.write(ControlGrpc.getReleaseVolumeMethod(), request -> new ReleaseVolume(request.getName()));
     }
 

@@ -1,0 +1,44 @@
+package dev.mure.manager.planning.storage;
+
+import dev.mure.manager.planning.Changes;
+import dev.mure.manager.planning.IdSource;
+import dev.mure.manager.planning.Plan;
+import dev.mure.manager.planning.Planner;
+import dev.mure.manager.planning.TimerKey;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.NamedObject;
+
+/**
+ * Advances the moves and restores of volumes, and prunes the ones that have ended. It ignores which objects have
+ * changed: moves are few, and the cleanup after a cancellation must precede every start of a task.
+ */
+public final class MovePlanner implements Planner {
+
+    /** Long enough for commands that follow a move, for rollouts that it delayed, and for explaining a cancellation. */
+    static final long RETENTION_MILLIS = 60 * 60_000;
+    static final int MAX_RETAINED = 100;
+
+    private final IdSource ids;
+
+    public MovePlanner(IdSource ids) {
+        this.ids = ids;
+    }
+
+    @Override
+    public Plan plan(ClusterState state, Changes changed, long nowMillis) {
+        Plan.Builder plan = new Plan.Builder();
+        int retained = 0;
+        for (NamedObject object : VolumeMoves.all(state).reversed()) {
+            long expiry = object.getVolumeMove().getEndedClockMillis() + RETENTION_MILLIS;
+            if (VolumeMoves.isActive(object.getVolumeMove())) {
+                new MoveRound(state, object, ids, nowMillis, plan).run();
+            } else if (nowMillis >= expiry || retained == MAX_RETAINED) {
+                plan.removeObject(object.getId());
+            } else {
+                retained++;
+                plan.wakeAt(TimerKey.object(object.getId()), expiry);
+            }
+        }
+        return plan.build();
+    }
+}

@@ -1,0 +1,362 @@
+package dev.mure.manager.operations.object;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.mure.features.NewFields;
+import dev.mure.manager.planning.RolloutStates;
+import dev.mure.manager.planning.Scenario;
+import dev.mure.manager.planning.storage.VolumeDeletions;
+import dev.mure.manager.planning.storage.VolumeMoves;
+import dev.mure.manager.planning.storage.VolumeRecords;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.store.TaskStates;
+import dev.mure.v1.FailureKind;
+import dev.mure.v1.Job;
+import dev.mure.v1.MoveVolumeRequest;
+import dev.mure.v1.Mutation;
+import dev.mure.v1.NamedObject;
+import dev.mure.v1.Node;
+import dev.mure.v1.Placement;
+import dev.mure.v1.ReplicatedMode;
+import dev.mure.v1.RestartPolicy;
+import dev.mure.v1.Revision;
+import dev.mure.v1.Service;
+import dev.mure.v1.Task;
+import dev.mure.v1.TaskSpec;
+import dev.mure.v1.TaskState;
+import dev.mure.v1.Transaction;
+import dev.mure.v1.UpdateConfig;
+import dev.mure.v1.VolumeGeneration;
+import dev.mure.v1.VolumeGone;
+import dev.mure.v1.VolumeMove.Phase;
+import dev.mure.v1.VolumeResult;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests moves and restores from the request to the running task. The simulator combines them with random faults. */
+class VolumeMoveTest {
+
+    private final MoveScenario cluster = new MoveScenario();
+    private final Scenario web = cluster.web;
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            COPYING     | n1:serve n2:pull      | n1 | 1@n1      | n1=0
+            PREPARING   | n1:serve n2:pull      | n1 | 1@n1 1@n2 | n1=1
+            CATCHING_UP | n1:serve n2:pull      | n1 | 1@n1 1@n2 | n1=1
+            STOPPING    | n1:serve n2:pull      | '' | 1@n2      | n1=1
+            FINISHING   | n1:serve n2:pull-last | '' | 1@n2      | n1=1
+            SWITCHED    | n1:mark n2:adopt      | '' | 1@n2      | n1=1* n2=2
+            COMPLETED   | n1:mark               | n2 | 1@n2      | n1=1* n2=2
+            """)
+    void movesThroughItsPhases(Phase phase, String orders, String started, String placement, String holders)
+            throws Exception {
+        cluster.moveTo("n2").runUntil(phase);
+        assertThat(List.of(cluster.orders(), cluster.started(), web.placement(), cluster.holders()))
+                .containsExactly(orders, started, placement, holders);
+    }
+
+    @Test
+    void restartsTheTaskWithoutCountingAFailure() throws Exception {
+        web.update(spec -> spec.setRestart(RestartPolicy.newBuilder().setCondition(RestartPolicy.Condition.NONE)))
+                .settleFor(10_000);
+        cluster.moveTo("n2").runUntil(Phase.FINISHING);
+        assertThat(web.newest(1).getStatus().getState()).as("prepared before the downtime")
+                .isEqualTo(TaskState.TASK_STATE_READY);
+        cluster.runUntil(Phase.COMPLETED).web.settle();
+        assertThat(TaskStates.isRunning(web.newest(1))).isTrue();
+        assertThat(web.newest(1).hasRestart()).isFalse();
+        assertThat(VolumeRecords.expectedGenerations(web.state(), web.newest(1)))
+                .extracting(VolumeGeneration::getGeneration).containsExactly(2L);
+        web.advance(60 * 60_000);
+        assertThat(VolumeMoves.all(web.state())).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"COPYING,n1", "COPYING,n2", "PREPARING,n1", "PREPARING,n2", "CATCHING_UP,n1", "CATCHING_UP,n2",
+        "STOPPING,n1", "STOPPING,n2", "FINISHING,n1", "FINISHING,n2"})
+    void aLostNodeCancelsTheMoveBeforeTheSwitch(Phase phase, String node) throws Exception {
+        cluster.moveTo("n2").runUntil(phase);
+        web.nodeDown(node);
+        assertThat(cluster.move().getPhase()).isEqualTo(phase == Phase.COPYING ? Phase.COPYING : Phase.CANCELLED);
+        web.advance(5 * 60_000).nodeUp(node).settleFor(6_000);
+        assertThat(cluster.move().getMessage()).startsWith(node + " is down");
+        assertThat(List.of(cluster.started(), web.placement(), cluster.orders())).containsExactly("n1", "1@n1", "");
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"COPYING", "PREPARING", "CATCHING_UP", "STOPPING", "FINISHING"})
+    void aUserCancelsBeforeTheSwitch(Phase phase) throws Exception {
+        cluster.moveTo("n2").runUntil(phase).decide(new CancelVolumeMove("data"));
+        web.settle();
+        assertThat(cluster.move().getPhase()).isEqualTo(Phase.CANCELLED);
+        assertThat(List.of(cluster.started(), web.placement(), cluster.orders())).containsExactly("n1", "1@n1", "");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"COPYING,false,1", "COPYING,true,10", "FINISHING,true,3", "SWITCHED,false,20"})
+    void retriesFailedStepsUpToALimit(Phase phase, boolean retryable, int attempts) throws Exception {
+        cluster.moveTo("n2").runUntil(phase);
+        for (int i = 0; i < attempts; i++) {
+            assertThat(cluster.move().getPhase()).isEqualTo(phase);
+            int step = cluster.move().getStep();
+            cluster.report(VolumeResult.newBuilder().setError("disk full").setRetryable(retryable));
+            web.advance(60_000);
+            assertThat(cluster.move().getStep()).isEqualTo(cluster.move().getPhase() == phase ? step + 1 : step);
+        }
+        assertThat(cluster.move().getPhase()).isEqualTo(phase == Phase.SWITCHED ? phase : Phase.CANCELLED);
+        assertThat(cluster.move().getMessage()).isEqualTo("disk full");
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"PREPARING", "CATCHING_UP", "STOPPING", "FINISHING"})
+    void everyPhaseBehindTheFenceHasADeadline(Phase phase) throws Exception {
+        cluster.moveTo("n2").runUntil(phase).web.advance(11 * 60_000);
+        assertThat(cluster.move().getPhase()).isEqualTo(Phase.CANCELLED);
+        assertThat(cluster.move().getMessage()).endsWith(" in time");
+    }
+
+    @Test
+    void aSuccessorThatCannotBePreparedCancelsTheMoveWithoutDowntime() throws Exception {
+        Task old = web.newest(1);
+        cluster.moveTo("n2").runUntil(Phase.PREPARING);
+        web.fail(1, TaskState.TASK_STATE_REJECTED, FailureKind.FAILURE_KIND_IMAGE).settle();
+        assertThat(cluster.move().getMessage()).isEqualTo("web.1 cannot run on n2: FAILURE_KIND_IMAGE");
+        assertThat(web.tasks(1)).containsExactly(old);
+    }
+
+    static Stream<Arguments> interferences() {
+        Map<String, Consumer<MoveScenario>> actions = Map.of(
+                "update", cluster -> cluster.web.update("db:2"),
+                "start-first update",
+                cluster -> cluster.web.updatePolicy(policy -> policy.setOrder(UpdateConfig.Order.START_FIRST))
+                        .update("db:2"),
+                "update and rollback", cluster -> cluster.web.update("db:2").rollback(),
+                "scale down and up", cluster -> cluster.web.scale(0).settle().scale(1),
+                "drain", cluster -> cluster.web.availability("n1", Node.Availability.DRAIN),
+                "second service", cluster -> cluster.createService("other", "data"),
+                "re-creation", cluster -> {
+                    cluster.web.remove();
+                    cluster.createService("other", "data");
+                });
+        return new TreeMap<>(actions).entrySet().stream()
+                .flatMap(action -> Stream.of(Phase.PREPARING, Phase.STOPPING, Phase.FINISHING, Phase.SWITCHED)
+                        .map(phase -> Arguments.of(action.getKey(), phase, action.getValue())));
+    }
+
+    @ParameterizedTest(name = "{0} in {1}")
+    @MethodSource("interferences")
+    void noTaskStartsBehindTheFence(String name, Phase phase, Consumer<MoveScenario> action) throws Exception {
+        cluster.moveTo("n2").runUntil(phase);
+        action.accept(cluster);
+        cluster.runUntil(Phase.SWITCHED);
+        // Longer than all deadlines of a rollout.
+        web.settle().advance(30 * 60_000).settle();
+        assertThat(cluster.started()).isEmpty();
+        cluster.runUntil(Phase.COMPLETED).web.settleFor(12_000);
+        assertThat(cluster.started()).isEqualTo(name.equals("second service") ? "n2 n2" : "n2");
+        assertThat(web.state().rollouts()).noneMatch(rollout -> RolloutStates.isPaused(rollout)
+                || RolloutStates.isInProgress(rollout) || rollout.hasFailure());
+    }
+
+    @Test
+    void aDrainWaitsForTheMove() throws Exception {
+        cluster.moveTo("n2").web.availability("n1", Node.Availability.DRAIN).settleFor(1_000);
+        assertThat(cluster.started()).isEqualTo("n1");
+    }
+
+    @Test
+    void aRunningJobFinishesFirst() throws Exception {
+        web.commit(Mutation.newBuilder().setPutRevision(Revision.newBuilder().setServiceId("job").setNumber(1)
+                .setTask(MoveScenario.mount(TaskSpec.newBuilder(), "data")
+                        .setRestart(RestartPolicy.newBuilder().setCondition(RestartPolicy.Condition.NONE)))),
+                Mutation.newBuilder().setPutService(Service.newBuilder().setId("job").setName("job").setRevision(1)
+                        .setJob(Job.newBuilder().setMaxConcurrent(1))
+                        .setReplicated(ReplicatedMode.newBuilder().setReplicas(1))))
+                .settle();
+        cluster.moveTo("n2").runUntil(Phase.PREPARING).web.settleFor(1_000);
+        assertThat(VolumeMoves.activity(web.state(), cluster.move())).isEqualTo("waiting for job job.1 to finish");
+        web.observe(web.state().tasksOfService("job").getFirst(), TaskState.TASK_STATE_COMPLETE);
+        cluster.runUntil(Phase.COMPLETED);
+        assertThat(web.state().tasksOfService("job")).hasSize(1);
+    }
+
+    @Test
+    void volumesOfOneSlotMoveTogether() throws Exception {
+        web.update(spec -> MoveScenario.mount(spec, "logs")).settleFor(10_000);
+        cluster.moveTo("n2").runUntil(Phase.COMPLETED);
+        assertThat(cluster.move().getVolumesList()).containsExactly("data", "logs");
+        assertThat(cluster.started()).isEqualTo("n2");
+    }
+
+    @Test
+    void aVolumeThatIsAddedMeanwhileCancelsTheMove() throws Exception {
+        cluster.moveTo("n2").web.update(spec -> MoveScenario.mount(spec, "logs")).settle();
+        assertThat(cluster.move().getMessage()).isEqualTo("web.1 also uses volume logs, which would stay on n1");
+    }
+
+    @Test
+    void followsAnUpdateWhoseConstraintRequiresTheTarget() throws Exception {
+        web.update(spec -> constrain(spec, "node.hostname==n1")).settleFor(6_000)
+                .update(spec -> constrain(spec, "node.hostname==n2"));
+        cluster.moveTo("n2").web.advance(30 * 60_000);
+        cluster.runUntil(Phase.COMPLETED).web.settleFor(12_000);
+        assertThat(cluster.started()).isEqualTo("n2");
+        assertThat(web.update()).startsWith("completed");
+    }
+
+    private static TaskSpec.Builder constrain(TaskSpec.Builder spec, String constraint) {
+        return spec.setPlacement(Placement.newBuilder().addConstraints(constraint));
+    }
+
+    static Stream<Arguments> refusals() {
+        return Stream.of(
+                refusal("web.1 cannot run on n2: scheduling constraints not satisfied on it: not met: node.hostname==n1",
+                        web -> web.update(spec -> constrain(spec, "node.hostname==n1"))),
+                refusal("n2 is drained", web -> web.availability("n2", Node.Availability.DRAIN)),
+                refusal("n2 is down", web -> web.nodeDown("n2")),
+                refusal("n1 is down", web -> web.nodeDown("n1")),
+                refusal("no node of the cluster has its current data", web -> web.nodeDown("n1").removeNode("n1")),
+                refusal("n2 cannot transfer volumes: install rsync",
+                        web -> web.reportVolumeSupport("n2", "install rsync")),
+                refusal("global service web uses it on n1", web -> web.remove().settle().createGlobal("db:1")
+                        .update(spec -> MoveScenario.mount(spec, "data")).settleFor(30_000)),
+                refusal("n2 has its own volume data, which is in use", web -> web.scale(3)),
+                refusal("volume data has driver options", web -> {
+                    NamedObject.Builder volume =
+                            web.state().objectNamed(NamedObject.KindCase.VOLUME, "data").orElseThrow().toBuilder();
+                    volume.getVolumeBuilder().addOptionsBuilder().setKey("device");
+                    web.put(volume.build());
+                }));
+    }
+
+    private static Arguments refusal(String message, Consumer<Scenario> setUp) {
+        return Arguments.of(message, setUp);
+    }
+
+    @ParameterizedTest(name = "{0}")
+    @MethodSource("refusals")
+    void namesWhatForbidsAMove(String message, Consumer<Scenario> setUp) {
+        setUp.accept(web);
+        web.settleFor(6_000);
+        assertThatThrownBy(() -> cluster.request(MoveVolumeRequest.newBuilder().setNode("n2").setFrom("n1")))
+                .hasMessageStartingWith("cannot move data: " + message);
+    }
+
+    @Test
+    void aVolumeHasOneOperationAtATime() throws Exception {
+        cluster.moveTo("n2").moveTo("n2");
+        assertThat(VolumeMoves.all(web.state())).hasSize(1);
+        String busy = "volume data is being moved to n2: wait for that, or run 'mure volume cancel data'";
+        assertThatThrownBy(() -> cluster.moveTo("n3")).hasMessage(busy);
+        assertThatThrownBy(() -> cluster.moveTo("n1")).hasMessage(busy);
+        assertThatThrownBy(() -> cluster.decide(new ReleaseVolume("data"))).hasMessage(busy);
+        assertThatThrownBy(() -> cluster.decide(new RemoveVolume("data", true))).hasMessage(busy);
+        cluster.runUntil(Phase.SWITCHED);
+        assertThatThrownBy(() -> cluster.decide(new CancelVolumeMove("data"))).hasMessageStartingWith("it is too late");
+    }
+
+    @Test
+    void aMoveNeedsTheFeatureLevel() throws Exception {
+        List<Mutation> mutations = new MoveVolume(MoveVolumeRequest.newBuilder().setName("data").build(), "m", "")
+                .decide(web.state(), web.now()).mutations();
+        assertThat(NewFields.of(Transaction.newBuilder().addAllMutations(mutations).build()).level()).isEqualTo(15);
+    }
+
+    @Test
+    void anOutdatedCopyIsClosedToTasksUntilAUserDeletesIt() throws Exception {
+        cluster.moveTo("n2").runUntil(Phase.COMPLETED).web.availability("n3", Node.Availability.PAUSE).scale(2)
+                .settle();
+        assertThat(cluster.started()).isEqualTo("n2 n2");
+        assertThat(new VolumeViews(web.state()).lostVolumes("n1")).isEmpty();
+        cluster.decide(new RemoveVolume("data", true));
+        assertThat(VolumeDeletions.pendingOn(web.state(), "n1")).containsExactly("data");
+        assertThat(VolumeDeletions.pendingOn(web.state(), "n2")).isEmpty();
+    }
+
+    @Test
+    void movingBackSetsTheOutdatedCopyAside() throws Exception {
+        cluster.moveTo("n2").runUntil(Phase.COMPLETED).moveTo("n1").runUntil(Phase.SWITCHED)
+                .report(VolumeResult.newBuilder().setSetAside(true));
+        assertThat(cluster.holders()).isEqualTo("n1=3 n2=2*");
+        cluster.createService("reader", cluster.move().getSetAside(0));
+        assertThat(cluster.started()).isEqualTo("n1 n1");
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"SWITCHED", "COMPLETED"})
+    void returnsToTheOutdatedCopyIfTheTargetIsGone(Phase phase) throws Exception {
+        MoveVolumeRequest.Builder back = MoveVolumeRequest.newBuilder().setNode("n1").setUseOutdated(true);
+        cluster.moveTo("n2").runUntil(phase);
+        assertThatThrownBy(() -> cluster.request(back)).isInstanceOf(RejectedException.class);
+        web.nodeDown("n2");
+        assertThat(new VolumeViews(web.state()).lostVolumes("n2")).extracting(VolumeGone::getOutdatedNode)
+                .containsExactly("n1");
+        web.removeNode("n2").settleFor(6_000);
+        assertThat(cluster.started()).isEmpty();
+        cluster.request(back).runUntil(Phase.COMPLETED).web.settleFor(6_000);
+        assertThat(List.of(cluster.started(), cluster.holders())).containsExactly("n1", "n1=3");
+    }
+
+    @Test
+    void aReleaseGivesUpTheGeneration() throws Exception {
+        cluster.moveTo("n2").runUntil(Phase.COMPLETED).web.observe(1, TaskState.TASK_STATE_FAILED);
+        cluster.decide(new ReleaseVolume("data"));
+        assertThat(cluster.holders()).isEqualTo("n1=1* n2=0");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            n1 | EXTRACTING | n3:extract            | n1 | n1=0
+            n1 | COPYING    | n1:pull-last n3:serve | n1 | n1=0
+            n1 | STOPPING   | n1:pull-last n3:serve | '' | n1=0
+            n1 | SWITCHED   | n1:adopt              | '' | n1=2
+            n1 | COMPLETED  | ''                    | n1 | n1=2
+            n3 | STOPPING   | n3:extract            | '' | n1=0
+            n3 | COMPLETED  | n1:mark               | n3 | n1=0* n3=2
+            """)
+    void restoresThroughItsPhases(String target, Phase phase, String orders, String started, String holders)
+            throws Exception {
+        cluster.restore("data", "n1", target, false).runUntil(phase);
+        assertThat(List.of(cluster.orders(), cluster.started(), cluster.holders())).containsExactly(orders, started,
+                holders);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void noTaskStartsWhileTheVolumeOfARemovedNodeIsRestored(boolean released) throws Exception {
+        web.scale(0).settle().nodeDown("n1").removeNode("n1", released);
+        cluster.restore("data", released ? "" : "n1", "n2", false).web.scale(1).settleFor(6_000);
+        assertThat(cluster.runUntil(Phase.SWITCHED).started()).isEmpty();
+        cluster.runUntil(Phase.COMPLETED).web.settle();
+        assertThat(List.of(cluster.started(), cluster.holders())).containsExactly("n2", "n2=2");
+    }
+
+    @Test
+    void aForcedRestoreStopsTheTaskOfTheNodeThatIsDown() throws Exception {
+        Task old = web.newest(1);
+        web.nodeDown("n1");
+        assertThatThrownBy(() -> cluster.restore("data", "n1", "n2", false)).hasMessageEndingWith("or use --force");
+        cluster.restore("data", "n1", "n2", true).runUntil(Phase.COMPLETED).web.settle().nodeUp("n1").settle();
+        assertThat(web.state().task(old.getId()).orElseThrow().getStatus().getState())
+                .isEqualTo(TaskState.TASK_STATE_SHUTDOWN);
+        assertThat(List.of(cluster.started(), cluster.holders())).containsExactly("n2", "n1=0* n2=2");
+    }
+
+    @Test
+    void theFirstUserOfAVolumeThatWasRestoredUnderANewNameFindsIt() throws Exception {
+        cluster.restore("copy", "", "n3", false).runUntil(Phase.COMPLETED).createService("reader", "copy");
+        assertThat(cluster.started()).isEqualTo("n1 n3");
+    }
+}

@@ -21,6 +21,7 @@ import dev.mure.cli.command.manual.HelpCommand;
 import dev.mure.cli.command.manual.ReferenceCommand;
 import dev.mure.cli.command.network.NetworkCommands;
 import dev.mure.cli.command.node.NodeCommands;
+import dev.mure.cli.command.notify.NotifyCommands;
 import dev.mure.cli.command.rollout.RolloutCommands;
 import dev.mure.cli.command.service.ServiceCommands;
 import dev.mure.cli.command.stack.StackCommands;
@@ -54,7 +55,7 @@ final class CommandTree {
                     "node",
                     "swarm",
                     "context",
-                    "explain", "events", "top", "ui", "doctor", "import",
+                    "explain", "events", "notify", "top", "ui", "doctor", "import",
                     "manager",
                     "agent",
                     "demo", "lab",
@@ -154,6 +155,7 @@ final class CommandTree {
             case "node" -> new NodeCommands();
             case "network" -> new NetworkCommands();
             case "domain" -> new DomainCommands();
+            case "notify" -> new NotifyCommands();
             case "volume" -> new VolumeCommands();
             case "image" -> new ImageCommands();
             case "swarm" -> new SwarmCommands();

@@ -1,10 +1,15 @@
 package dev.mure.manager;
 
 import dev.mure.features.ProtoTime;
+import dev.mure.manager.api.control.ManagerObserver;
 import dev.mure.manager.api.forwarding.LeaderChangeSignal;
+import dev.mure.manager.api.forwarding.Quorum;
+import dev.mure.manager.api.forwarding.ReadIndex;
 import dev.mure.manager.certificates.CertificateController;
 import dev.mure.manager.lifecycle.join.NewCluster;
 import dev.mure.manager.lifecycle.recovery.PostRecovery;
+import dev.mure.manager.notifications.NotificationMonitor;
+import dev.mure.manager.notifications.NotificationSender;
 import dev.mure.manager.operations.stack.StackController;
 import dev.mure.manager.planning.IdSource;
 import dev.mure.manager.planning.PlanningRound;
@@ -61,6 +66,9 @@ final class LeaderTasks implements LeadershipListener {
     private static final Duration DIVERGENCE_INTERVAL = Duration.ofMillis(250);
     /** Every node is queried, for as long as the cluster has a domain. */
     private static final Duration DOMAIN_MONITOR_INTERVAL = Duration.ofSeconds(15);
+    private static final Duration NOTIFICATION_MONITOR_INTERVAL = Duration.ofSeconds(5);
+    /** Slack accepts one message per second. */
+    private static final Duration NOTIFICATION_SEND_INTERVAL = Duration.ofSeconds(1);
     /** A manager that has been unresponsive for this long is not serving its agents either. */
     private static final Duration UNRESPONSIVE_AFTER = Duration.ofSeconds(2);
 
@@ -77,6 +85,8 @@ final class LeaderTasks implements LeadershipListener {
     private final RouteAcks routeAcks;
     private final DivergenceReports divergenceReports;
     private final VerdictRecorder.RequestSource requests;
+    private final Quorum quorum;
+    private final ReadIndex readIndex;
     private final RandomGenerator random;
     /** The tasks of the open term. */
     private List<LeaderTask> tasks = List.of();
@@ -91,7 +101,7 @@ final class LeaderTasks implements LeadershipListener {
             NewCluster newCluster,
             UnaryOperator<BatchLog> logDecorator, DataKeys keys, LeaderChangeSignal leaderChanges,
             RouteAcks routeAcks, DivergenceReports divergenceReports, VerdictRecorder.RequestSource requests,
-            RandomGenerator random) {
+            Quorum quorum, ReadIndex readIndex, RandomGenerator random) {
         this.member = member;
         this.leadership = leadership;
         this.decisions = leadership.withoutConfirmation();
@@ -104,6 +114,8 @@ final class LeaderTasks implements LeadershipListener {
         this.routeAcks = routeAcks;
         this.divergenceReports = divergenceReports;
         this.requests = requests;
+        this.quorum = quorum;
+        this.readIndex = readIndex;
         this.random = random;
         this.planning = new PlanningRound(Planners.inOrder(ids));
     }
@@ -133,6 +145,11 @@ final class LeaderTasks implements LeadershipListener {
                         JUDGING_INTERVAL, member.feed()::awaitNewerThan),
                 new DomainMonitor(term.number(), decisions, member.feed()::current, requests, DOMAIN_MONITOR_INTERVAL,
                         member.feed()::awaitNewerThan),
+                new NotificationMonitor(term.number(), decisions, member.feed()::current, member.feed()::now,
+                        state -> ManagerObserver.of(quorum, state), ids, NOTIFICATION_MONITOR_INTERVAL,
+                        member.feed()::awaitNewerThan),
+                new NotificationSender(term.number(), decisions, member.feed()::current, member.feed()::now,
+                        readIndex::confirm, NOTIFICATION_SEND_INTERVAL, member.feed()::awaitNewerThan),
                 new DivergenceRecorder(term.number(), decisions, member.feed()::current, divergenceReports,
                         member.histories()::current, member::isRecoveryPending, DIVERGENCE_INTERVAL),
                 new StackController(term.number(), decisions, managerLevels, member.feed()::current, member.feed()::now,

@@ -14,6 +14,7 @@ import dev.mure.manager.api.control.object.DomainCalls;
 import dev.mure.manager.api.control.object.FileCalls;
 import dev.mure.manager.api.control.object.ImageCalls;
 import dev.mure.manager.api.control.object.NetworkCalls;
+import dev.mure.manager.api.control.object.ReceiverCalls;
 import dev.mure.manager.api.control.object.VolumeBackupCalls;
 import dev.mure.manager.api.control.object.VolumeCalls;
 import dev.mure.manager.api.control.object.VolumeMoveCalls;
@@ -168,7 +169,8 @@ final class ManagerServer {
         leaderTasks = new LeaderTasks(member, cluster.leadership, cluster.managerLevels, ids,
                 new NewCluster(directory, options.name(), options.autolock(), random),
                 new ProposalMetrics(metrics, cluster.leadership, System::nanoTime)::instrument, keys,
-                cluster.leaderChanges, agents.routeAcks, agents.divergenceReports, agents.traffic::count, random);
+                cluster.leaderChanges, agents.routeAcks, agents.divergenceReports, agents.traffic::count,
+                cluster.quorum, cluster.raft, random);
         autolock = new Autolock(member.feed(), keys);
         cloneCheck = CloneCheck.watch(options, nodeId, member, channels);
         EnrolmentService enrolment = new EnrolmentService(cluster.decisions, random, InstantSource.system());
@@ -258,7 +260,7 @@ final class ManagerServer {
                 new VolumeBackupCalls(ids, agents.queries),
                 new NetworkCalls(ids, state),
                 new ImageCalls(state, agents.streams),
-                new DomainCalls(InstantSource.system()),
+                new DomainCalls(InstantSource.system()), new ReceiverCalls(cluster.decisions),
                 new NodeCalls(cluster.decisions, forecaster, nodeViews, cluster.raft, cluster.membership, leave),
                 new SwarmCalls(cluster.reads, cluster.raft, leave, new DescribeSwarm(cluster.leader, swarmView)),
                 new TrustCalls(cluster.decisions, state::nowMillis, new JoinTokens(nodeId, random),

@@ -23,7 +23,8 @@ class ManagerArchitectureTest {
     private static final String ROOT = "dev.mure.manager";
     /** Each layer may depend only on the layers before it. */
     private static final List<String> LAYERS =
-            List.of("state", "planning", "replication", "operations", "certificates", "api", "lifecycle");
+            List.of("state", "planning", "replication", "operations", "certificates", "notifications", "api",
+                    "lifecycle");
 
     private static final JavaClasses MANAGER =
             new ClassFileImporter().withImportOption(new ImportOption.DoNotIncludeTests()).importPackages(ROOT);

@@ -3,6 +3,7 @@ package dev.mure.cli.command.swarm;
 import com.google.protobuf.ByteString;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.Flags;
+import dev.mure.cli.command.SecretInput;
 import dev.mure.cli.context.PrivateFile;
 import dev.mure.cli.process.CliUsageException;
 import dev.mure.cli.process.CommandException;

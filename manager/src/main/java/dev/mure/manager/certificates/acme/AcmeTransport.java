@@ -1,5 +1,7 @@
 package dev.mure.manager.certificates.acme;
 
+import dev.mure.node.HttpsProxy;
+import dev.mure.node.HttpsProxy.InvalidProxyException;
 import dev.mure.trust.Certificates;
 import java.io.IOException;
 import java.net.HttpURLConnection;
@@ -40,11 +42,6 @@ final class AcmeTransport extends GenericAcmeProvider implements AutoCloseable {
     /** Bounds a session, because acme4j has no timeout for reading a response body. */
     private static final Duration SESSION_TIMEOUT = Duration.ofMinutes(3);
 
-    static {
-        // By default the JDK withholds a password from a proxy. The manager has no other user of the JDK's client.
-        System.getProperties().putIfAbsent("jdk.http.auth.tunneling.disabledSchemes", "");
-    }
-
     private final HttpClient http;
     private final Optional<HttpsProxy> proxy;
     private final CompletableFuture<Boolean> closed = new CompletableFuture<>();
@@ -52,7 +49,11 @@ final class AcmeTransport extends GenericAcmeProvider implements AutoCloseable {
     private int statusCode;
 
     AcmeTransport(AcmeEndpoint endpoint) throws AcmeFailure {
-        proxy = HttpsProxy.select(endpoint.environment(), URI.create(endpoint.directory()));
+        try {
+            proxy = HttpsProxy.select(endpoint.environment(), URI.create(endpoint.directory()));
+        } catch (InvalidProxyException e) {
+            throw AcmeFailure.notSent(String.valueOf(e.getMessage()));
+        }
         HttpClient.Builder builder = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1)
                 .connectTimeout(CONNECT_TIMEOUT).followRedirects(HttpClient.Redirect.NORMAL);
         proxy.ifPresent(via -> builder.proxy(ProxySelector.of(new InetSocketAddress(via.host(), via.port()))));

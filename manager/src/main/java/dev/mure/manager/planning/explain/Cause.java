@@ -5,10 +5,12 @@ import dev.mure.manager.planning.scheduler.RejectedNode;
 import dev.mure.manager.planning.storage.RemovalFence;
 import dev.mure.manager.state.history.LostHistory;
 import dev.mure.v1.BackupProblem;
+import dev.mure.v1.DeliveryFailure;
 import dev.mure.v1.Domain;
 import dev.mure.v1.DomainView;
 import dev.mure.v1.MachineRange;
 import dev.mure.v1.Node;
+import dev.mure.v1.Receiver;
 import dev.mure.v1.RefusedAgent;
 import dev.mure.v1.Revision;
 import dev.mure.v1.Rollout;
@@ -306,6 +308,14 @@ sealed interface Cause {
         @Override
         public ProblemKind problem() {
             return backup.getOverdue() ? ProblemKind.BACKUP_OVERDUE : ProblemKind.BACKUP_FAILED;
+        }
+    }
+
+    /** A receiver of notifications or heartbeats keeps failing. */
+    record FailingReceiver(String name, Receiver.Format format, DeliveryFailure failure) implements Cause {
+        @Override
+        public ProblemKind problem() {
+            return ProblemKind.RECEIVER_FAILING;
         }
     }
 

@@ -28,6 +28,7 @@ import java.util.stream.Stream;
 public final class Explanations {
 
     private final ClusterState state;
+    private final long nowMillis;
     private final ManagerObservations managers;
     private final SlotCauses slotCauses;
     private final NodeCauses nodeCauses;
@@ -43,6 +44,7 @@ public final class Explanations {
      */
     public Explanations(ClusterState state, long nowMillis, ManagerObservations managers) {
         this.state = state;
+        this.nowMillis = nowMillis;
         this.managers = managers;
         this.slotCauses = new SlotCauses(state, nowMillis);
         this.nodeCauses = new NodeCauses(state, nowMillis, managers, slotCauses);
@@ -58,6 +60,7 @@ public final class Explanations {
      */
     public List<Explanation> all() {
         List<Finding> findings = new ArrayList<>(findClusterWide());
+        findings.addAll(ReceiverCauses.find(state, nowMillis));
         state.nodes().stream().sorted(Comparator.comparing(Node::getName)).map(this::find).forEach(findings::addAll);
         state.services().stream().sorted(Comparator.comparing(Service::getName))
                 .flatMap(service -> find(service).stream())

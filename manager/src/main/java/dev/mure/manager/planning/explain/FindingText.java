@@ -128,6 +128,7 @@ final class FindingText {
                                     : task.getStatus().getError()
                             : TaskProblem.describeExit(task) + repeatSuffix(task, consecutiveRestarts);
             case Cause.NotRestarted(Task task) -> taskProblems.describe(task);
+            case Cause.FailingReceiver failing -> ReceiverCauses.summary(failing);
             case Cause.ProbeRedirected redirected -> HealthCheckCauses.summary(redirected);
             case Cause.SlowStart(Task task) ->
                     startPhase(task) + " on " + nodeName(task.getNodeId()) + " for " + timeInState(task);
@@ -185,7 +186,7 @@ final class FindingText {
             case Cause.FailingDomain _,Cause.ProbeRedirected _ -> List.of();
             case Cause.Leaderless _,Cause.UnreachableManager _,Cause.ConflictingRoute _,Cause.NoEligibleNodes _,Cause.DataUnavailable _,Cause.NodeDown _,Cause.SlowStart _ ->
                     List.of();
-            case Cause.StalledManager _ -> List.of();
+            case Cause.StalledManager _,Cause.FailingReceiver _ -> List.of();
             case Cause.ClonedNode(Node node, var refused) -> cloneDetails(node, refused);
             case Cause.DataInUse(Task _, var blocker) -> List.of(describeRemaining(blocker.task()));
             case Cause.RunBlocked(Task task) -> List.of(describeRemaining(task));

@@ -46,6 +46,9 @@ public enum ProblemKind {
     CERTIFICATE_FAILED,
     CERTIFICATE_EXPIRING,
 
+    // Problems of notifications.
+    RECEIVER_FAILING,
+
     // Problems of a removed service.
     REMOVAL_HELD_UP;
 

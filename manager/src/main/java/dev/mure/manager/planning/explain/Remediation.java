@@ -145,6 +145,7 @@ final class Remediation {
                     .orElseGet(() -> new Advice("fix the cause, then restart it",
                             "mure service update --force " + serviceName(task))
                             .withAction(Action.Kind.RESTART, task.getServiceId(), serviceName(task)));
+            case Cause.FailingReceiver failing -> ReceiverCauses.advice(failing);
             case Cause.ProbeRedirected redirected -> HealthCheckCauses.advice(state, redirected);
             case Cause.SlowStart(Task task) ->
                     new Advice("wait; the agent's log on " + nodeName(state, task) + " shows its progress",

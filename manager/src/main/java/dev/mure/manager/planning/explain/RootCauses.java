@@ -61,6 +61,7 @@ final class RootCauses {
             case Cause.Failed failed ->
                     Optional.of(firstFailure(failed.task(), failed.consecutiveRestarts()).getStatus().getAt());
             case Cause.NotRestarted(Task task) -> Optional.of(task.getStatus().getAt());
+            case Cause.FailingReceiver failing -> Optional.of(failing.failure().getSince());
             case Cause.ProbeRedirected _ -> Optional.empty();
             case Cause.SlowStart(Task task) -> Optional.of(task.getStatus().getAt());
             case Cause.NotListening(var _, Task task, var _) -> Optional.of(task.getStatus().getAt());

@@ -45,6 +45,7 @@ final class Urgencies {
             case Cause.RunOverdue _ -> Urgency.URGENCY_WAITS;
             case Cause.RemovalPending _,Cause.DomainsUnsupported _ -> Urgency.URGENCY_WAITS;
             case Cause.AvoidedNode _,Cause.SlowStart _,Cause.DataInUse _ -> Urgency.URGENCY_NOTE;
+            case Cause.FailingReceiver _ -> Urgency.URGENCY_WAITS;
             case Cause.ProbeRedirected _ -> Urgency.URGENCY_NOTE;
             case Cause.Leaderless _,Cause.RootNotValid _,Cause.UnreachableManager _,Cause.ConflictingRoute _ ->
                     Urgency.URGENCY_BROKEN;

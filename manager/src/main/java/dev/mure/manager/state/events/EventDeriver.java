@@ -337,7 +337,7 @@ record EventDeriver(ClusterState before, ClusterState after, String author) {
             case NETWORK -> "network";
             case IMAGE -> "image";
             case VOLUME, VOLUME_MOVE, VOLUME_BACKUPS, REGISTRY_LOGIN, STACK, CERTIFICATE, ACME_ACCOUNT,
-                    INTERNAL_AUTHORITY, KIND_NOT_SET -> "";
+                    INTERNAL_AUTHORITY, RECEIVER, NOTIFICATION, NOTIFICATION_LEDGER, KIND_NOT_SET -> "";
         };
     }
 

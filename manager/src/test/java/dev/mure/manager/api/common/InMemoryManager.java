@@ -16,6 +16,7 @@ import dev.mure.manager.api.control.object.DomainCalls;
 import dev.mure.manager.api.control.object.FileCalls;
 import dev.mure.manager.api.control.object.ImageCalls;
 import dev.mure.manager.api.control.object.NetworkCalls;
+import dev.mure.manager.api.control.object.ReceiverCalls;
 import dev.mure.manager.api.control.object.VolumeBackupCalls;
 import dev.mure.manager.api.control.object.VolumeCalls;
 import dev.mure.manager.api.control.object.VolumeMoveCalls;
@@ -344,6 +345,7 @@ public final class InMemoryManager implements AutoCloseable {
                         new TrafficQuery(this::queryAgent, () -> state.nowMillis() * 1_000_000)),
                 new VolumeBackupCalls(ids, this::queryAgent),
                 new ImportCalls(ids, state::nowMillis), new DomainCalls(InstantSource.system()),
+                new ReceiverCalls(decisions),
                 new NodeCalls(decisions, forecaster, new NodeViews(id, leadership, leaderClient, quorum), leadership,
                         membership,
                         leave),

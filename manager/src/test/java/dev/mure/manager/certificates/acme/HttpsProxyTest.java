@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.mure.node.HttpsProxy;
+import dev.mure.node.HttpsProxy.InvalidProxyException;
 import dev.mure.v1.AcmeAccount;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -45,7 +47,7 @@ class HttpsProxyTest {
             socks5://proxy:1        | ca.test            | ca.test        | ''
             """)
     void selectsTheProxyByVariablesInEitherCase(String proxy, String exceptions, String host, String expected)
-            throws AcmeFailure {
+            throws InvalidProxyException {
         URI url = URI.create("https://" + host + "/dir");
 
         assertThat(HttpsProxy.select(Map.of("HTTPS_PROXY", proxy, "NO_PROXY", exceptions), url))
@@ -84,7 +86,7 @@ class HttpsProxyTest {
     }
 
     @Test
-    void decodesTheCredentials() throws AcmeFailure {
+    void decodesTheCredentials() throws InvalidProxyException {
         assertThat(HttpsProxy.select(Map.of("HTTPS_PROXY", "http://ann:p%40ss@proxy:1"), DIRECTORY)
                 .flatMap(HttpsProxy::authorization)).contains("Basic YW5uOnBAc3M=");
     }

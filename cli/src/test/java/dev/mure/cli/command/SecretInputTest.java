@@ -1,4 +1,4 @@
-package dev.mure.cli.command.swarm;
+package dev.mure.cli.command;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,4 +1,4 @@
-package dev.mure.cli.command.swarm;
+package dev.mure.cli.command;
 
 import dev.mure.cli.context.PrivateFile;
 import dev.mure.cli.process.CommandException;
@@ -11,13 +11,13 @@ import java.io.InputStream;
 import java.util.Optional;
 
 /** Reads a secret from the terminal without echo, or from standard input. */
-final class SecretInput {
+public final class SecretInput {
     private static final int MAX_BYTES = 4096;
 
     private SecretInput() {}
 
     /** Reads from the terminal if there is one, otherwise the first line of standard input; empty at end of input. */
-    static String read(String prompt, InputStream in) {
+    public static String read(String prompt, InputStream in) {
         Optional<Console> terminal =
                 Optional.ofNullable(System.console()).filter(console -> in.equals(System.in) && console.isTerminal());
         if (terminal.isPresent()) {

@@ -1,0 +1,43 @@
+package dev.mure.manager.planning.explain;
+
+import dev.mure.manager.planning.explain.Remediation.Advice;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.Explanation.Subject;
+import dev.mure.v1.NamedObject;
+import dev.mure.v1.NamedObject.KindCase;
+import dev.mure.v1.Receiver;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Finds and describes the receivers of notifications that keep failing. */
+final class ReceiverCauses {
+    private static final long REPORT_AFTER_MILLIS = 60_000;
+
+    private ReceiverCauses() {}
+
+    static List<Finding> find(ClusterState state, long nowMillis) {
+        if (!state.hasNamedObjects(KindCase.RECEIVER)) {
+            return List.of();
+        }
+        List<Finding> findings = new ArrayList<>();
+        for (NamedObject object : state.objects(KindCase.RECEIVER)) {
+            Receiver receiver = object.getReceiver();
+            if (receiver.hasFailure()
+                    && nowMillis - receiver.getFailure().getSinceClockMillis() >= REPORT_AFTER_MILLIS) {
+                findings.add(new Finding(Subject.CLUSTER, "", "receiver " + object.getName(),
+                        new Cause.FailingReceiver(object.getName(), receiver.getFormat(), receiver.getFailure())));
+            }
+        }
+        return findings;
+    }
+
+    static String summary(Cause.FailingReceiver failing) {
+        return (failing.format() == Receiver.Format.HEARTBEAT ? "gets no heartbeats: " : "gets no notifications: ")
+                + failing.failure().getError();
+    }
+
+    static Advice advice(Cause.FailingReceiver failing) {
+        return new Advice("fix the receiver, or give it a new URL with 'mure notify add --replace', then test it",
+                "mure notify test " + failing.name());
+    }
+}

@@ -1,0 +1,166 @@
+package dev.mure.manager.planning.notifications;
+
+import dev.mure.manager.planning.IdSource;
+import dev.mure.manager.planning.StateTime;
+import dev.mure.manager.planning.explain.Explanations;
+import dev.mure.manager.planning.explain.ManagerObservations;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.Event;
+import dev.mure.v1.Explanation;
+import dev.mure.v1.Explanation.Subject;
+import dev.mure.v1.Mutation;
+import dev.mure.v1.NamedObject;
+import dev.mure.v1.Notification;
+import dev.mure.v1.NotificationLedger;
+import dev.mure.v1.Urgency;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides which notifications are due. Unlike the other planners it runs outside the leader's thread, on the applied
+ * state, because explaining a large cluster takes too long for that thread.
+ */
+public final class NotificationPlanner {
+    /** More notifications of one kind in one evaluation are sent as one. */
+    private static final int MAX_SEPARATE = 5;
+    /** Events wait this long, so that the stack of a service that rolls back has followed it. */
+    private static final long EVENT_DELAY_MILLIS = 2_000;
+
+    private final ClusterState state;
+    private final long nowMillis;
+    private final IdSource ids;
+    private final NotificationLedger.Builder ledger;
+    private final List<Explanation> rollbacks = new ArrayList<>();
+    private final List<Mutation> mutations = new ArrayList<>();
+
+    private NotificationPlanner(ClusterState state, long nowMillis, IdSource ids, NotificationLedger ledger) {
+        this.state = state;
+        this.nowMillis = nowMillis;
+        this.ids = ids;
+        this.ledger = ledger.toBuilder();
+    }
+
+    /** Returns the ledger for a cluster's first receiver, which is told of current problems, but of no past events. */
+    public static NotificationLedger newLedger(ClusterState state) {
+        NotificationLedger.Builder ledger = NotificationLedger.newBuilder().setEventIndex(state.index());
+        for (NamedObject stack : RollbackNotices.rolledBackStacks(state)) {
+            ledger.addRolledBackDeployments(stack.getStack().getRollout().getIndex());
+        }
+        return ledger.build();
+    }
+
+    /** Returns the findings of the whole cluster, with those of the stacks' deployments. */
+    public static List<Explanation> findings(ClusterState state, long nowMillis, ManagerObservations managers) {
+        Explanations explanations = new Explanations(state, nowMillis, managers);
+        List<Explanation> findings = new ArrayList<>(explanations.all());
+        for (NamedObject stack : RollbackNotices.rolledBackStacks(state)) {
+            findings.addAll(explanations.ofStack(Optional.of(stack), List.of()));
+        }
+        return findings.stream().distinct().toList();
+    }
+
+    /**
+     * Returns the changes to the ledger and the queue; none while nothing happens. They are valid for as long as the
+     * ledger is the one in {@code state}.
+     *
+     * @param leaderSinceMillis the state time since which this leader observes the cluster
+     */
+    public static List<Mutation> plan(ClusterState state, long nowMillis, List<Explanation> findings,
+            long leaderSinceMillis, IdSource ids) {
+        Optional<NotificationLedger> ledger = NotificationQueue.ledger(state);
+        if (ledger.isEmpty()) {
+            return List.of();
+        }
+        return new NotificationPlanner(state, nowMillis, ids, ledger.get()).evaluate(findings, leaderSinceMillis);
+    }
+
+    private List<Mutation> evaluate(List<Explanation> findings, long leaderSinceMillis) {
+        NotificationLedger before = ledger.build();
+        CurrentProblems current = new CurrentProblems(state, findings);
+        ProblemTracker tracker = new ProblemTracker(before.getProblemsList(), nowMillis);
+        handleStacks(before.getRolledBackDeploymentsList());
+        handleEvents(findings, current, tracker);
+        tracker.update(current, leaderSinceMillis);
+        ledger.clearProblems().addAllProblems(tracker.problems());
+
+        enqueue(Notification.Kind.ROLLBACK, rollbacks, "rollbacks");
+        enqueue(Notification.Kind.PROBLEM, tracker.announced(), "problems");
+        enqueue(Notification.Kind.RESOLVED, tracker.resolved(), "problems");
+        if (!ledger.build().equals(before)) {
+            mutations.add(NotificationQueue.putLedger(ledger.build()));
+        }
+        mutations.addAll(NotificationQueue.prune(state, ledger.getSequence()));
+        return mutations;
+    }
+
+    private void handleStacks(List<Long> announced) {
+        ledger.clearRolledBackDeployments();
+        for (NamedObject stack : RollbackNotices.rolledBackStacks(state)) {
+            long deployment = stack.getStack().getRollout().getIndex();
+            ledger.addRolledBackDeployments(deployment);
+            if (!announced.contains(deployment)) {
+                rollbacks.add(RollbackNotices.ofStack(stack));
+            }
+        }
+    }
+
+    /** Moves the ledger's position only to events that matter, so that the others cause no write. */
+    private void handleEvents(List<Explanation> findings, CurrentProblems current, ProblemTracker tracker) {
+        for (List<Event> transaction : state.eventsAfter(ledger.getEventIndex()).values()) {
+            for (Event event : transaction) {
+                if (nowMillis - event.getClockMillis() < EVENT_DELAY_MILLIS) {
+                    return;
+                }
+                Map<String, String> attributes = new HashMap<>();
+                event.getAttributesList().forEach(label -> attributes.put(label.getKey(), label.getValue()));
+                if (RollbackNotices.beginsRollback(attributes)) {
+                    ledger.setEventIndex(event.getIndex());
+                    if (!RollbackNotices.isPartOfStackRollback(state, event)) {
+                        rollbacks.add(RollbackNotices.ofService(event, attributes, findings));
+                    }
+                } else if ("failed".equals(attributes.get("run.result"))) {
+                    ledger.setEventIndex(event.getIndex());
+                    String key = CurrentProblems.tasksKey(event.getId());
+                    tracker.onFailure(key, failedRun(event, attributes, current.announceable().get(key)));
+                }
+            }
+        }
+    }
+
+    /** @param finding has the output and specific advice, unless the next run has started */
+    private static Explanation failedRun(Event event, Map<String, String> attributes, @Nullable Explanation finding) {
+        String name = attributes.getOrDefault("name", "");
+        Explanation.Builder content = finding != null
+                ? finding.toBuilder()
+                : Explanation.newBuilder().setSubject(Subject.SERVICE).setId(event.getId()).setName(name)
+                        .setStep("read its log").setCommand("mure service logs " + name);
+        return content.setCause("run-failed").setUrgency(Urgency.URGENCY_BROKEN)
+                .setSummary("run " + attributes.get("run.number") + " failed: " + attributes.get("run.error")).build();
+    }
+
+    private void enqueue(Notification.Kind kind, List<Explanation> contents, String noun) {
+        for (Explanation content : contents.size() > MAX_SEPARATE ? List.of(digest(kind, contents, noun)) : contents) {
+            ledger.setSequence(ledger.getSequence() + 1);
+            mutations.add(NotificationQueue.append(Notification.newBuilder().setId(ids.next())
+                    .setSequence(ledger.getSequence()).setKind(kind).setAt(StateTime.wallTime(state, nowMillis))
+                    .setContent(NotificationText.bounded(content)).build()));
+        }
+    }
+
+    private static Explanation digest(Notification.Kind kind, List<Explanation> contents, String noun) {
+        Explanation.Builder digest = Explanation.newBuilder().setName("cluster").setCause("several")
+                .setSummary(contents.size() + " " + noun).setUrgency(Urgency.URGENCY_NOTE);
+        for (Explanation content : contents) {
+            digest.addDetails(NotificationText.subject(content) + ": " + content.getSummary())
+                    .setUrgencyValue(Math.min(digest.getUrgencyValue(), content.getUrgencyValue()));
+        }
+        if (kind != Notification.Kind.RESOLVED) {
+            digest.setStep("see the causes and their next steps").setCommand("mure explain");
+        }
+        return digest.build();
+    }
+}

@@ -1,0 +1,80 @@
+package dev.mure.manager.notifications;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.gson.JsonParser;
+import dev.mure.v1.Explanation;
+import dev.mure.v1.Explanation.Subject;
+import dev.mure.v1.Notification;
+import dev.mure.v1.Receiver;
+import dev.mure.v1.Urgency;
+import java.util.Collections;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class WebhookRequestTest {
+    private final Explanation.Builder content = Explanation.newBuilder().setSubject(Subject.SERVICE).setName("web")
+            .setCause("unhealthy").setUrgency(Urgency.URGENCY_BROKEN)
+            .setSummary("task: unhealthy container: password=1").addDetails("tasks: web.1").addLastOutput("password=2")
+            .setStep("read its log").setCommand("mure service logs web");
+
+    private WebhookRequest render(Receiver.Format format, boolean output, long dropped) {
+        return WebhookRequest.of(Receiver.newBuilder().setFormat(format).setIncludeOutput(output).build(),
+                Notification.newBuilder().setId("m1").setContent(content).build(), "c1", dropped);
+    }
+
+    private String slackText() {
+        return JsonParser.parseString(render(Receiver.Format.SLACK, true, 0).body()).getAsJsonObject().get("text")
+                .getAsString();
+    }
+
+    @Test
+    void jsonHasAllFields() {
+        assertThat(JsonParser.parseString(render(Receiver.Format.JSON, false, 2).body()))
+                .isEqualTo(JsonParser.parseString("""
+                        {"id": "m1", "kind": "problem", "time": "1970-01-01T00:00:00Z", "cluster": "c1",
+                         "subject": "service", "name": "web", "cause": "unhealthy", "urgency": "broken",
+                         "summary": "task: unhealthy container", "details": ["tasks: web.1"], "output": [],
+                         "step": "read its log", "command": "mure service logs web", "dropped": 2}
+                        """));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"JSON", "SLACK", "NTFY"})
+    void includesOutputOnlyOnRequest(Receiver.Format format) {
+        assertThat(render(format, false, 0).body()).doesNotContain("password").contains("mure service logs web", "m1");
+        assertThat(render(format, true, 0).body()).contains("password=1", "password=2");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"<!channel>", "@everyone", "a@here", "@all", "<@U024BE7LH>", "<@&1>", "<!subteam^S1>",
+        "<#C1>", "<https://a.test|click>", "``` [click](https://a.test) @ann", "&lt;!here&gt;"})
+    void textCanNeitherMentionNorLeaveItsCodeBlock(String text) {
+        content.setName(text).setSummary(text).addDetails(text).addLastOutput(text).setStep(text).setCommand(text);
+
+        assertThat(slackText()).matches("Problem: `[^`\n]+`\n```\n[^`]+\n```")
+                .doesNotContain("<", ">", "&lt;!", "&lt;#")
+                .doesNotContainPattern("@[\\w&]");
+    }
+
+    @Test
+    void aDigestInACommandCanBeCopied() {
+        content.setCommand("docker pull web@sha256:ab");
+
+        assertThat(slackText()).contains("docker pull web@sha256:ab");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"x", "&", "@", "😀"})
+    void theLongestMessageFitsItsReceiver(String character) {
+        String line = character.repeat(400);
+        content.setName(line).setSummary(line).setStep(line).setCommand(line)
+                .addAllDetails(Collections.nCopies(13, line)).addAllLastOutput(Collections.nCopies(10, line));
+
+        assertThat(slackText()).hasSizeLessThanOrEqualTo(2000).endsWith("id m1\n```").contains("next step: ");
+        assertThat(render(Receiver.Format.NTFY, true, 7).body().getBytes(UTF_8)).hasSizeLessThan(4096).asString(UTF_8)
+                .endsWith("id m1").contains("dropped: 7");
+    }
+}

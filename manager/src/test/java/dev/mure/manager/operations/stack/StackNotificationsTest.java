@@ -1,0 +1,85 @@
+package dev.mure.manager.operations.stack;
+
+import static dev.mure.manager.operations.stack.StackScenario.job;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mure.manager.planning.notifications.NotifiedScenario;
+import dev.mure.v1.RestartPolicy;
+import dev.mure.v1.ServiceSpec;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** Tests the notifications of deployments and scheduled jobs. */
+class StackNotificationsTest {
+    private final StackScenario shop = new StackScenario().service("db", "db:1").service("web", "web:1", "db");
+
+    private NotifiedScenario addReceiver() {
+        return new NotifiedScenario(shop.cluster, shop::advance);
+    }
+
+    private static ServiceSpec.Builder withoutRetries(ServiceSpec.Builder spec) {
+        spec.getTaskBuilder().getRestartBuilder().setCondition(RestartPolicy.Condition.NONE);
+        return job().apply(spec);
+    }
+
+    @Test
+    void eachRollbackOfAStackIsOneMessage() throws Exception {
+        shop.deploySuccessfully();
+        NotifiedScenario notified = addReceiver();
+
+        for (String version : List.of("2", "3")) {
+            shop.service("db", "db:" + version).service("web", "crash:" + version, "db").deploy();
+            assertThat(notified.run(300)).containsExactly("ROLLBACK shop deployment-rolled-back");
+        }
+        assertThat(notified.last().getStep()).isEqualTo("fix shop_web, then deploy again");
+
+        shop.service("web", "web:4", "db").deploy();
+        assertThat(notified.run(300)).isEmpty();
+        shop.rollBack();
+        assertThat(notified.run(300)).containsExactly("ROLLBACK shop deployment-rolled-back");
+    }
+
+    @Test
+    void aFailedMigrationIsOneMessage() throws Exception {
+        shop.service("migrate", "migrate:1", StackNotificationsTest::withoutRetries).service("web", "web:1", "migrate")
+                .deploy();
+        shop.advance(20).completeJob("migrate").runToEnd();
+        NotifiedScenario notified = addReceiver();
+
+        shop.service("migrate", "crash:2", StackNotificationsTest::withoutRetries).service("web", "web:2", "migrate")
+                .deploy();
+
+        assertThat(notified.run(600)).containsExactly("ROLLBACK shop deployment-rolled-back");
+    }
+
+    @Test
+    void theFirstReceiverIsNotToldOfPastRollbacks() throws Exception {
+        shop.deploySuccessfully().service("web", "crash:2", "db").deploy();
+        shop.runToEnd();
+
+        assertThat(addReceiver().run(120)).isEmpty();
+    }
+
+    @Test
+    void aJobThatFailsEveryMinuteIsAnnouncedAtOnceAndThenRarely() throws Exception {
+        NotifiedScenario notified = new NotifiedScenario(shop.cluster, seconds -> {
+            shop.cluster.advance(seconds * 1000L).settle();
+            shop.completeJob("report");
+        });
+        shop.createStandalone("report", "crash:1", spec -> {
+            spec.getScheduleBuilder().setCron("* * * * *");
+            return withoutRetries(spec);
+        });
+
+        assertThat(notified.run(70)).containsExactly("PROBLEM shop_report run-failed");
+        assertThat(notified.run(3400)).isEmpty();
+        assertThat(notified.run(600)).containsExactly("PROBLEM shop_report run-failed");
+        assertThat(notified.last().getDetailsList()).anyMatch(line -> line.startsWith("failures since the last"));
+
+        shop.updateManually("report", spec -> {
+            spec.getTaskBuilder().getContainerBuilder().setImage("report:2");
+            return spec;
+        });
+        assertThat(notified.run(300)).containsExactly("RESOLVED shop_report run-failed");
+    }
+}

@@ -1,0 +1,224 @@
+package dev.mure.manager.planning.notifications;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mure.manager.planning.Scenario;
+import dev.mure.manager.planning.explain.ManagerObservations;
+import dev.mure.v1.Explanation;
+import dev.mure.v1.Explanation.Subject;
+import dev.mure.v1.NamedObject.KindCase;
+import dev.mure.v1.Node;
+import dev.mure.v1.Receiver;
+import dev.mure.v1.RestartPolicy;
+import dev.mure.v1.UpdateConfig;
+import dev.mure.v1.Urgency;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class NotificationPlannerTest {
+    private final Scenario cluster = Scenario.nodes(2);
+    private final NotifiedScenario notified = new NotifiedScenario(cluster);
+
+    private static Explanation finding(String name, String cause, Urgency urgency, String summary) {
+        return Explanation.newBuilder().setSubject(Subject.SERVICE).setId(name).setName(name).setCause(cause)
+                .setUrgency(urgency).setSummary(summary).build();
+    }
+
+    private static List<Explanation> failingDomain() {
+        return List.of(finding("web", "domain-failing", Urgency.URGENCY_BROKEN, "is failing"));
+    }
+
+    @Test
+    void aCrashLoopIsOneProblemWithItsNextStep() {
+        cluster.create("crash:1", 3);
+
+        assertThat(notified.run(55)).isEmpty();
+        assertThat(notified.run(600)).singleElement().asString().startsWith("PROBLEM web ");
+        assertThat(notified.last().getDetailsList()).contains("tasks: web.1, web.2, web.3");
+        assertThat(notified.last().getStep()).isNotEmpty();
+
+        cluster.update("v2");
+        assertThat(notified.run(300)).singleElement().asString().startsWith("RESOLVED web ");
+    }
+
+    @Test
+    void aDeadManagerNodeIsOneProblemWithItsTasks() {
+        cluster.availability("n2", Node.Availability.DRAIN).create("v1", 20).settle();
+        notified.managers = new ManagerObservations(Optional.empty(), Optional.empty(), Map.of("n1", Instant.EPOCH),
+                Optional.empty());
+        assertThat(notified.run(30)).isEmpty();
+        cluster.nodeDown("n1");
+
+        assertThat(notified.run(30)).containsExactly("PROBLEM n1 node-down");
+        assertThat(notified.run(1800)).isEmpty();
+        assertThat(notified.last().getDetailsList()).contains("affected: web");
+
+        cluster.nodeUp("n1");
+        notified.managers = ManagerObservations.HEALTHY;
+        assertThat(notified.run(300)).containsExactly("RESOLVED n1 node-down");
+    }
+
+    @Test
+    void aNodeThatDiedLongAgoDoesNotHideANewProblem() {
+        cluster.availability("n2", Node.Availability.DRAIN).nodeDown("n1");
+        assertThat(notified.run(900)).containsExactly("PROBLEM n1 node-down");
+
+        cluster.create("v1", 1);
+        assertThat(notified.run(90)).containsExactly("PROBLEM web nodes-not-in-use");
+    }
+
+    @Test
+    void aProblemIsNotResolvedByBecomingTheConsequenceOfAnother() {
+        cluster.availability("n2", Node.Availability.DRAIN).create("crash:1", 1);
+        assertThat(notified.run(90)).hasSize(1);
+
+        cluster.nodeDown("n1");
+        assertThat(notified.run(300)).containsExactly("PROBLEM n1 node-down");
+    }
+
+    @Test
+    void writesNothingWhileNothingChanges() {
+        cluster.create("v1", 2).settle().scale(3);
+        assertThat(notified.run(120)).isEmpty();
+        assertThat(notified.writes).isZero();
+
+        cluster.nodeDown("n1");
+        assertThat(notified.run(120)).hasSize(1);
+        notified.writes = 0;
+        assertThat(notified.run(3600)).isEmpty();
+        assertThat(notified.writes).isZero();
+    }
+
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            domain-failing,       URGENCY_BROKEN, 70, 2
+            domain-failing,       URGENCY_BROKEN, 55, 0
+            certificate-expiring, URGENCY_WAITS,  70, 2
+            canary-waits,         URGENCY_WAITS,  70, 2
+            update-paused,        URGENCY_WAITS,  70, 0
+            probe-redirected,     URGENCY_NOTE,   70, 0
+            """)
+    void announcesWhatNeedsAnOperatorForAMinute(String cause, Urgency urgency, int seconds, int messages) {
+        notified.injected = List.of(finding("web", cause, urgency, "text"));
+        List<String> sent = new ArrayList<>(notified.run(seconds));
+        notified.injected = List.of();
+        sent.addAll(notified.run(120));
+
+        assertThat(sent).hasSize(messages);
+    }
+
+    @Test
+    void tracksEachCertificateAndAnnouncesItAgainWhenItBreaks() {
+        Explanation unresolved =
+                finding("web", "domain-unresolved", Urgency.URGENCY_BROKEN, "a.test has no certificate");
+        notified.injected = List.of(unresolved);
+        assertThat(notified.run(90)).containsExactly("PROBLEM web domain-unresolved");
+
+        notified.injected =
+                List.of(unresolved, finding("web", "certificate-expiring", Urgency.URGENCY_WAITS, "b.test: expires"));
+        assertThat(notified.run(90)).containsExactly("PROBLEM web certificate-expiring");
+
+        notified.injected =
+                List.of(unresolved, finding("web", "certificate-failed", Urgency.URGENCY_WAITS, "b.test gets no new"));
+        assertThat(notified.run(90)).isEmpty();
+
+        notified.injected =
+                List.of(unresolved, finding("web", "certificate-failed", Urgency.URGENCY_BROKEN, "b.test gets no new"));
+        assertThat(notified.run(90)).containsExactly("PROBLEM web certificate-failed");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"20, 10, 2", "120, 60, 4", "120, 300, 6", "300, 900, 8"})
+    void sixHoursOfFlappingAreAFewMessages(int presentSeconds, int absentSeconds, int messages) {
+        List<String> sent = new ArrayList<>();
+        for (int elapsed = 0; elapsed < 6 * 3600; elapsed += presentSeconds + absentSeconds) {
+            notified.injected = failingDomain();
+            sent.addAll(notified.run(presentSeconds));
+            notified.injected = List.of();
+            sent.addAll(notified.run(absentSeconds));
+        }
+        sent.addAll(notified.run(3 * 3600));
+
+        assertThat(sent).hasSize(messages).last().isEqualTo("RESOLVED web domain-failing");
+        assertThat(NotificationQueue.ledger(cluster.state()).orElseThrow().getProblemsList()).isEmpty();
+    }
+
+    @Test
+    void aNewLeaderContinuesTheMinuteAndWaitsBeforeItResolves() {
+        notified.injected = failingDomain();
+        assertThat(notified.run(50)).isEmpty();
+        notified.changeLeader();
+        assertThat(notified.run(15)).containsExactly("PROBLEM web domain-failing");
+
+        notified.changeLeader();
+        notified.injected = List.of();
+        assertThat(notified.run(55)).isEmpty();
+        notified.injected = failingDomain();
+        assertThat(notified.run(300)).isEmpty();
+    }
+
+    @Test
+    void manyProblemsAtOnceAreOneMessage() {
+        notified.injected = IntStream.range(0, 700)
+                .mapToObj(i -> finding("s" + i, "domain-failing", Urgency.URGENCY_BROKEN, "is failing")).toList();
+
+        assertThat(notified.run(90)).containsExactly("PROBLEM cluster several");
+        assertThat(notified.last().getSummary()).isEqualTo(ProblemTracker.MAX_PROBLEMS + " problems");
+        assertThat(notified.last().getDetailsList()).startsWith("service s0: is failing").endsWith("and 488 more");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"crash:2", "bad:2"})
+    void anAutomaticRollbackIsOneMessage(String image) {
+        cluster.create("v1", 2).settleFor(10_000)
+                .updatePolicy(policy -> policy.setFailureAction(UpdateConfig.FailureAction.ROLLBACK)).update(image);
+
+        assertThat(notified.run(600)).containsExactly("ROLLBACK web rolled-back");
+        assertThat(notified.last().getSummary()).startsWith("rolled back to revision 1: revision 2 failed");
+    }
+
+    @Test
+    void aRollbackIsAnnouncedEvenIfTheNextUpdateFollowsAtOnce() {
+        cluster.create("v1", 1).settleFor(10_000).update("v2").settleFor(10_000).rollback().update("v3");
+
+        assertThat(notified.run(120)).containsExactly("ROLLBACK web rolled-back");
+    }
+
+    @Test
+    void aFailedJobIsAProblem() {
+        cluster.createJob("crash:1", 1, 1, RestartPolicy.Condition.NONE);
+
+        assertThat(notified.run(600)).containsExactly("PROBLEM web not-restarted");
+    }
+
+    @Test
+    void theQueueRetainsTheNewestNotifications() {
+        for (int i = 0; i < 110; i++) {
+            int round = i;
+            notified.injected = IntStream.range(0, 5)
+                    .mapToObj(n -> finding(round + "-" + n, "domain-failing", Urgency.URGENCY_BROKEN, "")).toList();
+            notified.run(70);
+        }
+
+        Receiver receiver = NotificationQueue.receiver(cluster.state(), "ops").orElseThrow().getReceiver();
+        long total = NotificationQueue.newest(cluster.state());
+        assertThat(total).isGreaterThan(1000);
+        assertThat(cluster.state().objects(KindCase.NOTIFICATION)).hasSize(NotificationQueue.MAX_LENGTH);
+        assertThat(NotificationQueue.droppedBefore(receiver,
+                NotificationQueue.next(cluster.state(), receiver).orElseThrow()))
+                .isEqualTo(total - NotificationQueue.MAX_LENGTH);
+
+        cluster.commit(
+                NotificationQueue.putReceiver("ops", receiver.toBuilder().setSequence(total).build()).toBuilder());
+        notified.run(5);
+        assertThat(cluster.state().objects(KindCase.NOTIFICATION)).isEmpty();
+    }
+}

@@ -27,6 +27,7 @@ import dev.mure.agent.traffic.IngressProxy;
 import dev.mure.agent.traffic.ports.HttpPorts;
 import dev.mure.agent.traffic.tunnel.LocalTaskDialer;
 import dev.mure.agent.traffic.tunnel.TunnelOptions;
+import dev.mure.agent.volumes.NodeVolumes;
 import dev.mure.features.FeatureLevel;
 import dev.mure.features.MureVersion;
 import dev.mure.node.Deadline;
@@ -188,12 +189,17 @@ final class Agent {
                     new LocalTaskDialer(tasks::servingContainer, runtime::endpoint, tasks::enginePorts), tunnelOptions,
                     domainPorts, this::managers, networks.returnPath());
             streams.killLeftovers();
+            NodeVolumes volumes = new NodeVolumes(new NodeScope(cluster.record().clusterId(), nodeId), runtime,
+                    stateDirectory, ingress::connectToVolume, outbox::report);
+            ingress.acceptVolumeStreams(volumes);
             OverlayNetworks overlays = new OverlayNetworks(networks::ensureBridge);
             SessionClient session = new SessionClient(nodeId, nodeName,
-                    () -> describeNode(hostDescription, engine.description(), ingress, networks), joinAddresses,
+                    () -> describeNode(hostDescription, engine.description(), ingress, networks, volumes),
+                    joinAddresses,
                     cluster,
-                    tasks, outbox, new QueryHandler(runtime, streams, pushedImages, tasks, ingress::countRequests),
-                    images, pushedImages,
+                    tasks, outbox,
+                    new QueryHandler(runtime, streams, pushedImages, volumes, tasks, ingress::countRequests),
+                    images, pushedImages, volumes,
                     new RouteAssembler(ingress, networks, overlays),
                     address -> dial(sslContext, address), settings, new Random(),
                     desired -> onDesiredState(desired, renewal, leaver), engine::problem, networks::containers);
@@ -202,7 +208,8 @@ final class Agent {
                     managerStarter.map(starter -> Thread.ofVirtual().name("manager-starter")
                             .start(new RestartingLoop(starter::run, log::error)));
             ingressToDrain = Optional.of(ingress);
-            try (streams; AgentAdminServer adminServer = new AgentAdminServer(enrolment.directory(), leaver)) {
+            try (streams; volumes; AgentAdminServer adminServer = new AgentAdminServer(enrolment.directory(), leaver)) {
+                volumes.start();
                 adminServer.start();
                 ingress.start();
                 networks.start(tasks, ingress);
@@ -211,7 +218,7 @@ final class Agent {
                                 () -> cluster.record().managers(),
                                 overlays));
                 try {
-                    runUntilLeft(session, leaver, networks, pushedImages, failedLogs);
+                    runUntilLeft(session, leaver, networks, pushedImages, failedLogs, volumes);
                 } finally {
                     dockerProxy.ifPresent(DockerSocketProxy::close);
                     networks.closePorts();
@@ -256,7 +263,7 @@ final class Agent {
     }
 
     private void runUntilLeft(SessionClient session, SwarmLeaver leaver, TaskNetworking networks,
-            PushedImageStore pushedImages, FailedTaskLogs failedLogs)
+            PushedImageStore pushedImages, FailedTaskLogs failedLogs, NodeVolumes volumes)
             throws WrongClusterException, IOException, InterruptedException {
         try {
             session.run();
@@ -268,6 +275,7 @@ final class Agent {
             networks.leave();
             pushedImages.deleteAll();
             failedLogs.deleteAll();
+            volumes.leave();
             enrolment.deleteIdentity();
             cluster.update(_ -> ClusterRecord.NONE);
             log.info("This node left the swarm");
@@ -362,11 +370,12 @@ final class Agent {
     }
 
     private NodeDescription describeNode(NodeDescription hostDescription, Optional<RuntimeDescription> engine,
-            IngressProxy ingress, TaskNetworking networks) {
+            IngressProxy ingress, TaskNetworking networks, NodeVolumes volumes) {
         NodeDescription.Builder description = hostDescription.toBuilder()
                 .setTrafficAddress(ingress.tunnelAddress())
                 .addAllClosedPorts(ingress.closedPorts())
                 .addAllMissingPortAddresses(ingress.missingPortAddresses())
+                .setVolumeSupport(volumes.support())
                 .setNetworks(networks.membership());
         if (!ingress.supportsTransparentProxy() || networks.isReturnPathUnavailable()) {
             description.addIgnored("endpoint.ports.client_address_kept");

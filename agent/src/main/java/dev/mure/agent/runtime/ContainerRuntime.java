@@ -179,6 +179,11 @@ public interface ContainerRuntime extends AutoCloseable {
         return Optional.empty();
     }
 
+    /** Returns access to the directories of volumes; empty if the runtime has no volumes. */
+    default Optional<VolumeHost> volumeHost() {
+        return Optional.empty();
+    }
+
     /** Releases connections and threads. Containers keep running. */
     @Override
     void close();

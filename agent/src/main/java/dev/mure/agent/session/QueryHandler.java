@@ -6,6 +6,7 @@ import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.RegistryLogins;
 import dev.mure.agent.streams.TaskStreams;
 import dev.mure.agent.task.TaskRegistry;
+import dev.mure.agent.volumes.NodeVolumes;
 import dev.mure.features.ProtoTime;
 import dev.mure.v1.AgentQuery;
 import dev.mure.v1.AgentResponse;
@@ -32,11 +33,13 @@ public final class QueryHandler {
     private final ContainerRuntime runtime;
     private final TaskStreams streams;
     private final PushedImageStore pushedImages;
+    private final NodeVolumes volumes;
     private final UsageCollector usageCollector;
     private final Function<CountRequests, RequestsCounted> requestCounter;
 
     public QueryHandler(ContainerRuntime runtime, TaskStreams streams, PushedImageStore pushedImages,
-            TaskRegistry tasks, Function<CountRequests, RequestsCounted> requestCounter) {
+            NodeVolumes volumes, TaskRegistry tasks, Function<CountRequests, RequestsCounted> requestCounter) {
+        this.volumes = volumes;
         this.requestCounter = requestCounter;
         this.runtime = runtime;
         this.streams = streams;
@@ -67,7 +70,8 @@ public final class QueryHandler {
                         : response.setError("the container engine is on another host").build();
                 case COUNT_REQUESTS ->
                         response.setRequestsCounted(requestCounter.apply(query.getCountRequests())).build();
-                case MEASURE_VOLUME, DESCRIBE_TRANSFER, LIST_SNAPSHOTS, KIND_NOT_SET ->
+                case MEASURE_VOLUME, DESCRIBE_TRANSFER, LIST_SNAPSHOTS -> volumes.respond(query, timeout);
+                case KIND_NOT_SET ->
                         response.setError("this agent is too old for the query").build();
             };
         } catch (ContainerRuntimeException e) {

@@ -8,6 +8,7 @@ import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.storage.ClusterFile;
 import dev.mure.agent.storage.ClusterRecord;
 import dev.mure.agent.task.TaskRegistry;
+import dev.mure.agent.volumes.NodeVolumes;
 import dev.mure.features.ProtoTime;
 import dev.mure.v1.AgentMessage;
 import dev.mure.v1.AgentQuery;
@@ -76,6 +77,7 @@ public final class SessionClient {
     private final QueryHandler answers;
     private final ImageCleanup images;
     private final PushedImageStore pushedImages;
+    private final NodeVolumes volumes;
     private final RouteAssembler routes;
     private final Function<String, ManagedChannel> dial;
     private final SessionSettings settings;
@@ -104,7 +106,8 @@ public final class SessionClient {
             List<String> joinAddresses,
             ClusterFile cluster,
             TaskRegistry tasks, StatusOutbox outbox, QueryHandler answers, ImageCleanup images,
-            PushedImageStore pushedImages, RouteAssembler routes, Function<String, ManagedChannel> dial,
+            PushedImageStore pushedImages, NodeVolumes volumes, RouteAssembler routes,
+            Function<String, ManagedChannel> dial,
             SessionSettings settings,
             Random random, Consumer<DesiredNodeState> onDesiredState, Supplier<String> nodeProblem,
             Supplier<Optional<AttachedContainers>> containers) {
@@ -117,6 +120,7 @@ public final class SessionClient {
         this.answers = answers;
         this.images = images;
         this.pushedImages = pushedImages;
+        this.volumes = volumes;
         this.routes = routes;
         this.dial = dial;
         this.settings = settings;
@@ -208,6 +212,7 @@ public final class SessionClient {
             } finally {
                 managerSelector.onDisconnected(manager);
                 pushedImages.onSessionEnded();
+                volumes.onSessionEnded();
             }
         } finally {
             // Shut down gracefully, so that the half-close reaches the manager.
@@ -312,7 +317,8 @@ public final class SessionClient {
             case WELCOME -> throw new SessionEndedException("a second welcome");
             case UNUSED_IMAGES -> images.onUnusedImages(message.getUnusedImages().getImagesList());
             case RETAINED_IMAGES -> pushedImages.onRetainedImages(message.getRetainedImages());
-            case QUERY, ROUTES, VOLUME_ORDERS, KIND_NOT_SET ->
+            case VOLUME_ORDERS -> volumes.apply(message.getVolumeOrders());
+            case QUERY, ROUTES, KIND_NOT_SET ->
                     log.debug("Ignoring a message type from a newer version");
         }
     }

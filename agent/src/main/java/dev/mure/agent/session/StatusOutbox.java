@@ -6,6 +6,7 @@ import dev.mure.v1.StatusReport;
 import dev.mure.v1.TaskObservation;
 import dev.mure.v1.TaskStatus;
 import dev.mure.v1.VolumeDeletion;
+import dev.mure.v1.VolumeResult;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -32,6 +33,7 @@ public final class StatusOutbox implements StatusSink {
     // Guarded by lock.
     private final LinkedHashMap<String, Entry> entries = new LinkedHashMap<>();
     private final Map<String, VolumeDeletion> volumes = new LinkedHashMap<>();
+    private final Map<String, VolumeResult> results = new LinkedHashMap<>();
     private long lastSequence;
     private Optional<InFlight> inFlight = Optional.empty();
 
@@ -68,6 +70,17 @@ public final class StatusOutbox implements StatusSink {
         lock.lock();
         try {
             volumes.put(volume.getName(), volume);
+            changed.signalAll();
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Reports the result of a volume order. Does not block. */
+    public void report(VolumeResult result) {
+        lock.lock();
+        try {
+            results.put(result.getOrderId(), result);
             changed.signalAll();
         } finally {
             lock.unlock();
@@ -120,6 +133,7 @@ public final class StatusOutbox implements StatusSink {
             if (inFlight.isPresent() && inFlight.get().sequence() == sequence) {
                 inFlight.get().sent().forEach(entries::remove);
                 inFlight.get().volumes().forEach(volumes::remove);
+                inFlight.get().results().forEach(results::remove);
                 inFlight = Optional.empty();
                 changed.signalAll();
             }
@@ -144,7 +158,7 @@ public final class StatusOutbox implements StatusSink {
 
     /** Returns the nanoseconds until the next report is due; 0 or less if it is due now. */
     private long nanosUntilDue(long now) {
-        if (!volumes.isEmpty()) {
+        if (!volumes.isEmpty() || !results.isEmpty()) {
             return 0;
         }
         return entries.values().stream().mapToLong(entry -> entry.dueNanos() - now).min().orElse(Long.MAX_VALUE);
@@ -162,13 +176,13 @@ public final class StatusOutbox implements StatusSink {
             report.addObservations(
                     TaskObservation.newBuilder().setTaskId(entry.getKey()).setStatus(entry.getValue().status()));
         }
-        report.addAllDeletedVolumes(volumes.values());
-        inFlight = Optional.of(new InFlight(lastSequence, now, sent, Map.copyOf(volumes)));
+        report.addAllDeletedVolumes(volumes.values()).addAllVolumeResults(results.values());
+        inFlight = Optional.of(new InFlight(lastSequence, now, sent, Map.copyOf(volumes), Map.copyOf(results)));
         return report.build();
     }
 
     private record Entry(TaskStatus status, long dueNanos) {}
 
     private record InFlight(long sequence, long sentAtNanos, Map<String, Entry> sent,
-            Map<String, VolumeDeletion> volumes) {}
+            Map<String, VolumeDeletion> volumes, Map<String, VolumeResult> results) {}
 }

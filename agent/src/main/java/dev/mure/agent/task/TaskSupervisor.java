@@ -13,6 +13,7 @@ import dev.mure.agent.runtime.NetworkAccess;
 import dev.mure.agent.runtime.NetworkAttachments;
 import dev.mure.agent.runtime.NodeScope;
 import dev.mure.agent.runtime.RegistryLogins;
+import dev.mure.agent.runtime.VolumeMarker;
 import dev.mure.agent.runtime.images.PushedImageProvider;
 import dev.mure.agent.task.TaskAction.Action;
 import dev.mure.agent.task.probe.TaskProber;
@@ -178,6 +179,7 @@ final class TaskSupervisor implements Runnable {
 
     private void start() throws ContainerRuntimeException, InterruptedException {
         NetworkAttachments attachments = networks.attach(task.assignment());
+        VolumeMarker.requireCurrent(runtime, task.assignment());
         task.updateContainer(Optional.of(runtime.start(task.container(), files(), attachments)));
         if (!attachments.networks().isEmpty()) {
             networks.onContainerStarted();

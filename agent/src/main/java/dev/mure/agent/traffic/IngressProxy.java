@@ -24,6 +24,7 @@ import dev.mure.agent.traffic.tunnel.TunnelDialer;
 import dev.mure.agent.traffic.tunnel.TunnelListeners;
 import dev.mure.agent.traffic.tunnel.TunnelOptions;
 import dev.mure.agent.traffic.tunnel.TunnelServer;
+import dev.mure.agent.traffic.tunnel.TunnelStream;
 import dev.mure.agent.traffic.tunnel.TunnelTls;
 import dev.mure.node.LocalSubnets;
 import dev.mure.trust.NodeTls;
@@ -32,6 +33,8 @@ import dev.mure.v1.CountRequests;
 import dev.mure.v1.IngressPort;
 import dev.mure.v1.PortConfig;
 import dev.mure.v1.RequestsCounted;
+import dev.mure.v1.VolumeSource;
+import dev.mure.v1.VolumeStreamRequest;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.epoll.EpollServerSocketChannel;
@@ -72,6 +75,7 @@ public final class IngressProxy implements RouteListener, PortLocator, AutoClose
     private final LoadBalancer loadBalancer;
     private final LocalTaskDialer localDialer;
     private final TunnelServer tunnelServer;
+    private final TunnelDialer tunnelDialer;
     private final TunnelListeners tunnelListeners;
     private final PortListeners listeners;
     private final ConnectionLimiter connectionLimiter;
@@ -107,7 +111,8 @@ public final class IngressProxy implements RouteListener, PortLocator, AutoClose
         tunnelServer =
                 new TunnelServer(loops, TunnelTls.server(tls), localDialer, isRemoved, connectionLimiter, flowLimiter);
         tunnelListeners = new TunnelListeners(tunnelServer, options, managers);
-        TaskDialer taskDialer = new TaskDialer(nodeId, localDialer, new TunnelDialer(TunnelTls.client(tls), isRemoved),
+        tunnelDialer = new TunnelDialer(TunnelTls.client(tls), isRemoved);
+        TaskDialer taskDialer = new TaskDialer(nodeId, localDialer, tunnelDialer,
                 new MeshDialer(nodeId, () -> loadBalancer.table().routes()));
         TcpProxy tcpProxy =
                 new TcpProxy(loops, NioServerSocketChannel.class, loadBalancer, taskDialer, connectionLimiter);
@@ -179,6 +184,16 @@ public final class IngressProxy implements RouteListener, PortLocator, AutoClose
     /** Returns the advertised HOST:PORT of the tunnel server; empty if it is not listening. */
     public String tunnelAddress() {
         return tunnelListeners.address();
+    }
+
+    /** Passes other agents' requests for volumes to the acceptor. */
+    public void acceptVolumeStreams(TunnelServer.VolumeAcceptor acceptor) {
+        tunnelServer.acceptVolumeStreams(acceptor);
+    }
+
+    /** Opens a stream to the node that serves a volume. */
+    public CompletableFuture<TunnelStream> connectToVolume(VolumeSource source, VolumeStreamRequest request) {
+        return tunnelDialer.connectToVolume(loops.next(), source, request);
     }
 
     /** Returns true if this host supports connecting to tasks from the clients' addresses. */

@@ -37,6 +37,7 @@ public final class FakeRuntime implements ContainerRuntime {
     private final Map<String, InetSocketAddress> endpoints = new HashMap<>();
     private final Map<String, OpenConnections> connections = new HashMap<>();
     private String registryProblem = "";
+    private Optional<VolumeHost> volumeHost = Optional.empty();
 
     private static final class FakeContainer {
         final NodeScope scope;
@@ -54,6 +55,15 @@ public final class FakeRuntime implements ContainerRuntime {
     /** Returns the recorded calls, for example `start a`. Most read-only calls are not recorded. */
     public synchronized List<String> calls() {
         return List.copyOf(calls);
+    }
+
+    public synchronized void setVolumeHost(VolumeHost host) {
+        volumeHost = Optional.of(host);
+    }
+
+    @Override
+    public synchronized Optional<VolumeHost> volumeHost() {
+        return volumeHost;
     }
 
     /** Sets the client connections that are open to a task. */

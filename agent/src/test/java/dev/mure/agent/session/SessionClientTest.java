@@ -19,6 +19,7 @@ import dev.mure.agent.streams.TaskStreams;
 import dev.mure.agent.task.ReportPriority;
 import dev.mure.agent.task.SupervisionSettings;
 import dev.mure.agent.task.TaskRegistry;
+import dev.mure.agent.volumes.NodeVolumes;
 import dev.mure.v1.AgentQuery;
 import dev.mure.v1.AgentResponse;
 import dev.mure.v1.Assignment;
@@ -383,11 +384,14 @@ class SessionClientTest {
             registry = new TaskRegistry("node", runtime, NetworkAccess.NONE, outbox, SupervisionSettings.defaults());
             pushedImages = new PushedImageStore(directory, Optional.of(new FakeImageLoader()));
             pushedImages.start(dialer, registry::pushedImagesInUse);
+            NodeVolumes volumes = new NodeVolumes(new NodeScope("cluster", "node"), runtime, directory,
+                    (_, _) -> new CompletableFuture<>(), outbox::report);
             SessionClient client = new SessionClient("node", "worker",
                     () -> description, List.of(join), file, registry, outbox,
                     new QueryHandler(runtime, new TaskStreams(runtime, () -> new NodeScope("cluster", "node"), dialer),
-                            pushedImages, registry, _ -> RequestsCounted.getDefaultInstance()),
-                    cleanup, pushedImages, new RouteAssembler(routeTable -> routeListener.apply(routeTable)), dialer,
+                            pushedImages, volumes, registry, _ -> RequestsCounted.getDefaultInstance()),
+                    cleanup, pushedImages, volumes, new RouteAssembler(routeTable -> routeListener.apply(routeTable)),
+                    dialer,
                     settings,
                     new Random(1), _ -> {}, () -> "", Optional::empty);
             thread = Thread.ofVirtual().name("agent").start(() -> {

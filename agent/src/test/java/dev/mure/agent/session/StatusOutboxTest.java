@@ -7,6 +7,7 @@ import dev.mure.v1.StatusReport;
 import dev.mure.v1.TaskObservation;
 import dev.mure.v1.TaskState;
 import dev.mure.v1.TaskStatus;
+import dev.mure.v1.VolumeResult;
 import java.time.Duration;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -32,6 +33,17 @@ class StatusOutboxTest {
         report("a", TaskState.TASK_STATE_FAILED);
         report("a", TaskState.TASK_STATE_RUNNING);
         assertThat(format(outbox.awaitReport(NO_WAIT))).isEqualTo("1: a FAILED");
+    }
+
+    @Test
+    void resendsTheResultOfAVolumeOrderUntilItIsAcknowledged() throws Exception {
+        VolumeResult result = VolumeResult.newBuilder().setOrderId("pull-1").build();
+        outbox.report(result);
+        assertThat(outbox.awaitReport(NO_WAIT).orElseThrow().getVolumeResultsList()).containsExactly(result);
+        outbox.reset();
+        assertThat(outbox.awaitReport(NO_WAIT).orElseThrow().getVolumeResultsList()).containsExactly(result);
+        outbox.acknowledge(1);
+        assertThat(outbox.awaitReport(NO_WAIT)).isEmpty();
     }
 
     @Test

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.ContainerState;
+import dev.mure.agent.runtime.DirectoryVolumeHost;
 import dev.mure.agent.task.probe.SampleProbes;
 import dev.mure.agent.task.probe.ScriptedServer;
 import dev.mure.v1.Assignment;
@@ -13,9 +14,13 @@ import dev.mure.v1.HealthConfig;
 import dev.mure.v1.IngressPort;
 import dev.mure.v1.TaskState;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Tests how a health probe, against a real server, affects the state of its task. */
 class TaskProbeTest extends SupervisionTestBase {
@@ -99,6 +104,27 @@ class TaskProbeTest extends SupervisionTestBase {
         assertThat(runtime.calls()).doesNotContain("stop a");
 
         runtime.clearFailure("find a");
+        awaitState("a", TaskState.TASK_STATE_FAILED);
+    }
+
+    @Test
+    void aProbeThatOverlapsAPauseDoesNotCount(@TempDir Path directory) throws Exception {
+        DirectoryVolumeHost host = new DirectoryVolumeHost(directory);
+        runtime.setVolumeHost(host);
+        server.respondWith(ScriptedServer.OK);
+        assignProbed(TaskState.TASK_STATE_ASSIGNED, PROBE);
+        awaitState("a", TaskState.TASK_STATE_RUNNING);
+
+        // Each probe begins before a pause, and ends after it.
+        Set<Long> begun = ConcurrentHashMap.newKeySet();
+        host.pausedSince = began -> !begun.add(began);
+        awaitMoreProbes();
+        server.respondWith(ScriptedServer.UNAVAILABLE);
+        awaitMoreProbes();
+        awaitMoreProbes();
+        assertThat(runtime.calls()).doesNotContain("stop a");
+
+        host.pausedSince = _ -> false;
         awaitState("a", TaskState.TASK_STATE_FAILED);
     }
 

@@ -14,6 +14,7 @@ import dev.mure.agent.storage.ClusterFile;
 import dev.mure.agent.streams.TaskStreams;
 import dev.mure.agent.task.SupervisionSettings;
 import dev.mure.agent.task.TaskRegistry;
+import dev.mure.agent.volumes.NodeVolumes;
 import dev.mure.features.FeatureLevel;
 import dev.mure.node.DataDirectory;
 import dev.mure.trust.JoinToken;
@@ -41,6 +42,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -90,9 +92,12 @@ final class SimulatedNode implements AutoCloseable {
             cluster.update(
                     record -> record.withClusterId(clusterId).withAppliedIndex(joined.clusterEpoch(), joined.index(),
                             0));
+            NodeVolumes volumes = new NodeVolumes(new NodeScope(clusterId, id), runtime, directory.resolve("agent"),
+                    (_, _) -> new CompletableFuture<>(), outbox::report);
             new SessionClient(id, name, () -> description, managers, cluster, tasks, outbox,
-                    new QueryHandler(runtime, streams, pushedImages, tasks, _ -> RequestsCounted.getDefaultInstance()),
-                    images, pushedImages, new RouteAssembler(),
+                    new QueryHandler(runtime, streams, pushedImages, volumes, tasks,
+                            _ -> RequestsCounted.getDefaultInstance()),
+                    images, pushedImages, volumes, new RouteAssembler(),
                     dialer, settings, random, _ -> {}, () -> "", Optional::empty).run();
         }
     }

@@ -3,11 +3,11 @@ package dev.mure.agent.images.pushed;
 import java.io.File;
 import java.nio.file.Path;
 
-/** Reports the disk space that is available for blobs. */
+/** Reports the disk space that is available for blobs and for copies of volumes. */
 @FunctionalInterface
-interface FreeSpace {
+public interface FreeSpace {
 
-    /** Left free, so that images never fill the disk on which the agent, and perhaps a manager, store their state. */
+    /** Left free, so that transfers never fill the disk on which the agent, and perhaps a manager, store their state. */
     long RESERVE_BYTES = 512L << 20;
 
     long bytes();

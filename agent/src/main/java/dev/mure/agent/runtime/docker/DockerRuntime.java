@@ -23,6 +23,7 @@ import dev.mure.agent.runtime.OpenConnections;
 import dev.mure.agent.runtime.RuntimeDescription;
 import dev.mure.agent.runtime.TaskAccess;
 import dev.mure.agent.runtime.UsageSample;
+import dev.mure.agent.runtime.VolumeHost;
 import dev.mure.agent.runtime.docker.engine.ContainerStats;
 import dev.mure.agent.runtime.docker.engine.EngineConnection;
 import dev.mure.agent.runtime.docker.engine.EngineConnection.EngineApiException;
@@ -95,6 +96,7 @@ public final class DockerRuntime implements ContainerRuntime {
     private final EngineContainers containers;
     private final ContainerEvents events;
     private final HealthWatcher health;
+    private final DockerVolumeHost volumes;
     private final DockerFiles files;
     private final Optional<Supplier<Path>> nodeSocket;
     private final PortReadinessProbe readinessProbe;
@@ -150,6 +152,7 @@ public final class DockerRuntime implements ContainerRuntime {
         this.digests = new ImageDigests(engine);
         this.inspector = new ImageInspector(engine, digests, pulled);
         this.containers = new EngineContainers(engine, logins, pulled, digests, files, pullTimeouts);
+        this.volumes = new DockerVolumeHost(engine, address);
         this.events = new ContainerEvents(engine);
         this.health = new HealthWatcher(engine, events,
                 container -> inspect(container).orElseThrow(() -> noSuchContainer(container)));
@@ -164,6 +167,7 @@ public final class DockerRuntime implements ContainerRuntime {
                         + " is Mure itself, not a container engine: name the engine's socket with --docker-host");
             }
             Info info = engine.call("info", QUERY_TIMEOUT, docker -> docker.infoCmd().exec());
+            volumes.onDescribed(info);
             if (EngineCapabilities.isInDockerSwarm(info) && !swarmWarningLogged.getAndSet(true)) {
                 log.warn(
                         "The engine is also in a Docker swarm, whose services keep running alongside Mure's."
@@ -213,6 +217,11 @@ public final class DockerRuntime implements ContainerRuntime {
     @Override
     public Optional<ImageLoader> imageLoader() {
         return Optional.of(new DockerImageLoader(engine));
+    }
+
+    @Override
+    public Optional<VolumeHost> volumeHost() {
+        return Optional.of(volumes);
     }
 
     @Override
@@ -398,6 +407,7 @@ public final class DockerRuntime implements ContainerRuntime {
     public void remove(ContainerRef container) throws ContainerRuntimeException, InterruptedException {
         containers.remove(container.id());
         stoppedByAgent.remove(container.id());
+        volumes.onRemoved(container.id());
         files.delete(container.taskId());
     }
 

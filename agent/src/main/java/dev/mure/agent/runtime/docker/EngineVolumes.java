@@ -83,7 +83,7 @@ record EngineVolumes(EngineConnection engine) {
         return extra.isEmpty() ? "no other options" : extra;
     }
 
-    private Optional<InspectVolumeResponse> find(String name) throws ContainerRuntimeException, InterruptedException {
+    Optional<InspectVolumeResponse> find(String name) throws ContainerRuntimeException, InterruptedException {
         if (VolumeNames.requiresPlugin(name)) {
             // Such a name cannot be part of a path: the engine resolves ".." and "//" even if they are escaped.
             return list().stream().filter(volume -> name.equals(volume.getName())).findFirst();
@@ -122,7 +122,7 @@ record EngineVolumes(EngineConnection engine) {
                 .toList();
     }
 
-    private List<InspectVolumeResponse> list() throws ContainerRuntimeException, InterruptedException {
+    List<InspectVolumeResponse> list() throws ContainerRuntimeException, InterruptedException {
         try {
             List<InspectVolumeResponse> volumes = engine.call("list volumes", REQUEST_TIMEOUT,
                     docker -> docker.listVolumesCmd().exec().getVolumes());

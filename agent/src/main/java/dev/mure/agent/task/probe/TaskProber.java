@@ -123,20 +123,30 @@ public final class TaskProber {
 
     /**
      * Returns no result for a failure unless the engine confirms that the container runs. An exit must be reported with
-     * its exit code, and an engine's outage is not the task's fault.
+     * its exit code, and neither an engine's outage nor a backup's pause is the task's fault.
      */
     private Optional<HealthCheckResult> probe(ContainerRef container, HealthProbe probe, Duration timeout)
             throws InterruptedException {
+        long began = System.nanoTime();
+        if (wasPausedSince(container, began)) {
+            return Optional.empty();
+        }
         try {
             Optional<InetSocketAddress> address = runtime.endpoint(container, PortConfig.Protocol.TCP, probe.getPort());
             HealthCheckResult result = address.isPresent()
                     ? ProbeClient.probe(probe, address.get(), timeout)
                     : ProbeClient.failure(probe, "the agent cannot reach the container: use a health check command");
-            return result.succeeded() || isRunning(container) ? Optional.of(result) : Optional.empty();
+            return result.succeeded() || (!wasPausedSince(container, began) && isRunning(container))
+                    ? Optional.of(result)
+                    : Optional.empty();
         } catch (ContainerRuntimeException e) {
             log.debug("Task {}: probe skipped", container.taskId(), e);
             return Optional.empty();
         }
+    }
+
+    private boolean wasPausedSince(ContainerRef container, long nanoTime) {
+        return runtime.volumeHost().filter(host -> host.wasPausedSince(container, nanoTime)).isPresent();
     }
 
     private boolean isRunning(ContainerRef container) throws ContainerRuntimeException, InterruptedException {

@@ -11,6 +11,8 @@ import dev.mure.node.NodeAddress;
 import dev.mure.v1.RouteTarget;
 import dev.mure.v1.TunnelRequest;
 import dev.mure.v1.TunnelResponse;
+import dev.mure.v1.VolumeSource;
+import dev.mure.v1.VolumeStreamRequest;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelInitializer;
@@ -66,6 +68,20 @@ public final class TunnelDialer {
     /** Opens a tunnel for UDP flows to a task. */
     CompletableFuture<Channel> connectForDatagrams(EventLoop loop, RouteTarget target, int port) {
         return connect(loop, target, TunnelRequest.newBuilder().setDatagramPort(port));
+    }
+
+    /** Opens a stream to the node that serves a volume. */
+    public CompletableFuture<TunnelStream> connectToVolume(EventLoop loop, VolumeSource source,
+            VolumeStreamRequest request) {
+        Attempt attempt = new Attempt(new PoolKey(loop, source.getNodeId(), source.getTrafficAddress()),
+                TunnelRequest.newBuilder().setVolume(request).build());
+        CompletableFuture<TunnelStream> opened = attempt.connection.thenApply(channel -> {
+            TunnelStream stream = new TunnelStream(channel);
+            channel.pipeline().addLast(stream.handler());
+            return stream;
+        });
+        loop.execute(attempt::start);
+        return opened;
     }
 
     private CompletableFuture<Channel> connect(EventLoop loop, RouteTarget target, TunnelRequest.Builder request) {

@@ -12,6 +12,7 @@ import dev.mure.agent.traffic.datagrams.TunnelFrameDecoder;
 import dev.mure.agent.traffic.datagrams.TunnelFrameEncoder;
 import dev.mure.v1.TunnelRequest;
 import dev.mure.v1.TunnelResponse;
+import dev.mure.v1.VolumeStreamRequest;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
@@ -61,6 +62,19 @@ public final class TunnelServer {
     private final FlowLimiter flowLimiter;
     private final IdleTracker<Channel> idleConnections = new IdleTracker<>(MAX_IDLE_CONNECTIONS);
     private final ChannelGroup connections = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
+    private volatile VolumeAcceptor volumes = (_, _, _) -> Optional.of("the agent is starting");
+
+    /** Admits or refuses volume streams. */
+    @FunctionalInterface
+    public interface VolumeAcceptor {
+
+        /**
+         * Takes over the stream, or returns the reason for refusing it. Must not block.
+         *
+         * @param nodeId the authenticated peer
+         */
+        Optional<String> accept(String nodeId, VolumeStreamRequest request, TunnelStream stream);
+    }
 
     /**
      * @param isRemoved tests whether a node id was removed from the cluster
@@ -74,6 +88,10 @@ public final class TunnelServer {
         this.isRemoved = isRemoved;
         this.connectionLimiter = connectionLimiter;
         this.flowLimiter = flowLimiter;
+    }
+
+    public void acceptVolumeStreams(VolumeAcceptor acceptor) {
+        volumes = acceptor;
     }
 
     /** Starts listening on one more address; close the returned channel to stop. Blocks. */
@@ -167,6 +185,10 @@ public final class TunnelServer {
                 ProxyChannels.close(channel);
                 return;
             }
+            if (request.hasVolume()) {
+                startVolumeStream(context, node, request.getVolume());
+                return;
+            }
             // Count the connection now: until the task accepts it, nothing else would keep this process from exiting.
             if (!connectionLimiter.tryAcquireUnlessShuttingDown()) {
                 reject(context, new IOException("the agent of this node "
@@ -197,6 +219,19 @@ public final class TunnelServer {
                             reject(context, failure);
                         }
                     });
+        }
+
+        private void startVolumeStream(ChannelHandlerContext context, String node, VolumeStreamRequest request) {
+            Channel channel = context.channel();
+            TunnelStream stream = new TunnelStream(channel);
+            Optional<String> refusal = volumes.accept(node, request, stream);
+            if (refusal.isPresent()) {
+                reject(context, new IOException(refusal.get()));
+                return;
+            }
+            // The acceptor's writes are queued behind this method, so they follow the response.
+            channel.pipeline().replace(this, null, stream.handler());
+            var _ = channel.writeAndFlush(TunnelResponse.getDefaultInstance());
         }
 
         private void startDatagramTunnel(ChannelHandlerContext context, TunnelRequest request) {

@@ -20,13 +20,13 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Assumptions;
 
 /** A private Docker Engine with its own socket and data directory, which {@link #stop} deletes. Requires root. */
-final class PrivateEngine {
+public final class PrivateEngine {
 
     /**
      * An image with `sh`, `sleep`, `stty` and their libraries, copied from this host because tests cannot reach a
      * public registry.
      */
-    static final String IMAGE = "mure-test/shell:1";
+    public static final String IMAGE = "mure-test/shell:1";
     /** Like {@link #IMAGE}, with the health check of {@link ContainerRuntimeContract}. */
     static final String IMAGE_WITH_HEALTH_CHECK = "mure-test/checked:1";
 
@@ -56,7 +56,7 @@ final class PrivateEngine {
      * Starts an engine. If that is not possible, skips the calling test, or fails it with
      * {@code -Dmure.docker=required}.
      */
-    static PrivateEngine startOrSkip(String... options) throws Exception {
+    public static PrivateEngine startOrSkip(String... options) throws Exception {
         skipIfImpossible();
         return start(NO_BRIDGE, List.of(), options);
     }
@@ -108,12 +108,17 @@ final class PrivateEngine {
         }
     }
 
-    String address() {
+    public String address() {
         return "unix://" + directory.resolve("docker.sock");
     }
 
+    /** Returns a runtime for an engine, which the caller closes. */
+    public static DockerRuntime newRuntime(String address) {
+        return new DockerRuntime(address);
+    }
+
     /** Runs the Docker CLI against this engine and returns its output. */
-    String docker(String... args) throws IOException, InterruptedException {
+    public String docker(String... args) throws IOException, InterruptedException {
         List<String> command = new ArrayList<>(List.of("docker", "-H", address()));
         command.addAll(List.of(args));
         return run(command);
@@ -176,7 +181,7 @@ final class PrivateEngine {
         awaitReady();
     }
 
-    void stop() throws IOException, InterruptedException {
+    public void stop() throws IOException, InterruptedException {
         stopAndDelete();
         if (!bridge.equals(NO_BRIDGE)) {
             run(List.of(IP, "link", "delete", bridge));

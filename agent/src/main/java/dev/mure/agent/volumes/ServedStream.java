@@ -1,0 +1,196 @@
+package dev.mure.agent.volumes;
+
+import dev.mure.agent.runtime.ContainerRef;
+import dev.mure.agent.runtime.ContainerRuntimeException;
+import dev.mure.agent.runtime.VolumeHost.ContainerPause;
+import dev.mure.agent.runtime.VolumeHost.VolumeUser;
+import dev.mure.features.ProtoTime;
+import dev.mure.node.DurableFiles;
+import dev.mure.node.template.GoDuration;
+import dev.mure.v1.VolumeFrame;
+import dev.mure.v1.VolumeOrder;
+import dev.mure.v1.VolumePassRequest;
+import dev.mure.v1.VolumePassStarted;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** The source's side of one admitted volume stream. */
+final class ServedStream {
+
+    /**
+     * The chroot keeps the daemon in the volume, even if a task replaces a directory with a symbolic link while it is
+     * being read. The path comes from the environment, so that it needs no quoting.
+     */
+    private static final String DAEMON_CONFIG = """
+            log file = /dev/null
+            reverse lookup = no
+            forward lookup = no
+            [volume]
+            path = %VOLUME_DIRECTORY%
+            use chroot = yes
+            read only = yes
+            munge symlinks = no
+            numeric ids = yes
+            uid = 0
+            gid = 0
+            """;
+
+    private final LocalVolumes volumes;
+    private final VolumeSettings settings;
+    private final VolumeOrder order;
+    private final VolumeChannel channel;
+
+    ServedStream(LocalVolumes volumes, VolumeSettings settings, VolumeOrder order, VolumeChannel channel) {
+        this.settings = settings;
+        this.volumes = volumes;
+        this.order = order;
+        this.channel = channel;
+    }
+
+    void run(BeforeCommand before) throws IOException, ContainerRuntimeException, InterruptedException {
+        VolumeFrame request = channel.receive(VolumeFrame.KindCase.PASS, VolumeFrame.KindCase.BEFORE);
+        Path data = volumes.served(order);
+        Duration pause = Duration.ZERO;
+        if (request.hasPass()) {
+            pause = pass(data, request.getPass());
+        } else if (order.getServe().getBeforeCount() > 0) {
+            before.run(order, tasks(), channel::requireOpen);
+        }
+        channel.send(VolumeFrame.newBuilder().setFinished(ProtoTime.toProto(pause)));
+    }
+
+    /** Returns the duration of the pause. */
+    private Duration pass(Path data, VolumePassRequest request)
+            throws IOException, ContainerRuntimeException, InterruptedException {
+        boolean live = request.getKind() == VolumePassRequest.Kind.LIVE;
+        String identity = volumes.identity(data);
+        VolumePassStarted.Builder started = VolumePassStarted.newBuilder();
+        if (live) {
+            // File times come from a coarse clock.
+            started.setMark(identity + " " + Instant.now().minusSeconds(1).toEpochMilli());
+            // A write to a mapped page changes the file's times only if the page is clean.
+            new Mirror(data).sync();
+        }
+        if (live || request.getMark().isEmpty()) {
+            started.setSizeBytes(TreeSize.of(data, channel::requireOpen).getSizeBytes());
+        }
+        Optional<Instant> since = request.getMark().isEmpty()
+                ? Optional.empty()
+                : Optional.of(since(request.getMark(), identity, Instant.now()));
+        Duration limit = ProtoTime.toDuration(order.getServe().getMaxPause());
+        Duration pause = Duration.ZERO;
+        switch (request.getKind()) {
+            case LIVE -> transfer(data, started.setChanging(true), since, ToolProcess.Check.NONE);
+            case STOPPED -> {
+                requireUnused();
+                transfer(data, started, since, ToolProcess.Check.NONE);
+                requireUnused();
+            }
+            case PAUSED -> {
+                if (limit.isPositive()) {
+                    pause = transferPaused(data, started, since, limit);
+                } else {
+                    transfer(data, started.setChanging(true), since, ToolProcess.Check.NONE);
+                }
+            }
+            case KIND_UNSPECIFIED, UNRECOGNIZED -> throw VolumeException.permanent("its agent is too old for the pass");
+        }
+        // A volume that was deleted or replaced meanwhile has emptied the mirror.
+        if (!volumes.identity(volumes.served(order)).equals(identity)) {
+            throw VolumeException.retryable("volume " + order.getVolume() + " was replaced during the copy");
+        }
+        return pause;
+    }
+
+    /** Returns the time of a mark. For a mark of other data, or of a clock that was set back, all files have changed. */
+    static Instant since(String mark, String identity, Instant now) {
+        String millis = mark.startsWith(identity + " ") ? mark.substring(identity.length() + 1) : "";
+        Instant time = Instant.ofEpochMilli(millis.matches("[0-9]{1,15}") ? Long.parseLong(millis) : 0);
+        return time.isAfter(now) ? Instant.EPOCH : time;
+    }
+
+    private Duration transferPaused(Path data, VolumePassStarted.Builder started, Optional<Instant> since,
+            Duration limit) throws IOException, ContainerRuntimeException, InterruptedException {
+        List<ContainerRef> running = runningTasks();
+        if (running.isEmpty()) {
+            transfer(data, started, since, ToolProcess.Check.NONE);
+            requireNoRunningTask();
+            return Duration.ZERO;
+        }
+        VolumeException exceeded = VolumeException.permanent("the pause ended before volume " + order.getVolume()
+                + " was copied: its limit is " + GoDuration.format(limit) + "; raise --backup-max-pause");
+        Path record = volumes.recordPause(running);
+        try (ContainerPause pause = volumes.host().pause(running, limit)) {
+            ToolProcess.Check stillPaused = () -> {
+                if (pause.isOver()) {
+                    throw exceeded;
+                }
+            };
+            transfer(data, started, since, stillPaused);
+            List<ContainerRef> others = runningTasks();
+            Duration duration = pause.end().orElseThrow(() -> exceeded);
+            if (!others.isEmpty()) {
+                throw taskStarted();
+            }
+            return duration;
+        } finally {
+            Files.deleteIfExists(record);
+        }
+    }
+
+    private void transfer(Path data, VolumePassStarted.Builder started, Optional<Instant> since,
+            ToolProcess.Check check) throws IOException, InterruptedException {
+        channel.send(VolumeFrame.newBuilder().setStarted(started.setTime(ProtoTime.toTimestamp(Instant.now()))));
+        if (since.isPresent()) {
+            try (ToolProcess find = ToolProcess.start(data, List.of("find", ".", "-xdev", "-ignore_readdir_race",
+                    "-type", "f", "-newerct", since.get().toString(), "-print0"))) {
+                int _ = ToolProcess.await(channel.sendOutput(find), check);
+            }
+        }
+        Path config = volumes.stateDirectory().resolve("rsyncd.conf");
+        synchronized (volumes) {
+            if (!Files.exists(config) || !Files.readString(config).equals(DAEMON_CONFIG)) {
+                DurableFiles.replace(config, DAEMON_CONFIG);
+            }
+        }
+        while (channel.receive(VolumeFrame.KindCase.RSYNC, VolumeFrame.KindCase.FINISH).hasRsync()) {
+            try (ToolProcess daemon =
+                    ToolProcess.start(data, List.of("rsync", "--server", "--daemon", "--config=" + config, "."),
+                            Map.of("PATH", settings.searchPath(), "VOLUME_DIRECTORY", data.toString()), _ -> false)) {
+                var _ = channel.relay(daemon, check); // The reader judges both exit codes.
+            }
+        }
+    }
+
+    private void requireUnused() throws VolumeException, ContainerRuntimeException, InterruptedException {
+        if (!order.getServe().getMirror()) {
+            volumes.requireUnused(order.getVolume());
+        }
+    }
+
+    private void requireNoRunningTask() throws VolumeException, ContainerRuntimeException, InterruptedException {
+        if (!runningTasks().isEmpty()) {
+            throw taskStarted();
+        }
+    }
+
+    private VolumeException taskStarted() {
+        return VolumeException.retryable("a task started on volume " + order.getVolume() + " during the copy");
+    }
+
+    /** Omits tasks that are paused already: whoever paused them resumes them. */
+    private List<ContainerRef> runningTasks() throws ContainerRuntimeException, InterruptedException {
+        return tasks().stream().filter(task -> !task.paused()).map(VolumeUser::container).toList();
+    }
+
+    private List<VolumeUser> tasks() throws ContainerRuntimeException, InterruptedException {
+        return volumes.host().users(order.getVolume()).stream()
+                .filter(user -> user.nodeId().equals(volumes.nodeId())).toList();
+    }
+}

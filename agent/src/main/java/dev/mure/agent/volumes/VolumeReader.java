@@ -1,0 +1,216 @@
+package dev.mure.agent.volumes;
+
+import dev.mure.agent.traffic.tunnel.TunnelStream;
+import dev.mure.features.ProtoTime;
+import dev.mure.node.Deadline;
+import dev.mure.node.ExponentialBackoff;
+import dev.mure.v1.TransferProgress;
+import dev.mure.v1.VolumeFrame;
+import dev.mure.v1.VolumeOrder;
+import dev.mure.v1.VolumePassRequest;
+import dev.mure.v1.VolumePassStarted;
+import dev.mure.v1.VolumeSource;
+import dev.mure.v1.VolumeStreamRequest;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.function.Consumer;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** Updates a mirror from the node that serves its volume. See "One pass" in docs/developers/volumes.md. */
+final class VolumeReader {
+
+    private static final ExponentialBackoff DIAL_BACKOFF =
+            new ExponentialBackoff(Duration.ofMillis(10), Duration.ofMillis(500));
+
+    /** Moves the stream to descriptors 3 and 4 for {@link #REMOTE_SHELL}, and rsync's own output to standard error. */
+    private static final List<String> RSYNC =
+            List.of("sh", "-c", "exec rsync \"$@\" 3<&0 4>&1 </dev/null 1>&2", "sh");
+    /** Like ssh, it exits when the source's output ends, which rsync waits for. */
+    private static final String REMOTE_SHELL = "--rsh=sh -c 'exec 5<&0 2>&-; cat <&5 >&4 & exec cat <&3 4>&- 5<&-' sh";
+    private static final List<String> COMMON_OPTIONS = List.of("-aHAXx", "--numeric-ids", "--modify-window=-1", "-z",
+            "--zc=lz4", "--blocking-io", "--info=progress2", "--no-human-readable", "--no-motd", REMOTE_SHELL);
+    private static final String CHANGED_FILES = "mure-changed";
+    private static final String LINKED_FILES = "mure-linked";
+    private static final List<String> UPDATE_OPTIONS = List.of("--files-from=../" + CHANGED_FILES, "--from0",
+            "--existing", "--ignore-missing-args", "--ignore-times", "--inplace", "--force", "-B8192");
+    private static final Pattern PROGRESS = Pattern.compile(" *([0-9]{1,18}) +[0-9]+% .*");
+    private static final int FILES_VANISHED = 24;
+
+    private final NodeVolumes.Dialer dialer;
+    private final VolumeSettings settings;
+    private final VolumeSource source;
+    private final VolumeStreamRequest request;
+    private final Mirror mirror;
+    private final Consumer<TransferProgress> progress;
+    private volatile long changedBytes;
+    private volatile long expectedBytes;
+
+    /**
+     * The outcome of a pass.
+     *
+     * @param time the moment at which the source began the pass
+     */
+    record Pass(long changedBytes, Duration duration, Instant time, Duration pause) {}
+
+    VolumeReader(NodeVolumes.Dialer dialer, VolumeSettings settings, VolumeOrder order, VolumeSource source,
+            Mirror mirror, Consumer<TransferProgress> progress) {
+        this.dialer = dialer;
+        this.settings = settings;
+        this.source = source;
+        this.request = VolumeStreamRequest.newBuilder().setOperationId(order.getOperationId())
+                .setVolume(order.getVolume()).build();
+        this.mirror = mirror;
+        this.progress = progress;
+    }
+
+    /** Has the source run the backup's {@code before} command, if there is one. */
+    void runBefore() throws IOException, InterruptedException {
+        try (VolumeChannel channel = connect()) {
+            channel.send(VolumeFrame.newBuilder().setBefore(true));
+            var _ = channel.receive(VolumeFrame.KindCase.FINISHED);
+        }
+    }
+
+    Pass pass(VolumePassRequest.Kind kind) throws IOException, InterruptedException {
+        long began = System.nanoTime();
+        changedBytes = 0;
+        expectedBytes = 0;
+        settings.requireSpace(mirror.data(), 0);
+        boolean first = Mirror.isEmpty(mirror.data());
+        // Any mark that the source does not know makes it list all files.
+        String mark = first ? "" : Optional.of(mirror.mark()).filter(known -> !known.isEmpty()).orElse("unknown");
+        boolean live = kind == VolumePassRequest.Kind.LIVE;
+        try (VolumeChannel channel = connect()) {
+            channel.send(VolumeFrame.newBuilder().setPass(VolumePassRequest.newBuilder().setKind(kind).setMark(mark)));
+            VolumePassStarted started = channel.receive(VolumeFrame.KindCase.STARTED).getStarted();
+            mirror.setCompletedBy("");
+            if (started.getSizeBytes() > 0) {
+                long missing =
+                        started.getSizeBytes() - TreeSize.of(mirror.data(), channel::requireOpen).getSizeBytes();
+                settings.requireSpace(mirror.data(), missing);
+                expectedBytes = first ? missing : 0;
+            }
+            boolean listComplete = true;
+            if (first) {
+                mirror.setMark(started.getMark()); // Lets another pass continue an interrupted first copy.
+            } else {
+                listComplete = updateChangedFiles(channel, started.getChanging());
+            }
+            rsync(channel,
+                    live ? List.of("--delete", "--sparse", "--ignore-existing") : List.of("--delete", "--sparse"),
+                    started.getChanging());
+            channel.send(VolumeFrame.newBuilder().setFinish(true));
+            Duration pause = ProtoTime.toDuration(channel.receive(VolumeFrame.KindCase.FINISHED).getFinished());
+            mirror.sync();
+            if (live && listComplete) {
+                mirror.setMark(started.getMark());
+            }
+            return new Pass(changedBytes, Duration.ofNanos(System.nanoTime() - began),
+                    ProtoTime.toInstant(started.getTime()), pause);
+        }
+    }
+
+    /** Returns false if the source could not list all changed files, because directories vanished meanwhile. */
+    private boolean updateChangedFiles(VolumeChannel channel, boolean changing)
+            throws IOException, InterruptedException {
+        Path changed = mirror.data().resolveSibling(CHANGED_FILES);
+        Path linked = mirror.data().resolveSibling(LINKED_FILES);
+        int exitCode;
+        try (ToolProcess findLinked = ToolProcess.start(mirror.data(),
+                List.of("find", ".", "-xdev", "-type", "f", "-links", "+1", "-fprint0", linked.toString()));
+                OutputStream list = Files.newOutputStream(changed)) {
+            exitCode = channel.receiveOutput(list);
+            if (exitCode != 0 && !changing) {
+                throw VolumeException.retryable("node " + source.getNodeName() + " cannot list the changed files");
+            }
+            if (Files.size(changed) == 0) {
+                return exitCode == 0;
+            }
+            findLinked.requireSuccess();
+        }
+        if (Files.size(linked) > 0) {
+            // An update in place would also change the other names of a file, whose link the source may have broken.
+            // Each list is made unique first, so that only names that were found in the mirror are deleted.
+            ToolProcess.run(mirror.data(), "sh", "-c", "sort -zu -o \"$1\" \"$1\" && sort -zu -o \"$2\" \"$2\""
+                    + " && comm -z12 \"$1\" \"$2\" >\"$2.both\" && xargs -0r rm -f -- <\"$2.both\"", "sh",
+                    changed.toString(), linked.toString());
+        }
+        rsync(channel, UPDATE_OPTIONS, changing);
+        return exitCode == 0;
+    }
+
+    private void rsync(VolumeChannel channel, List<String> options, boolean changing)
+            throws IOException, InterruptedException {
+        List<String> command = new ArrayList<>(RSYNC);
+        command.addAll(COMMON_OPTIONS);
+        command.addAll(options);
+        command.addAll(List.of("source::volume/", "."));
+        long before = changedBytes;
+        channel.send(VolumeFrame.newBuilder().setRsync(true));
+        try (ToolProcess rsync = ToolProcess.start(mirror.data(), command,
+                Map.of("PATH", settings.searchPath()), line -> !recordProgress(line, before))) {
+            VolumeChannel.ExitCodes codes = channel.relay(rsync, () -> settings.requireSpace(mirror.data(), 0));
+            List<String> messages = rsync.messages();
+            if (isSuccess(codes.local(), changing) && isSuccess(codes.remote(), changing)) {
+                return;
+            }
+            settings.requireSpace(mirror.data(), 0);
+            String reason = messages.stream().filter(line -> !line.startsWith("file has vanished")).findFirst()
+                    .orElse("exit code " + codes.local() + " here, and " + codes.remote() + " on the source");
+            String error = "cannot copy volume " + request.getVolume() + " from node " + source.getNodeName() + ": "
+                    + reason;
+            throw reason.contains("No space left") || reason.contains("not supported")
+                    ? VolumeException.permanent(error)
+                    : VolumeException.retryable(error);
+        }
+    }
+
+    static boolean isSuccess(int exitCode, boolean changing) {
+        return exitCode == 0 || (changing && exitCode == FILES_VANISHED);
+    }
+
+    /** Returns false if the line is not about progress. */
+    private boolean recordProgress(String line, long before) {
+        Matcher matcher = PROGRESS.matcher(line);
+        if (!matcher.matches()) {
+            return false;
+        }
+        long done = before + Long.parseLong(matcher.group(1));
+        changedBytes = done;
+        progress.accept(TransferProgress.newBuilder().setDoneBytes(done)
+                .setTotalBytes(expectedBytes <= 0 ? 0 : Math.max(done, expectedBytes)).build());
+        return true;
+    }
+
+    private VolumeChannel connect() throws IOException, InterruptedException {
+        Deadline deadline = Deadline.after(settings.admissionTimeout());
+        for (int failures = 0;; failures++) {
+            CompletableFuture<TunnelStream> attempt = dialer.connect(source, request);
+            try {
+                return new VolumeChannel(attempt.get(), source.getNodeName(), settings.peerTimeout());
+            } catch (InterruptedException e) {
+                var _ = attempt.thenAccept(TunnelStream::close);
+                throw e;
+            } catch (ExecutionException e) {
+                if (deadline.isExpired()) {
+                    throw VolumeException.retryable("cannot read volume " + request.getVolume() + " from node "
+                            + source.getNodeName() + " at " + source.getTrafficAddress() + ": "
+                            + Objects.requireNonNullElse(e.getCause(), e).getMessage());
+                }
+            }
+            Thread.sleep(DIAL_BACKOFF.delay(failures));
+        }
+    }
+}

@@ -1,0 +1,37 @@
+package dev.mure.agent.volumes;
+
+import dev.mure.agent.images.pushed.FreeSpace;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.function.ToLongFunction;
+
+/**
+ * The timeouts of volume orders, and their view of the host.
+ *
+ * @param admissionTimeout the time for which a reader retries a source that refuses it, and may not have its order yet
+ * @param peerTimeout the silence after which the other end of a stream counts as dead
+ * @param sessionTimeout the time for which a node keeps serving after its session has ended
+ * @param beforeTimeout the limit of a backup's {@code before} command
+ * @param repositoryTimeout the time within which a repository must respond to the first request
+ * @param freeSpace returns the bytes that transfers may still use on the disk of a directory
+ * @param searchPath the directories in which the tools are expected
+ */
+record VolumeSettings(Duration admissionTimeout, Duration peerTimeout, Duration sessionTimeout, Duration beforeTimeout,
+        Duration repositoryTimeout, ToLongFunction<Path> freeSpace, String searchPath) {
+
+    static VolumeSettings defaults() {
+        return new VolumeSettings(Duration.ofSeconds(10), Duration.ofSeconds(30), Duration.ofSeconds(30),
+                Duration.ofHours(1), Duration.ofMinutes(1), directory -> FreeSpace.of(directory).bytes(),
+                System.getenv().getOrDefault("PATH", "/usr/bin:/bin"));
+    }
+
+    /** Fails unless the disk of a directory has room for more than the given bytes, besides its reserve. */
+    void requireSpace(Path directory, long bytes) throws VolumeException {
+        long free = freeSpace.applyAsLong(directory);
+        if (free <= Math.max(0, bytes)) {
+            throw VolumeException.permanent("not enough disk space for " + directory + ": "
+                    + (bytes > 0 ? Math.ceilDiv(bytes, 1 << 20) + " MiB are needed, " : "") + (free >> 20)
+                    + " MiB are free besides the reserve of " + (FreeSpace.RESERVE_BYTES >> 20) + " MiB");
+        }
+    }
+}

@@ -1,0 +1,180 @@
+package dev.mure.agent.volumes;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.mure.features.ProtoTime;
+import dev.mure.lab.FreePorts;
+import dev.mure.v1.AgentQuery;
+import dev.mure.v1.AgentResponse;
+import dev.mure.v1.BackupRepository;
+import dev.mure.v1.DeleteRepositoryOrder;
+import dev.mure.v1.ExtractOrder;
+import dev.mure.v1.ListSnapshots;
+import dev.mure.v1.ServeOrder;
+import dev.mure.v1.SnapshotResult;
+import dev.mure.v1.VolumeOrder;
+import dev.mure.v1.VolumeResult;
+import dev.mure.v1.VolumeSnapshot;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Tests backups and restores with restic, in a local repository and on an S3 server. */
+@Tag("long-2")
+class VolumeBackupTest extends VolumeTestBase {
+
+    private static final BackupRepository LOCAL = BackupRepository.newBuilder().setPassword("local-password").build();
+
+    private final List<Process> processes = new ArrayList<>();
+
+    @BeforeEach
+    void requireRestic() {
+        require(InstalledTool.restic(searchPath).problem());
+    }
+
+    @AfterEach
+    void stopProcesses() throws InterruptedException {
+        for (Process process : processes) {
+            process.destroyForcibly().waitFor();
+        }
+    }
+
+    private VolumeOrder extract(BackupRepository repository, String snapshot) {
+        return order()
+                .setExtract(
+                        ExtractOrder.newBuilder().setVolume(VOLUME).setRepository(repository).setSnapshotId(snapshot))
+                .build();
+    }
+
+    private static AgentResponse list(AgentNode node, BackupRepository repository) throws Exception {
+        return node.query(AgentQuery.newBuilder()
+                .setListSnapshots(ListSnapshots.newBuilder().setVolume(VOLUME).setRepository(repository)));
+    }
+
+    private static VolumeSnapshot snapshot(VolumeResult result) {
+        assertThat(result.getSnapshotsList()).extracting(SnapshotResult::getError).containsOnly("");
+        return result.getSnapshots(0).getSnapshot();
+    }
+
+    @Test
+    void keepsTheNewestSnapshotsAndRestoresOneOnAThirdNode() throws Exception {
+        AgentNode source = node("source");
+        AgentNode keeper = node("keeper");
+        Path data = source.fill(VARIED_FILES);
+        source.apply(serve(keeper));
+        assertThat(list(keeper, LOCAL).getSnapshotsListed().getSnapshotsList()).isEmpty();
+        Instant began = Instant.now().minusSeconds(1);
+        VolumeSnapshot first = snapshot(keeper.succeed(backup(source, LOCAL)));
+        assertThat(ProtoTime.toInstant(first.getTime())).isBetween(began, Instant.now());
+        assertThat(first.getSizeBytes()).isPositive();
+        sh(data, "touch -r acl ../time; echo ACL > acl; touch -r ../time acl");
+        String expected = describe(data);
+        VolumeSnapshot second = snapshot(keeper.succeed(backup(source, LOCAL)));
+        sh(data, "rm acl");
+        leaveStaleLock(directory.resolve("keeper/volumes/cluster/db/repository"));
+        VolumeSnapshot third = snapshot(keeper.succeed(backup(source, LOCAL)));
+        assertThat(list(keeper, LOCAL).getSnapshotsListed().getSnapshotsList()).containsExactly(second, third);
+
+        assertThat(keeper.execute(extract(LOCAL, first.getId())).getError()).endsWith("no snapshot " + first.getId());
+        VolumeOrder extract = extract(LOCAL, second.getId());
+        keeper.succeed(extract);
+        AgentNode target = node("target");
+        keeper.apply(extract,
+                order().setServe(ServeOrder.newBuilder().setReaderNodeId("target").setMirror(true)).build());
+        target.succeed(pull(keeper, true));
+        target.succeed(adopt());
+        assertThat(describe(target.host().data(VOLUME))).isEqualTo(expected);
+
+        await().until(() -> !Files.exists(directory.resolve("keeper/volumes/cluster/db/mirror")));
+        keeper.succeed(order().setDeleteRepository(DeleteRepositoryOrder.getDefaultInstance()).build());
+        assertThat(list(keeper, LOCAL).getSnapshotsListed().getSnapshotsList()).isEmpty();
+    }
+
+    /** Kills a restic that holds a lock. */
+    private void leaveStaleLock(Path repository) throws Exception {
+        ProcessBuilder builder =
+                new ProcessBuilder("restic", "--no-cache", "-r", repository.toString(), "backup", "--stdin");
+        builder.environment().put("RESTIC_PASSWORD", LOCAL.getPassword());
+        Process restic = builder.start();
+        processes.add(restic);
+        await().atMost(TIMEOUT).until(() -> sh(repository, "ls locks").matches("[0-9a-f]{64}\n"));
+        restic.destroyForcibly().waitFor();
+    }
+
+    @Test
+    void aBackupOnS3NeedsOnlyItsAddressCredentialsAndPassword() throws Exception {
+        BackupRepository s3 = startS3();
+        AgentNode only = node("only");
+        Path data = only.fill(VARIED_FILES);
+        assertThat(list(only, s3).getError()).isEmpty();
+        VolumeSnapshot saved = snapshot(only.succeed(backup(only, s3), serve(only)));
+
+        String restic = "AWS_ACCESS_KEY_ID=" + s3.getAccessKeyId() + " AWS_SECRET_ACCESS_KEY=" + s3.getSecretAccessKey()
+                + " RESTIC_PASSWORD=" + s3.getPassword() + " restic --no-cache -r s3:" + s3.getS3() + "/db ";
+        sh(directory, restic + "restore latest --target plain");
+        assertThat(describe(directory.resolve("plain/data"))).isEqualTo(describe(data));
+        assertThat(sh(directory, restic + "snapshots --json")).doesNotContain(directory.toString());
+
+        AgentNode other = node("other");
+        assertThat(list(other, s3).getSnapshotsListed().getSnapshotsList()).containsExactly(saved);
+        other.succeed(extract(s3, saved.getId().substring(0, 8)));
+        other.succeed(adopt());
+        assertThat(describe(other.host().data(VOLUME))).isEqualTo(describe(data));
+
+        VolumeResult failed = only.succeed(backup(only, s3.toBuilder().setPassword("wrong-password").build(),
+                s3.toBuilder().clearAccessKeyId().build()), serve(only));
+        assertThat(failed.getSnapshots(0).getError())
+                .isEqualTo("wrong password for repository s3:" + s3.getS3() + "/db");
+        assertThat(failed.getSnapshots(1).getError()).endsWith("is empty or is not text");
+        repositoryTimeout = Duration.ofSeconds(5);
+        assertThat(list(node("refused"), s3.toBuilder().setSecretAccessKey("wrong-key").build()).getError())
+                .startsWith("repository s3:").doesNotContain("wrong-key", s3.getAccessKeyId(), "\n");
+    }
+
+    @Test
+    void anUnreachableServerAndAFullDiskEachGiveOneLine() throws Exception {
+        repositoryTimeout = Duration.ofSeconds(2);
+        AgentNode impatient = node("impatient");
+        String address = "http://127.0.0.1:" + FreePorts.next() + "/bucket";
+        assertThat(list(impatient, s3(address)).getError()).startsWith("repository s3:" + address + "/db")
+                .containsAnyOf("does not respond within 2s", "connection refused");
+
+        repositoryTimeout = TIMEOUT;
+        AgentNode only = node("only");
+        only.fill("head -c 2000000 /dev/urandom > file");
+        Path repository = Files.createDirectories(directory.resolve("only/volumes/cluster/db/repository"));
+        sh(directory, "mount -t tmpfs -o size=256k tmpfs " + repository);
+        try {
+            assertThat(only.succeed(backup(only, LOCAL), serve(only)).getSnapshots(0).getError())
+                    .isEqualTo("not enough disk space for restic with repository " + repository);
+        } finally {
+            sh(directory, "umount -l " + repository);
+        }
+    }
+
+    private static BackupRepository s3(String address) {
+        return BackupRepository.newBuilder().setS3(address).setAccessKeyId("key-id").setSecretAccessKey("key-secret")
+                .setPassword("s3-password").build();
+    }
+
+    private BackupRepository startS3() throws Exception {
+        Path rclone = Path.of(System.getenv().getOrDefault("MURE_TEST_TOOLS", "/var/tmp/mure-peers"), "bin", "rclone");
+        require(Files.exists(rclone) ? "" : "rclone is not installed: run integration-tests/install-tools");
+        int port = FreePorts.next();
+        Path log = directory.resolve("rclone.log");
+        Files.createDirectories(directory.resolve("s3/bucket"));
+        processes.add(new ProcessBuilder(rclone.toString(), "serve", "s3", "--config", "/dev/null", "--addr",
+                "127.0.0.1:" + port, "--auth-key", "key-id,key-secret", directory.resolve("s3").toString())
+                .redirectErrorStream(true).redirectOutput(log.toFile()).start());
+        await().atMost(TIMEOUT).until(() -> Files.readString(log).contains(":" + port));
+        return s3("http://127.0.0.1:" + port + "/bucket/prefix");
+    }
+}

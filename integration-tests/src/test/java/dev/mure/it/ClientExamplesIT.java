@@ -39,13 +39,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * Runs the example programs in docs/clients.md verbatim. Each connects to the leader, which is killed in the middle of
+ * Runs the example programs in docs/clients.md and its reference page verbatim. Each connects to the leader, which is killed in the middle of
  * the update.
  */
 @Tag("long-1")
 class ClientExamplesIT {
 
     private static final String PAGE = "clients.md";
+    private static final String OTHER_LANGUAGES = "reference/details/api-details.md";
     private static final String GO_LIBRARIES = "/usr/share/gocode";
     private static final Map<String, Integer> HTTP_PORTS = new HashMap<>();
 
@@ -131,9 +132,10 @@ class ClientExamplesIT {
         ManagerNode leader = cluster.awaitLeader();
         project.export("MANAGERS", Stream.concat(Stream.of(leader), cluster.managers().stream()).distinct().map(address)
                 .collect(Collectors.joining(",")));
-        project.copyCodeBlocks(PAGE, files);
+        String page = language.equals("Java") ? PAGE : OTHER_LANGUAGES;
+        project.copyCodeBlocks(page, files);
 
-        Process program = project.startShell(ExternalProject.codeBlock(PAGE, "run " + language));
+        Process program = project.startShell(ExternalProject.codeBlock(page, "run " + language));
         await("the example follows the update").atMost(ExternalProject.TIMEOUT)
                 .until(() -> !program.isAlive() || project.output().matches("(?s).*(\\d of 2|update in progress)\n"));
         assertThat(program.isAlive()).as("the process is running; output: %s", project.output()).isTrue();

@@ -21,7 +21,8 @@ class DocsTest {
     private static final Path README = Path.of("../README.md");
     private static final Path DOCS = Path.of("../docs");
     private static final Path REFERENCE = DOCS.resolve("reference");
-    private static final KnownCommands KNOWN = new KnownCommands(markdownFilesIn(REFERENCE));
+    private static final KnownCommands KNOWN =
+            new KnownCommands(pages().stream().filter(DocsTest::isGenerated).toList());
     /** Matches {@code mure} where a shell or a crontab would run it as a command, up to the end of that command. */
     private static final Pattern COMMAND = Pattern.compile(
             "(?:^|[|;&($*]|=\\S*|\\broot|-u mure|ssh \\w+) *(?:\\./|[\\w/]*bin/)?(?<!-u )\\bmure ([^|;&)#>]*)");
@@ -35,7 +36,11 @@ class DocsTest {
     }
 
     static List<Path> handwrittenPages() {
-        return pages().stream().filter(page -> !page.startsWith(REFERENCE)).toList();
+        return pages().stream().filter(page -> !isGenerated(page)).toList();
+    }
+
+    private static boolean isGenerated(Path page) {
+        return REFERENCE.equals(page.getParent());
     }
 
     @ParameterizedTest
@@ -52,9 +57,9 @@ class DocsTest {
     }
 
     @Test
-    void readmeLinksToEveryPage() {
-        List<Path> linked = Markdown.read(README).links().stream()
-                .map(link -> README.resolveSibling(link.replaceFirst("#.*", ""))).toList();
+    void readmeOrReferenceIndexLinksToEveryPage() {
+        List<Path> linked = Stream.of(README, REFERENCE.resolve("README.md")).flatMap(index -> Markdown.read(index)
+                .links().stream().map(link -> index.resolveSibling(link.replaceFirst("#.*", "")))).toList();
         // docs/architecture.md is only the former location of the architecture page.
         assertThat(handwrittenPages()).filteredOn(page -> linked.stream().noneMatch(page::startsWith))
                 .containsExactly(README, DOCS.resolve("architecture.md"));

@@ -203,7 +203,7 @@ class DockerTranscriptIT {
 
     @Test
     void documentsEveryDifferenceInTheManual() throws IOException {
-        assertThat(Files.readString(Path.of("../docs/docker.md"))).contains(
+        assertThat(Files.readString(Path.of("../docs/reference/details/docker-differences.md"))).contains(
                 TRANSCRIPT.differences().stream().flatMap(difference -> difference.manualExcerpts().stream()).toList());
     }
 }

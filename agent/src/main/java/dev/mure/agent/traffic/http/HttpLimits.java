@@ -2,7 +2,7 @@ package dev.mure.agent.traffic.http;
 
 import java.time.Duration;
 
-/** The limits of the ports that face the internet. docs/domains.md states them. */
+/** The limits of the ports that face the internet. docs/reference/details/domain-details.md states them. */
 final class HttpLimits {
     static final int CONNECTIONS = 20_000;
     static final int HANDSHAKES = 1_000;

@@ -35,7 +35,7 @@ class FileDescriptorBudgetTest {
                 .filter(line -> line.startsWith("LimitNOFILE="))
                 .mapToInt(line -> Integer.parseInt(line.substring(line.indexOf('=') + 1)))
                 .sum();
-        assertThat(Files.readString(Path.of("../docs/networks.md")))
+        assertThat(Files.readString(Path.of("../docs/reference/details/network-details.md")))
                 .contains(String.format(Locale.ROOT, "%,d connections",
                         new FileDescriptorBudget(limit).maxConnections()));
     }

@@ -13,12 +13,13 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /** The pages of the user manual, by file name. */
 final class HelpTopics {
 
     private static final String EXTENSION = ".md";
-    /** The reference pages that are topics; the other pages in {@code reference} are the help of commands. */
+    /** The generated pages that are topics; the others are the help of commands. */
     private static final List<String> REFERENCE_TOPICS = List.of("exit-codes", "files", "variables", "x-mure");
 
     private final SortedMap<String, Path> pages = new TreeMap<>();
@@ -33,13 +34,17 @@ final class HelpTopics {
     }
 
     private void scan(Path docs) {
-        try (DirectoryStream<Path> files = Files.newDirectoryStream(docs, "*" + EXTENSION)) {
-            files.forEach(file -> pages.put(nameOf(file), file));
-        } catch (IOException e) {
-            throw unreadable(docs, e);
-        }
+        Stream.of(docs, docs.resolve("reference/details")).filter(Files::isDirectory).forEach(this::addAll);
         REFERENCE_TOPICS.stream().map(name -> docs.resolve("reference").resolve(name + EXTENSION)).filter(Files::exists)
                 .forEach(file -> pages.put(nameOf(file), file));
+    }
+
+    private void addAll(Path directory) {
+        try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, "*" + EXTENSION)) {
+            files.forEach(file -> pages.put(nameOf(file), file));
+        } catch (IOException e) {
+            throw unreadable(directory, e);
+        }
     }
 
     /** Returns the topic names in alphabetical order. */

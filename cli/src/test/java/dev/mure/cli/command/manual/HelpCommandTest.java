@@ -55,6 +55,9 @@ class HelpCommandTest {
         assertThat(topics.resolveLink("on-call", "security.md#operators")).isEqualTo("mure help security");
         assertThat(topics.resolveLink("on-call", "reference/service.md#mure-service-ls"))
                 .isEqualTo("mure help service");
+        assertThat(topics.resolveLink("domains", "reference/details/domain-details.md#limits"))
+                .isEqualTo("mure help domain-details");
+        assertThat(topics.resolveLink("domain-details", "../../domains.md")).isEqualTo("mure help domains");
         assertThat(topics.resolveLink("files", "../install.md")).isEqualTo("mure help install");
         assertThat(topics.resolveLink("on-call", "developers/rules.md")).isEqualTo("../docs/developers/rules.md");
     }

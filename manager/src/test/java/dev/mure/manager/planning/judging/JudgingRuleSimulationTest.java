@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Measures the false alarms and detection times of the judging rules, which docs/rolling-updates.md states. Each run is
+ * Measures the false alarms and detection times of the judging rules, which docs/reference/details/rollout-details.md states. Each run is
  * a stage with independent random arrivals, by default of ten minutes and with a share of 10 %.
  */
 class JudgingRuleSimulationTest {

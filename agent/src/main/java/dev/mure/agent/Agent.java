@@ -27,7 +27,7 @@ import dev.mure.agent.traffic.IngressProxy;
 import dev.mure.agent.traffic.ports.HttpPorts;
 import dev.mure.agent.traffic.tunnel.LocalTaskDialer;
 import dev.mure.agent.traffic.tunnel.TunnelOptions;
-import dev.mure.agent.volumes.NodeVolumes;
+import dev.mure.agent.volumes.AgentVolumes;
 import dev.mure.features.FeatureLevel;
 import dev.mure.features.MureVersion;
 import dev.mure.node.Deadline;
@@ -189,7 +189,7 @@ final class Agent {
                     new LocalTaskDialer(tasks::servingContainer, runtime::endpoint, tasks::enginePorts), tunnelOptions,
                     domainPorts, this::managers, networks.returnPath());
             streams.killLeftovers();
-            NodeVolumes volumes = new NodeVolumes(new NodeScope(cluster.record().clusterId(), nodeId), runtime,
+            AgentVolumes volumes = new AgentVolumes(new NodeScope(cluster.record().clusterId(), nodeId), runtime,
                     stateDirectory, ingress::connectToVolume, outbox::report);
             ingress.acceptVolumeStreams(volumes);
             OverlayNetworks overlays = new OverlayNetworks(networks::ensureBridge);
@@ -263,7 +263,7 @@ final class Agent {
     }
 
     private void runUntilLeft(SessionClient session, SwarmLeaver leaver, TaskNetworking networks,
-            PushedImageStore pushedImages, FailedTaskLogs failedLogs, NodeVolumes volumes)
+            PushedImageStore pushedImages, FailedTaskLogs failedLogs, AgentVolumes volumes)
             throws WrongClusterException, IOException, InterruptedException {
         try {
             session.run();
@@ -370,7 +370,7 @@ final class Agent {
     }
 
     private NodeDescription describeNode(NodeDescription hostDescription, Optional<RuntimeDescription> engine,
-            IngressProxy ingress, TaskNetworking networks, NodeVolumes volumes) {
+            IngressProxy ingress, TaskNetworking networks, AgentVolumes volumes) {
         NodeDescription.Builder description = hostDescription.toBuilder()
                 .setTrafficAddress(ingress.tunnelAddress())
                 .addAllClosedPorts(ingress.closedPorts())

@@ -6,7 +6,7 @@ import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.RegistryLogins;
 import dev.mure.agent.streams.TaskStreams;
 import dev.mure.agent.task.TaskRegistry;
-import dev.mure.agent.volumes.NodeVolumes;
+import dev.mure.agent.volumes.AgentVolumes;
 import dev.mure.features.ProtoTime;
 import dev.mure.v1.AgentQuery;
 import dev.mure.v1.AgentResponse;
@@ -33,12 +33,12 @@ public final class QueryHandler {
     private final ContainerRuntime runtime;
     private final TaskStreams streams;
     private final PushedImageStore pushedImages;
-    private final NodeVolumes volumes;
+    private final AgentVolumes volumes;
     private final UsageCollector usageCollector;
     private final Function<CountRequests, RequestsCounted> requestCounter;
 
     public QueryHandler(ContainerRuntime runtime, TaskStreams streams, PushedImageStore pushedImages,
-            NodeVolumes volumes, TaskRegistry tasks, Function<CountRequests, RequestsCounted> requestCounter) {
+            AgentVolumes volumes, TaskRegistry tasks, Function<CountRequests, RequestsCounted> requestCounter) {
         this.volumes = volumes;
         this.requestCounter = requestCounter;
         this.runtime = runtime;

@@ -8,7 +8,7 @@ import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.storage.ClusterFile;
 import dev.mure.agent.storage.ClusterRecord;
 import dev.mure.agent.task.TaskRegistry;
-import dev.mure.agent.volumes.NodeVolumes;
+import dev.mure.agent.volumes.AgentVolumes;
 import dev.mure.features.ProtoTime;
 import dev.mure.v1.AgentMessage;
 import dev.mure.v1.AgentQuery;
@@ -77,7 +77,7 @@ public final class SessionClient {
     private final QueryHandler answers;
     private final ImageCleanup images;
     private final PushedImageStore pushedImages;
-    private final NodeVolumes volumes;
+    private final AgentVolumes volumes;
     private final RouteAssembler routes;
     private final Function<String, ManagedChannel> dial;
     private final SessionSettings settings;
@@ -106,7 +106,7 @@ public final class SessionClient {
             List<String> joinAddresses,
             ClusterFile cluster,
             TaskRegistry tasks, StatusOutbox outbox, QueryHandler answers, ImageCleanup images,
-            PushedImageStore pushedImages, NodeVolumes volumes, RouteAssembler routes,
+            PushedImageStore pushedImages, AgentVolumes volumes, RouteAssembler routes,
             Function<String, ManagedChannel> dial,
             SessionSettings settings,
             Random random, Consumer<DesiredNodeState> onDesiredState, Supplier<String> nodeProblem,

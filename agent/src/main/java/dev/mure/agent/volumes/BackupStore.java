@@ -24,11 +24,11 @@ final class BackupStore {
     /** Another live pass would not shorten the pause after a pass that has copied this little. */
     private static final long FEW_BYTES = 16 << 20;
 
-    private final LocalVolumes volumes;
+    private final VolumeDirectories volumes;
     private final String clusterId;
     private final VolumeSettings settings;
 
-    BackupStore(LocalVolumes volumes, String clusterId, VolumeSettings settings) {
+    BackupStore(VolumeDirectories volumes, String clusterId, VolumeSettings settings) {
         this.volumes = volumes;
         this.clusterId = clusterId;
         this.settings = settings;

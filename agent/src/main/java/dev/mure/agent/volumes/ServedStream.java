@@ -41,12 +41,12 @@ final class ServedStream {
             gid = 0
             """;
 
-    private final LocalVolumes volumes;
+    private final VolumeDirectories volumes;
     private final VolumeSettings settings;
     private final VolumeOrder order;
     private final VolumeChannel channel;
 
-    ServedStream(LocalVolumes volumes, VolumeSettings settings, VolumeOrder order, VolumeChannel channel) {
+    ServedStream(VolumeDirectories volumes, VolumeSettings settings, VolumeOrder order, VolumeChannel channel) {
         this.settings = settings;
         this.volumes = volumes;
         this.order = order;

@@ -41,11 +41,11 @@ final class VolumeOrderRunner {
     private static final int ATTEMPTS_BEFORE_FORCE = 8;
     private static final String BACKUP_LOCK = "backup/";
 
-    private final LocalVolumes volumes;
+    private final VolumeDirectories volumes;
     private final BackupStore backups;
-    private final NodeVolumes.Dialer dialer;
+    private final AgentVolumes.Dialer dialer;
     private final VolumeSettings settings;
-    private final NodeVolumes node;
+    private final AgentVolumes node;
     private final Consumer<VolumeResult> results;
     private final Map<String, TransferProgress> progress = new ConcurrentHashMap<>();
     private final Semaphore cleanupRequests = new Semaphore(0);
@@ -58,7 +58,7 @@ final class VolumeOrderRunner {
     /** The mirrors in use. A withdrawn order keeps its mirror until its programs are gone. */
     private final Set<String> locked = new HashSet<>();
 
-    VolumeOrderRunner(NodeVolumes node, LocalVolumes volumes, BackupStore backups, NodeVolumes.Dialer dialer,
+    VolumeOrderRunner(AgentVolumes node, VolumeDirectories volumes, BackupStore backups, AgentVolumes.Dialer dialer,
             VolumeSettings settings, Consumer<VolumeResult> results) {
         this.node = node;
         this.volumes = volumes;

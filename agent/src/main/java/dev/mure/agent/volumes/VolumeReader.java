@@ -48,7 +48,7 @@ final class VolumeReader {
     private static final Pattern PROGRESS = Pattern.compile(" *([0-9]{1,18}) +[0-9]+% .*");
     private static final int FILES_VANISHED = 24;
 
-    private final NodeVolumes.Dialer dialer;
+    private final AgentVolumes.Dialer dialer;
     private final VolumeSettings settings;
     private final VolumeSource source;
     private final VolumeStreamRequest request;
@@ -64,7 +64,7 @@ final class VolumeReader {
      */
     record Pass(long changedBytes, Duration duration, Instant time, Duration pause) {}
 
-    VolumeReader(NodeVolumes.Dialer dialer, VolumeSettings settings, VolumeOrder order, VolumeSource source,
+    VolumeReader(AgentVolumes.Dialer dialer, VolumeSettings settings, VolumeOrder order, VolumeSource source,
             Mirror mirror, Consumer<TransferProgress> progress) {
         this.dialer = dialer;
         this.settings = settings;

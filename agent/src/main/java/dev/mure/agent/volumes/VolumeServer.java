@@ -20,7 +20,7 @@ final class VolumeServer {
     /** A reader uses one stream at a time, but may reconnect before its previous stream has timed out here. */
     private static final int MAX_STREAMS_PER_ORDER = 4;
 
-    private final LocalVolumes volumes;
+    private final VolumeDirectories volumes;
     private final BeforeCommand before;
     private final VolumeSettings settings;
     private final ToolProcess.Check supported;
@@ -32,7 +32,8 @@ final class VolumeServer {
 
     private record Admitted(VolumeOrder order, TunnelStream stream, Thread thread) {}
 
-    VolumeServer(LocalVolumes volumes, BeforeCommand before, VolumeSettings settings, ToolProcess.Check supported) {
+    VolumeServer(VolumeDirectories volumes, BeforeCommand before, VolumeSettings settings,
+            ToolProcess.Check supported) {
         this.volumes = volumes;
         this.before = before;
         this.settings = settings;
@@ -90,7 +91,7 @@ final class VolumeServer {
                 return Optional.empty();
             }
         }
-        return Optional.of(NodeVolumes.NO_ORDER);
+        return Optional.of(AgentVolumes.NO_ORDER);
     }
 
     private void serve(VolumeOrder order, TunnelStream stream) {

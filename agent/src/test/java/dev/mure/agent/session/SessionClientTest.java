@@ -19,7 +19,7 @@ import dev.mure.agent.streams.TaskStreams;
 import dev.mure.agent.task.ReportPriority;
 import dev.mure.agent.task.SupervisionSettings;
 import dev.mure.agent.task.TaskRegistry;
-import dev.mure.agent.volumes.NodeVolumes;
+import dev.mure.agent.volumes.AgentVolumes;
 import dev.mure.v1.AgentQuery;
 import dev.mure.v1.AgentResponse;
 import dev.mure.v1.Assignment;
@@ -384,7 +384,7 @@ class SessionClientTest {
             registry = new TaskRegistry("node", runtime, NetworkAccess.NONE, outbox, SupervisionSettings.defaults());
             pushedImages = new PushedImageStore(directory, Optional.of(new FakeImageLoader()));
             pushedImages.start(dialer, registry::pushedImagesInUse);
-            NodeVolumes volumes = new NodeVolumes(new NodeScope("cluster", "node"), runtime, directory,
+            AgentVolumes volumes = new AgentVolumes(new NodeScope("cluster", "node"), runtime, directory,
                     (_, _) -> new CompletableFuture<>(), outbox::report);
             SessionClient client = new SessionClient("node", "worker",
                     () -> description, List.of(join), file, registry, outbox,

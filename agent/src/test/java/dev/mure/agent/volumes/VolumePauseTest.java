@@ -134,7 +134,7 @@ class VolumePauseTest extends VolumeTestBase {
     @ValueSource(strings = {"agent killed", "all terminated", "guard killed", "all killed"})
     void aPauseEndsWhenProcessesDie(String fault) throws Exception {
         AgentNode source = node("source", runtime);
-        new LocalVolumes(host, "source", directory.resolve("source/volumes")).recordPause(List.of(task));
+        new VolumeDirectories(host, "source", directory.resolve("source/volumes")).recordPause(List.of(task));
         Process agent = new ProcessBuilder(Path.of(System.getProperty("java.home"), "bin/java").toString(), "-cp",
                 System.getProperty("java.class.path"), PausingAgent.class.getName(), engine.address(), task.id())
                 .redirectError(ProcessBuilder.Redirect.INHERIT).start();

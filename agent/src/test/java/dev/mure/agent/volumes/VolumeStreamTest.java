@@ -51,13 +51,13 @@ class VolumeStreamTest extends VolumeTestBase {
         source.apply();
         VolumeResult result = target.execute(pull(source, false));
         assertThat(result.getError()).startsWith("cannot read volume db from node source")
-                .endsWith(NodeVolumes.NO_ORDER);
+                .endsWith(AgentVolumes.NO_ORDER);
         assertThat(result.getRetryable()).isTrue();
     }
 
     private static void assertRefused(AgentNode reader, AgentNode source, VolumeStreamRequest request) {
         assertThatThrownBy(() -> reader.tunnel.proxy.connectToVolume(source.source(), request).get())
-                .hasRootCauseMessage(NodeVolumes.NO_ORDER);
+                .hasRootCauseMessage(AgentVolumes.NO_ORDER);
     }
 
     @Test

@@ -107,7 +107,7 @@ abstract class VolumeTestBase {
         final TestNode tunnel;
         final Map<String, VolumeResult> results = new ConcurrentHashMap<>();
         volatile ToLongFunction<Path> freeSpace = _ -> 1L << 40;
-        NodeVolumes volumes;
+        AgentVolumes volumes;
 
         AgentNode(String id, ContainerRuntime runtime, TestNode tunnel) throws IOException {
             this.id = id;
@@ -116,8 +116,8 @@ abstract class VolumeTestBase {
             volumes = start();
         }
 
-        private NodeVolumes start() throws IOException {
-            NodeVolumes started = new NodeVolumes(new NodeScope("cluster", id), runtime, directory.resolve(id),
+        private AgentVolumes start() throws IOException {
+            AgentVolumes started = new AgentVolumes(new NodeScope("cluster", id), runtime, directory.resolve(id),
                     tunnel.proxy::connectToVolume, result -> results.put(result.getOrderId(), result),
                     new VolumeSettings(Duration.ofMillis(500), peerTimeout, sessionTimeout, beforeTimeout,
                             repositoryTimeout, path -> freeSpace.applyAsLong(path), searchPath));
@@ -144,7 +144,7 @@ abstract class VolumeTestBase {
         }
 
         Path mirror() {
-            return host().data(new LocalVolumes(host(), id, directory).mirrorName(order().build()));
+            return host().data(new VolumeDirectories(host(), id, directory).mirrorName(order().build()));
         }
 
         VolumeSource source() {

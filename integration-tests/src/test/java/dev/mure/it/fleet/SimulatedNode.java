@@ -14,7 +14,7 @@ import dev.mure.agent.storage.ClusterFile;
 import dev.mure.agent.streams.TaskStreams;
 import dev.mure.agent.task.SupervisionSettings;
 import dev.mure.agent.task.TaskRegistry;
-import dev.mure.agent.volumes.NodeVolumes;
+import dev.mure.agent.volumes.AgentVolumes;
 import dev.mure.features.FeatureLevel;
 import dev.mure.node.DataDirectory;
 import dev.mure.trust.JoinToken;
@@ -92,7 +92,7 @@ final class SimulatedNode implements AutoCloseable {
             cluster.update(
                     record -> record.withClusterId(clusterId).withAppliedIndex(joined.clusterEpoch(), joined.index(),
                             0));
-            NodeVolumes volumes = new NodeVolumes(new NodeScope(clusterId, id), runtime, directory.resolve("agent"),
+            AgentVolumes volumes = new AgentVolumes(new NodeScope(clusterId, id), runtime, directory.resolve("agent"),
                     (_, _) -> new CompletableFuture<>(), outbox::report);
             new SessionClient(id, name, () -> description, managers, cluster, tasks, outbox,
                     new QueryHandler(runtime, streams, pushedImages, volumes, tasks,

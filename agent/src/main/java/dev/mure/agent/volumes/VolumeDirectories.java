@@ -28,9 +28,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** This node's volumes, their markers, and the mirrors of moves. Markers change only under this object's lock. */
-final class LocalVolumes {
+final class VolumeDirectories {
 
-    private static final Logger log = LoggerFactory.getLogger(LocalVolumes.class);
+    private static final Logger log = LoggerFactory.getLogger(VolumeDirectories.class);
 
     /** Has the id of the mirror's node, because nodes may share an engine. */
     private static final String MIRROR_LABEL = "dev.mure.mirror.node";
@@ -42,7 +42,7 @@ final class LocalVolumes {
     private final String nodeId;
     private final Path stateDirectory;
 
-    LocalVolumes(VolumeHost host, String nodeId, Path stateDirectory) {
+    VolumeDirectories(VolumeHost host, String nodeId, Path stateDirectory) {
         this.host = host;
         this.nodeId = nodeId;
         this.stateDirectory = stateDirectory;

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests backups and restores with restic, in a local repository and on an S3 server. */
 @Tag("long-2")
-class VolumeBackupTest extends VolumeTestBase {
+class ResticBackupTest extends VolumeTestBase {
 
     private static final BackupRepository LOCAL = BackupRepository.newBuilder().setPassword("local-password").build();
 

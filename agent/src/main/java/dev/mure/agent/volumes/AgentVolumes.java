@@ -34,9 +34,9 @@ import org.slf4j.LoggerFactory;
  * The entry point for volume orders, queries and streams. The components behind it are created with the first order, so
  * that a node that never had one runs none of them.
  */
-public final class NodeVolumes implements TunnelServer.VolumeAcceptor, AutoCloseable {
+public final class AgentVolumes implements TunnelServer.VolumeAcceptor, AutoCloseable {
 
-    private static final Logger log = LoggerFactory.getLogger(NodeVolumes.class);
+    private static final Logger log = LoggerFactory.getLogger(AgentVolumes.class);
 
     static final String NO_ORDER = "it has no order to serve this volume to this node";
 
@@ -60,19 +60,19 @@ public final class NodeVolumes implements TunnelServer.VolumeAcceptor, AutoClose
         CompletableFuture<TunnelStream> connect(VolumeSource source, VolumeStreamRequest request);
     }
 
-    private record Components(LocalVolumes volumes, BackupStore backups, VolumeServer server,
+    private record Components(VolumeDirectories volumes, BackupStore backups, VolumeServer server,
             VolumeOrderRunner runner) {}
 
     /**
      * @param stateDirectory the agent's private directory
      * @param results receives the result of each order; must not block
      */
-    public NodeVolumes(NodeScope scope, ContainerRuntime runtime, Path stateDirectory, Dialer dialer,
+    public AgentVolumes(NodeScope scope, ContainerRuntime runtime, Path stateDirectory, Dialer dialer,
             Consumer<VolumeResult> results) {
         this(scope, runtime, stateDirectory, dialer, results, VolumeSettings.defaults());
     }
 
-    NodeVolumes(NodeScope scope, ContainerRuntime runtime, Path stateDirectory, Dialer dialer,
+    AgentVolumes(NodeScope scope, ContainerRuntime runtime, Path stateDirectory, Dialer dialer,
             Consumer<VolumeResult> results, VolumeSettings settings) {
         this.scope = scope;
         this.runtime = runtime;
@@ -87,13 +87,13 @@ public final class NodeVolumes implements TunnelServer.VolumeAcceptor, AutoClose
     /** Starts resuming the containers that were left paused when an agent was killed together with its guard. */
     public void start() throws IOException {
         if (wasUsed()) {
-            LocalVolumes volumes = components().volumes();
+            VolumeDirectories volumes = components().volumes();
             List<Path> records = volumes.recordedPauses();
             resumer = Optional.of(Thread.ofVirtual().name("volume-resume").start(() -> resume(volumes, records)));
         }
     }
 
-    private static void resume(LocalVolumes volumes, List<Path> records) {
+    private static void resume(VolumeDirectories volumes, List<Path> records) {
         try {
             for (int failures = 0; !tryToResume(volumes, records); failures++) {
                 Thread.sleep(RESUME_BACKOFF.delay(failures));
@@ -103,7 +103,7 @@ public final class NodeVolumes implements TunnelServer.VolumeAcceptor, AutoClose
         }
     }
 
-    private static boolean tryToResume(LocalVolumes volumes, List<Path> records) throws InterruptedException {
+    private static boolean tryToResume(VolumeDirectories volumes, List<Path> records) throws InterruptedException {
         try {
             for (Path record : records.stream().filter(Files::exists).toList()) {
                 for (String container : Files.readAllLines(record)) {
@@ -212,7 +212,7 @@ public final class NodeVolumes implements TunnelServer.VolumeAcceptor, AutoClose
             throws IOException, ContainerRuntimeException, InterruptedException {
         VolumeOrderRunner.requireValidName(volume);
         Deadline deadline = Deadline.after(timeout);
-        LocalVolumes volumes = components().volumes();
+        VolumeDirectories volumes = components().volumes();
         Optional<Path> data = volumes.find(volume);
         VolumeMeasured.Builder measured = VolumeMeasured.newBuilder();
         if (data.isPresent()) {
@@ -227,7 +227,8 @@ public final class NodeVolumes implements TunnelServer.VolumeAcceptor, AutoClose
 
     private synchronized Components components() {
         if (components.isEmpty()) {
-            LocalVolumes volumes = new LocalVolumes(runtime.volumeHost().orElseThrow(), scope.nodeId(), directory);
+            VolumeDirectories volumes =
+                    new VolumeDirectories(runtime.volumeHost().orElseThrow(), scope.nodeId(), directory);
             BackupStore backups = new BackupStore(volumes, scope.clusterId(), settings);
             BeforeCommand before = new BeforeCommand(runtime, scope.nodeId(), settings.beforeTimeout());
             components = Optional.of(

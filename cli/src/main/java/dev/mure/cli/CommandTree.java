@@ -5,6 +5,7 @@ import dev.mure.cli.command.CommandGroup;
 import dev.mure.cli.command.FlagSpecs;
 import dev.mure.cli.command.access.ExecCommand;
 import dev.mure.cli.command.access.ForwardCommand;
+import dev.mure.cli.command.access.RunOneOffCommand;
 import dev.mure.cli.command.completion.CompletionCommand;
 import dev.mure.cli.command.context.ContextCommands;
 import dev.mure.cli.command.doctor.DoctorCommand;
@@ -50,7 +51,8 @@ final class CommandTree {
     static final String NAME = "mure";
 
     private static final List<String> NOUNS =
-            List.of("service", "stack", "rollout", "exec", "forward", "secret", "config", "domain", "network", "volume",
+            List.of("service", "stack", "rollout", "exec", "run", "forward", "secret", "config", "domain", "network",
+                    "volume",
                     "image",
                     "node",
                     "swarm",
@@ -170,6 +172,7 @@ final class CommandTree {
             case "doctor" -> new DoctorCommand();
             case "import" -> new ImportCommand();
             case "exec" -> new ExecCommand();
+            case "run" -> new RunOneOffCommand();
             case "forward" -> new ForwardCommand();
             case "demo" -> new DemoCommand(CommandTree::run);
             case "completion" -> new CompletionCommand(CommandTree::complete);

@@ -4,7 +4,6 @@ import dev.mure.lab.internal.Internal;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 
 /** The runtime with which a cluster's agents run tasks. */
 @Internal
@@ -26,11 +25,12 @@ public sealed interface AgentRuntime {
         }
     }
 
-    /** Runs tasks on a separate Docker engine for each agent; the sockets are keyed by agent name. */
+    /** Runs tasks on a separate Docker engine for each agent that has a socket here, and otherwise as processes. */
     record Engines(Map<String, Path> sockets) implements AgentRuntime {
         @Override
         public List<String> flags(String agent, Path images) {
-            return new Docker(Optional.ofNullable(sockets.get(agent)).orElseThrow()).flags(agent, images);
+            Path socket = sockets.get(agent);
+            return (socket == null ? new Processes() : new Docker(socket)).flags(agent, images);
         }
     }
 

@@ -5,6 +5,7 @@ import dev.mure.node.registry.StoredLogin;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.IngressPort;
 import dev.mure.v1.PortConfig;
+import dev.mure.v1.TaskCommand;
 import dev.mure.v1.TaskSpec;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,10 +21,11 @@ import java.util.Optional;
  * @param endpointPorts the container ports that the agent connects to: for published ports, domains and probes
  * @param attachments the attachments to the spec's networks
  * @param name the container's human-readable name
+ * @param attached the input and terminal of a one-off task's client; empty for other tasks
  */
 public record ContainerRequest(String taskId, String serviceId, String serviceName, long revision, int slot,
         TaskSpec task, Optional<String> imageDigest, List<TaskFile> files, Optional<StoredLogin> login,
-        List<IngressPort> endpointPorts, NetworkAttachments attachments, String name) {
+        List<IngressPort> endpointPorts, NetworkAttachments attachments, String name, Optional<TaskCommand> attached) {
 
     public ContainerRequest {
         files = List.copyOf(files);
@@ -35,7 +37,7 @@ public record ContainerRequest(String taskId, String serviceId, String serviceNa
             TaskSpec task, Optional<String> imageDigest, List<TaskFile> files, Optional<StoredLogin> login,
             List<IngressPort> endpointPorts, NetworkAttachments attachments) {
         this(taskId, serviceId, serviceName, revision, slot, task, imageDigest, files, login, endpointPorts,
-                attachments, nameOf(serviceName, slot, taskId));
+                attachments, nameOf(serviceName, slot, taskId), Optional.empty());
     }
 
     /** Creates a request without secrets, configs, published ports, networks or registry credentials of its own. */
@@ -54,7 +56,7 @@ public record ContainerRequest(String taskId, String serviceId, String serviceNa
     public ContainerRequest withSpec(ContainerSpec container) {
         return new ContainerRequest(taskId, serviceId, serviceName, revision, slot,
                 task.toBuilder().setContainer(container).build(), imageDigest, files, login, endpointPorts,
-                attachments, name);
+                attachments, name, attached);
     }
 
     /** Returns a copy whose endpoint ports include this TCP port. */
@@ -65,12 +67,13 @@ public record ContainerRequest(String taskId, String serviceId, String serviceNa
             ports.add(IngressPort.newBuilder().setTargetPort(target).setProtocol(PortConfig.Protocol.TCP).build());
         }
         return new ContainerRequest(taskId, serviceId, serviceName, revision, slot, task, imageDigest, files, login,
-                ports, attachments, name);
+                ports, attachments, name, attached);
     }
 
     public ContainerRequest withoutLogDriver() {
         return new ContainerRequest(taskId, serviceId, serviceName, revision, slot,
-                task.toBuilder().clearLogDriver().build(), imageDigest, files, login, endpointPorts, attachments, name);
+                task.toBuilder().clearLogDriver().build(), imageDigest, files, login, endpointPorts, attachments, name,
+                attached);
     }
 
     /** Returns the task's container spec. */

@@ -161,6 +161,13 @@ public interface ContainerRuntime extends AutoCloseable {
     TaskAccess access();
 
     /**
+     * Like {@link #start}, for a container that was prepared with {@link ContainerRequest#attached}: connects the run
+     * to the main process from its first byte. The exit code of that connection only marks the end of the output.
+     */
+    ExistingContainer startAttached(ContainerRef container, List<TaskFile> files, NetworkAttachments attachments,
+            AttachedRun run) throws ContainerRuntimeException, InterruptedException;
+
+    /**
      * Returns the address at which this host reaches a port of the running container; the port number may differ. Empty
      * if the port is unreachable.
      *

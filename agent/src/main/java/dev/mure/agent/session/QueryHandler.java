@@ -32,6 +32,7 @@ public final class QueryHandler {
 
     private final ContainerRuntime runtime;
     private final TaskStreams streams;
+    private final TaskRegistry tasks;
     private final PushedImageStore pushedImages;
     private final AgentVolumes volumes;
     private final UsageCollector usageCollector;
@@ -43,6 +44,7 @@ public final class QueryHandler {
         this.requestCounter = requestCounter;
         this.runtime = runtime;
         this.streams = streams;
+        this.tasks = tasks;
         this.pushedImages = pushedImages;
         this.usageCollector = new UsageCollector(runtime, tasks::runningContainers);
     }
@@ -86,6 +88,8 @@ public final class QueryHandler {
     private void openStream(OpenStream request) throws ContainerRuntimeException, InterruptedException {
         if (request.hasReceiveImage() || request.hasSendBlobs()) {
             pushedImages.openStream(request);
+        } else if (request.hasRun()) {
+            streams.openRun(request, tasks.attach(request.getTaskId(), request.getRun()));
         } else {
             streams.open(request);
         }

@@ -33,7 +33,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves the log, exec and port-forward streams that clients open to this node's tasks. Each stream is a separate call
+ * Serves the log, exec, run and port-forward streams that clients open to this node's tasks. Each stream is a separate call
  * to the client's manager, on a different connection from the session, so that no stream blocks another. Everything
  * that a stream starts ends with the stream.
  */
@@ -83,13 +83,32 @@ public final class TaskStreams implements AutoCloseable {
      * @throws ContainerRuntimeException if the task cannot provide the requested stream
      */
     public void open(OpenStream request) throws ContainerRuntimeException, InterruptedException {
+        open(request, () -> createHandler(request));
+    }
+
+    /** Opens the stream of a one-off task's main process, which is closed when the stream ends or cannot be opened. */
+    public void openRun(OpenStream request, RunningCommand run) throws ContainerRuntimeException, InterruptedException {
+        try {
+            open(request, () -> relay(request.getStreamId(), run, run::close));
+        } catch (ContainerRuntimeException | RuntimeException e) {
+            run.close();
+            throw e;
+        }
+    }
+
+    private interface HandlerFactory {
+        StreamHandler create() throws ContainerRuntimeException, InterruptedException;
+    }
+
+    private void open(OpenStream request, HandlerFactory factory)
+            throws ContainerRuntimeException, InterruptedException {
         if (!permits.tryAcquire()) {
             throw new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE,
                     "this node has " + MAX_STREAMS + " open streams: close some");
         }
         boolean started = false;
         try {
-            StreamHandler handler = createHandler(request);
+            StreamHandler handler = factory.create();
             try {
                 executor.execute(() -> {
                     try (handler) {
@@ -153,7 +172,7 @@ public final class TaskStreams implements AutoCloseable {
                     call -> runtime.access().readLog(container, request.getLog(), logSink(call)));
             case COMMAND -> run(container, request.getStreamId(), request.getCommand());
             case PORT -> connect(container, request.getPort());
-            case RECEIVE_IMAGE, SEND_BLOBS, KIND_NOT_SET ->
+            case RECEIVE_IMAGE, SEND_BLOBS, RUN, KIND_NOT_SET ->
                     throw new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE,
                             "this agent is too old for the request");
         };
@@ -214,10 +233,13 @@ public final class TaskStreams implements AutoCloseable {
         CommandProcesses processes = CommandProcesses.of(scope.get().nodeId(), id);
         RunningCommand command =
                 runtime.access().exec(container, request.toBuilder().addEnv(processes.variable()).build());
-        StreamResource resource = () -> {
+        return relay(id, command, () -> {
             command.close();
             processes.terminate();
-        };
+        });
+    }
+
+    private static StreamHandler relay(String id, RunningCommand command, StreamResource resource) {
         return new StreamHandler(resource, call -> {
             Thread output =
                     Thread.ofVirtual().name("exec-output-" + id).start(() -> forwardCommandOutput(command, call));
@@ -304,7 +326,7 @@ public final class TaskStreams implements AutoCloseable {
         try {
             try {
                 TaskOutput output = command.read();
-                for (; !output.hasExitCode(); output = command.read()) {
+                for (; !output.hasExitCode() && !output.hasTrouble(); output = command.read()) {
                     send(call, output);
                 }
                 send(call, output);

@@ -1,6 +1,7 @@
 package dev.mure.agent.task;
 
 import dev.mure.agent.files.FileContentCache;
+import dev.mure.agent.runtime.AttachedRun;
 import dev.mure.agent.runtime.ContainerHealth;
 import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerRuntime;
@@ -22,6 +23,7 @@ import dev.mure.v1.DesiredState;
 import dev.mure.v1.FailureKind;
 import dev.mure.v1.Mount;
 import dev.mure.v1.PortConfig;
+import dev.mure.v1.RunCommand;
 import dev.mure.v1.TaskState;
 import java.time.Duration;
 import java.util.Optional;
@@ -55,6 +57,7 @@ final class TaskController {
     private final Semaphore events = new Semaphore(0);
     private final ShutdownDelayTimer shutdownDelay = new ShutdownDelayTimer();
     private final ResidualDrain residualDrain = new ResidualDrain();
+    private final OneOffClient client = new OneOffClient();
 
     // Guarded by this.
     private Assignment assignment = Assignment.getDefaultInstance();
@@ -159,6 +162,22 @@ final class TaskController {
         interruptIfObsolete();
         wake();
         return true;
+    }
+
+    /** Connects a client; empty unless this is a one-off task that waits for one. Does not block. */
+    synchronized Optional<AttachedRun> attach(RunCommand command) {
+        return assignment.getOneOff() && !TaskStateOrder.requiresStop(snapshot().desired())
+                ? client.attach(command, this::onClientGone)
+                : Optional.empty();
+    }
+
+    private synchronized void onClientGone() {
+        interruptIfObsolete();
+        wake();
+    }
+
+    OneOffClient client() {
+        return client;
     }
 
     /** Stops the task as if its desired state were SHUTDOWN. Does not block. */
@@ -275,6 +294,9 @@ final class TaskController {
             observed = report.get().state();
         }
         terminated = TaskStateOrder.isTerminal(observed) && !mayBeRunning(container);
+        if (terminated || permanentFailure.isPresent()) {
+            client.onTerminated(container, permanentFailure);
+        }
         present = !(container instanceof ContainerState.Absent);
         done = deleted && !present;
         watchIfExited();
@@ -292,7 +314,11 @@ final class TaskController {
             return new TaskSnapshot(TaskState.TASK_STATE_REMOVE, known, container, neverRan, health(), false,
                     permanentFailure);
         }
-        return new TaskSnapshot(assignment.getDesired().getState(), observed, container, neverRan, health(),
+        TaskState desired = assignment.getDesired().getState();
+        if (assignment.getOneOff() && client.isOver(observed, container, permanentFailure)) {
+            desired = TaskStateOrder.max(desired, TaskState.TASK_STATE_SHUTDOWN);
+        }
+        return new TaskSnapshot(desired, observed, container, neverRan, health(),
                 mayStartAfter.test(predecessor), permanentFailure);
     }
 
@@ -348,6 +374,9 @@ final class TaskController {
         boolean changed = !registryError.equals(reason) || !prepareStep.equals(step);
         prepareStep = step;
         registryError = reason;
+        if (!reason.isEmpty()) {
+            client.onCannotStart(reason);
+        }
         if (changed && observed == TaskState.TASK_STATE_PREPARING) {
             reporter.report(
                     new TaskAction.Report(observed, step, reason, FailureKind.FAILURE_KIND_NONE, !reason.isEmpty()),
@@ -433,7 +462,7 @@ final class TaskController {
 
     /** Returns the latest assignment; the default instance before the first one. */
     synchronized Assignment assignment() {
-        return assignment;
+        return client.applyTo(assignment);
     }
 
     /** Returns true if the container was last known to be running. */

@@ -1,6 +1,7 @@
 package dev.mure.agent.task;
 
 import dev.mure.agent.files.FileContentCache;
+import dev.mure.agent.runtime.AttachedRun;
 import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerRuntime;
 import dev.mure.agent.runtime.ContainerRuntimeException;
@@ -13,6 +14,7 @@ import dev.mure.agent.runtime.images.PushedImageProvider;
 import dev.mure.v1.Assignment;
 import dev.mure.v1.Assignments;
 import dev.mure.v1.PortConfig;
+import dev.mure.v1.RunCommand;
 import dev.mure.v1.RunningTask;
 import dev.mure.v1.TaskState;
 import java.util.HashSet;
@@ -161,6 +163,13 @@ public final class TaskRegistry implements AutoCloseable {
      */
     public Optional<ContainerRef> servingContainer(String taskId, PortConfig.Protocol protocol, int port) {
         return Optional.ofNullable(tasks.get(taskId)).flatMap(task -> task.servingContainer(protocol, port));
+    }
+
+    /** Connects a client to a one-off task. Does not block. */
+    public AttachedRun attach(String taskId, RunCommand command) throws ContainerRuntimeException {
+        return Optional.ofNullable(tasks.get(taskId)).flatMap(task -> task.attach(command))
+                .orElseThrow(() -> new ContainerRuntimeException(ContainerRuntimeException.Kind.NO_SUCH_CONTAINER,
+                        "task " + taskId + " is not waiting for a command"));
     }
 
     /** Describes the tasks whose containers run. Does not block. */

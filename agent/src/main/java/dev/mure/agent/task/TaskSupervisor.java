@@ -20,6 +20,7 @@ import dev.mure.agent.task.probe.TaskProber;
 import dev.mure.features.ProtoTime;
 import dev.mure.node.Deadline;
 import dev.mure.v1.Assignment;
+import dev.mure.v1.TaskCommand;
 import dev.mure.v1.TaskState;
 import java.time.Duration;
 import java.util.Collections;
@@ -180,7 +181,9 @@ final class TaskSupervisor implements Runnable {
     private void start() throws ContainerRuntimeException, InterruptedException {
         NetworkAttachments attachments = networks.attach(task.assignment());
         VolumeMarker.requireCurrent(runtime, task.assignment());
-        task.updateContainer(Optional.of(runtime.start(task.container(), files(), attachments)));
+        task.updateContainer(Optional.of(task.assignment().getOneOff()
+                ? runtime.startAttached(task.container(), files(), attachments, task.client().await())
+                : runtime.start(task.container(), files(), attachments)));
         if (!attachments.networks().isEmpty()) {
             networks.onContainerStarted();
         }
@@ -226,6 +229,8 @@ final class TaskSupervisor implements Runnable {
     }
 
     private ContainerRequest request() throws ContainerRuntimeException, InterruptedException {
+        Optional<TaskCommand> attached =
+                task.assignment().getOneOff() ? Optional.of(task.client().await().command()) : Optional.empty();
         Assignment assignment = task.assignment();
         return new ContainerRequest(task.taskId(), assignment.getServiceId(), assignment.getServiceName(),
                 assignment.getRevision(),
@@ -235,7 +240,7 @@ final class TaskSupervisor implements Runnable {
                         ? Optional.of(RegistryLogins.of(assignment.getRegistryLogin()))
                         : Optional.empty(),
                 assignment.getEndpointPortsList(),
-                networks.attach(assignment), taskName(assignment));
+                networks.attach(assignment), taskName(assignment), attached);
     }
 
     private static String taskName(Assignment assignment) {

@@ -379,6 +379,12 @@ public final class FakeRuntime implements ContainerRuntime {
     }
 
     @Override
+    public ExistingContainer startAttached(ContainerRef container, List<TaskFile> files, NetworkAttachments attachments,
+            AttachedRun run) {
+        throw new UnsupportedOperationException("this runtime has no processes");
+    }
+
+    @Override
     public TaskAccess access() {
         throw new UnsupportedOperationException("nobody looks into tasks of this runtime");
     }

@@ -34,6 +34,13 @@ public final class Terminal implements AutoCloseable {
         return size;
     }
 
+    /** Sets whether keys such as Ctrl-C signal this process, instead of being input. */
+    public synchronized void setSignalKeys(boolean enabled) {
+        if (!restored) {
+            List<String> _ = run(enabled ? "stty isig" : "stty -isig");
+        }
+    }
+
     /** Returns the size of the controlling terminal, or an empty size if there is no terminal. */
     public static TerminalSize screenSize() {
         List<String> lines = run("stty size </dev/tty");

@@ -23,7 +23,7 @@ final class KnownCommands {
     /** Hidden commands, which appear in no command list. */
     private static final Set<String> HIDDEN = Set.of("mure aot-cache", "mure reference");
     /** Commands where everything after the first argument belongs to another program. */
-    private static final Set<String> PASS_THROUGH = Set.of("mure service create", "mure exec");
+    private static final Set<String> PASS_THROUGH = Set.of("mure service create", "mure exec", "mure run");
 
     /** Command to flag name to whether the flag takes a value. */
     private final Map<String, Map<String, Boolean>> commands = new HashMap<>();

@@ -1,6 +1,7 @@
 package dev.mure.it.fleet;
 
 import dev.mure.agent.files.TaskFile;
+import dev.mure.agent.runtime.AttachedRun;
 import dev.mure.agent.runtime.ContainerHealth;
 import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerRequest;
@@ -167,6 +168,12 @@ final class NoOpRuntime implements ContainerRuntime {
     @Override
     public List<String> logs(ContainerRef container, int lines) {
         return List.of();
+    }
+
+    @Override
+    public ExistingContainer startAttached(ContainerRef container, List<TaskFile> files, NetworkAttachments attachments,
+            AttachedRun run) {
+        throw new UnsupportedOperationException("this runtime has no processes");
     }
 
     @Override

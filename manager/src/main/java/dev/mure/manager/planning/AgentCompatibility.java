@@ -4,9 +4,11 @@ import dev.mure.features.FeatureLevel;
 import dev.mure.features.NewFields;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
+import dev.mure.v1.Assignment;
 import dev.mure.v1.IngressPort;
 import dev.mure.v1.NodeDescription;
 import dev.mure.v1.Revision;
+import dev.mure.v1.Service;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskSpec;
 import dev.mure.v1.TaskState;
@@ -33,10 +35,17 @@ public final class AgentCompatibility {
         return spec.getResources().getLimits().getNanoCpus() == 0 ? fields : fields.with(CPU_LIMIT);
     }
 
+    /** Returns what a service requires beyond its spec: an older agent would run a one-off task without its command. */
+    public static NewFields requiredFields(Optional<Service> service) {
+        return service.filter(Service::hasOneOff).isPresent()
+                ? NewFields.of(Assignment.newBuilder().setOneOff(true).build())
+                : NewFields.NONE;
+    }
+
     /**
      * Returns the reason why the agent cannot honour the fields, if any.
      *
-     * @param required the result of {@link #requiredFields}
+     * @param required the result of {@link #requiredFields(TaskSpec)}
      */
     public static Optional<PlacementFailure> check(NodeDescription agent, NewFields required) {
         if (FeatureLevel.of(agent.getFeatureLevel()) < required.level()) {
@@ -68,7 +77,7 @@ public final class AgentCompatibility {
     private static NewFields requiredFieldsOf(ClusterState state, Task task) {
         return state.revision(task.getServiceId(), task.getRevision())
                 .map(Revision::getTask)
-                .map(AgentCompatibility::requiredFields)
+                .map(spec -> requiredFields(spec).with(requiredFields(state.service(task.getServiceId()))))
                 .orElse(NewFields.NONE);
     }
 }

@@ -85,6 +85,7 @@ public record Changes(SortedSet<String> nodes, SortedSet<String> services, Sorte
         }
         ServiceLogins.affectedTasks(after, delta.objects()).map(Task::getId).forEach(tasks::add);
         heldBackByRemovals(before, delta, after).map(Task::getId).forEach(tasks::add);
+        heldBackByRuns(before, delta, after).map(Task::getId).forEach(tasks::add);
         SortedSet<String> nodes = nodesOfMoves(delta, after);
         if (nodes.isEmpty()) {
             return new Changes(delta.nodes(), services, tasks, delta.objects());
@@ -125,6 +126,29 @@ public record Changes(SortedSet<String> nodes, SortedSet<String> services, Sorte
         boolean revisionsDeleted =
                 removed.stream().anyMatch(id -> after.revisionsOf(id).size() < before.revisionsOf(id).size());
         return Stream.concat(placed, revisionsDeleted ? after.unassignedTasks().stream() : Stream.empty())
+                .filter(task -> task.getDesired().getState() == TaskState.TASK_STATE_READY);
+    }
+
+    /**
+     * Returns the held-back tasks that may have been waiting for the data of a task that has ended: any task for a
+     * one-off task, and one-off tasks for any task. The data may be a volume that all nodes mount.
+     */
+    private static Stream<Task> heldBackByRuns(ClusterState before, StateDelta delta, ClusterState after) {
+        List<Task> ended = Stream.concat(delta.tasks().stream(), delta.removedTasks().keySet().stream())
+                .flatMap(id -> before.task(id).stream())
+                .filter(task -> TaskStates.occupiesNode(task)
+                        && after.task(task.getId()).filter(TaskStates::occupiesNode).isEmpty()
+                        && before.revision(task.getServiceId(), task.getRevision())
+                                .filter(revision -> revision.getTask().getContainer().getMountsCount() > 0).isPresent())
+                .toList();
+        if (ended.isEmpty()) {
+            return Stream.empty();
+        }
+        boolean runEnded =
+                ended.stream()
+                        .anyMatch(task -> before.service(task.getServiceId()).filter(Service::hasOneOff).isPresent());
+        return after.services().stream().filter(service -> runEnded || service.hasOneOff())
+                .flatMap(service -> after.tasksOfService(service.getId()).stream())
                 .filter(task -> task.getDesired().getState() == TaskState.TASK_STATE_READY);
     }
 

@@ -12,8 +12,10 @@ import dev.mure.agent.runtime.NodeScope;
 import dev.mure.features.ProtoTime;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.HealthConfig;
+import dev.mure.v1.LogDriver;
 import dev.mure.v1.PortConfig;
 import dev.mure.v1.Resources;
+import dev.mure.v1.TaskCommand;
 import dev.mure.v1.TaskSpec;
 import java.util.List;
 import java.util.Optional;
@@ -64,7 +66,11 @@ final class ContainerCreateRequest {
             create.withExposedPorts(List.copyOf(ports.getBindings().keySet()));
             hostConfig.withPortBindings(ports);
         }
-        hostConfig.logTo(request.task().getLogDriver(), logRotation);
+        if (request.attached().isPresent()) {
+            configureStreams(create, hostConfig, request.attached().get());
+        } else {
+            hostConfig.logTo(request.task().getLogDriver(), logRotation);
+        }
         ContainerNetworks.configure(create, hostConfig, request);
         return create.withHostConfig(hostConfig);
     }
@@ -72,6 +78,17 @@ final class ContainerCreateRequest {
     /** Rounds up to whole seconds, the engine's unit, so that the grace period is never shorter than requested. */
     static int ceilSeconds(java.time.Duration grace) {
         return Math.toIntExact(grace.plusSeconds(1).minusNanos(1).toSeconds());
+    }
+
+    /** The output goes only to the client: it may be a dump of a database, and read-only users can read logs. */
+    private static void configureStreams(CreateContainerCmd create, ExtendedHostConfig hostConfig,
+            TaskCommand command) {
+        create.withAttachStdin(command.getInput()).withStdinOpen(command.getInput()).withStdInOnce(command.getInput())
+                .withAttachStdout(true).withAttachStderr(true);
+        hostConfig.logTo(LogDriver.newBuilder().setName("none").build(), Optional.empty());
+        if (command.getTerminal().getRows() > 0) {
+            hostConfig.withConsoleSize(List.of(command.getTerminal().getRows(), command.getTerminal().getColumns()));
+        }
     }
 
     private static void configureProcess(CreateContainerCmd create, ContainerSpec spec) {

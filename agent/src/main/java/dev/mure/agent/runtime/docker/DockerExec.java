@@ -25,7 +25,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A command executed in a container. Uses a raw connection for input and output, because the Docker library cannot
+ * A command executed in a container, or the main process of one. Uses a raw connection for input and output, because the Docker library cannot
  * half-close to signal the end of input.
  */
 final class DockerExec implements RunningCommand {
@@ -37,6 +37,8 @@ final class DockerExec implements RunningCommand {
     private static final int BUFFER_BYTES = 1 << 15;
     private static final int FRAME_HEADER_BYTES = 8;
     private static final int STDERR_STREAM = 2;
+    /** Detaching cannot be turned off, and the default keys begin with Ctrl-P, which shells use. */
+    private static final String DETACH_KEYS = "ctrl-%5E,ctrl-_,ctrl-%5E,ctrl-%40";
     private static final int SIGKILL_EXIT_CODE = 137;
     /** Prefix of the error that the engine sends in place of the output if it cannot start the command. */
     private static final ByteString START_ERROR_PREFIX = ByteString.copyFromUtf8("OCI runtime exec failed: ");
@@ -44,6 +46,8 @@ final class DockerExec implements RunningCommand {
     private final EngineConnection engine;
     private final String id;
     private final boolean terminal;
+    /** True if the id is that of a container, whose exit code the task's supervision observes. */
+    private final boolean mainProcess;
     private final SocketChannel channel;
     private final ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES).flip();
     /** Unread bytes of the current frame. */
@@ -51,7 +55,9 @@ final class DockerExec implements RunningCommand {
     private boolean stderrFrame;
     private Optional<String> startError = Optional.empty();
 
-    private DockerExec(EngineConnection engine, String id, boolean terminal, SocketChannel channel) {
+    private DockerExec(EngineConnection engine, String id, boolean terminal, boolean mainProcess,
+            SocketChannel channel) {
+        this.mainProcess = mainProcess;
         this.engine = engine;
         this.id = id;
         this.terminal = terminal;
@@ -70,7 +76,7 @@ final class DockerExec implements RunningCommand {
         boolean sendSize = size.getRows() > 0 && InitialTerminalSize.isSupportedBy(version);
         try {
             SocketChannel channel = connect(address);
-            DockerExec exec = new DockerExec(engine, id, command.hasTerminal(), channel);
+            DockerExec exec = new DockerExec(engine, id, command.hasTerminal(), false, channel);
             try {
                 exec.upgrade(version.map(apiVersion -> "/v" + apiVersion).orElse("") + "/exec/" + id + "/start",
                         "{\"Detach\":false,\"Tty\":" + command.hasTerminal()
@@ -89,6 +95,27 @@ final class DockerExec implements RunningCommand {
         } catch (IOException e) {
             throw new ContainerRuntimeException(ContainerRuntimeException.Kind.UNREACHABLE,
                     "container engine at " + address + " does not answer (exec): " + e.getMessage(), e);
+        }
+    }
+
+    /** Connects to the main process of a container that has not started yet. */
+    static DockerExec attach(EngineConnection engine, String address, String containerId, TaskCommand command)
+            throws ContainerRuntimeException, InterruptedException {
+        try {
+            Optional<ApiVersion> version = engine.call("version", REQUEST_TIMEOUT, _ -> engine.version());
+            DockerExec attached = new DockerExec(engine, containerId, command.hasTerminal(), true, connect(address));
+            try {
+                attached.upgrade(version.map(apiVersion -> "/v" + apiVersion).orElse("") + "/containers/" + containerId
+                        + "/attach?stream=1&stdout=1&stderr=1&stdin=" + command.getInput() + "&detachKeys="
+                        + DETACH_KEYS, "");
+                return attached;
+            } catch (IOException | EngineApiException e) {
+                attached.close();
+                throw e;
+            }
+        } catch (IOException | EngineApiException e) {
+            throw new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE,
+                    "cannot attach to the container: " + e.getMessage(), e);
         }
     }
 
@@ -124,7 +151,7 @@ final class DockerExec implements RunningCommand {
     @Override
     public TaskOutput read() throws IOException, ContainerRuntimeException, InterruptedException {
         if ((!terminal && frameRemaining == 0 && !nextFrame()) || !fillBuffer()) {
-            return readExitCode();
+            return mainProcess ? TaskOutput.newBuilder().setExitCode(0).build() : readExitCode();
         }
         byte[] data = new byte[terminal ? buffer.remaining() : Math.min(frameRemaining, buffer.remaining())];
         buffer.get(data);
@@ -206,7 +233,12 @@ final class DockerExec implements RunningCommand {
     public void write(TaskInput input) throws IOException, ContainerRuntimeException, InterruptedException {
         switch (input.getKindCase()) {
             case DATA -> write(input.getData().asReadOnlyByteBuffer());
-            case END -> channel.shutdownOutput();
+            case END -> {
+                // The engine would end the output of a terminal too.
+                if (!(mainProcess && terminal)) {
+                    channel.shutdownOutput();
+                }
+            }
             case SIZE -> resize(input.getSize());
             case BLOB, KIND_NOT_SET -> log.debug("Ignoring an input type that commands do not accept");
         }
@@ -220,8 +252,9 @@ final class DockerExec implements RunningCommand {
 
     private void resize(TerminalSize size) throws ContainerRuntimeException, InterruptedException {
         try {
-            engine.run("resize exec", REQUEST_TIMEOUT,
-                    docker -> docker.resizeExecCmd(id).withSize(size.getRows(), size.getColumns()).exec());
+            engine.run("resize terminal", REQUEST_TIMEOUT, docker -> mainProcess
+                    ? docker.resizeContainerCmd(id).withSize(size.getRows(), size.getColumns()).exec()
+                    : docker.resizeExecCmd(id).withSize(size.getRows(), size.getColumns()).exec());
         } catch (EngineApiException e) {
             log.debug("Cannot resize the terminal: {}", e.reason());
         }

@@ -8,6 +8,7 @@ import com.github.dockerjava.transport.DockerHttpClient.Request.Method;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import dev.mure.agent.files.TaskFile;
+import dev.mure.agent.runtime.AttachedRun;
 import dev.mure.agent.runtime.ContainerHealth;
 import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerRequest;
@@ -317,6 +318,25 @@ public final class DockerRuntime implements ContainerRuntime {
         containers.start(container, attachments);
         return inspect(container).map(current -> current.toExistingContainer(container))
                 .orElseGet(() -> new ExistingContainer(container, new ContainerState.Absent()));
+    }
+
+    @Override
+    public ExistingContainer startAttached(ContainerRef container, List<TaskFile> local, NetworkAttachments attachments,
+            AttachedRun run) throws ContainerRuntimeException, InterruptedException {
+        DockerExec connection = DockerExec.attach(engine, address, container.id(), run.command());
+        ExistingContainer started;
+        try {
+            started = start(container, local, attachments);
+        } catch (ContainerRuntimeException | InterruptedException | RuntimeException e) {
+            connection.close();
+            throw e;
+        }
+        if (started.state() instanceof ContainerState.Running(long pid) && isProcessOf(container, pid)) {
+            run.connect(connection, () -> !isProcessOf(container, pid));
+        } else {
+            run.connect(connection, () -> !(started.state() instanceof ContainerState.Running));
+        }
+        return started;
     }
 
     @Override

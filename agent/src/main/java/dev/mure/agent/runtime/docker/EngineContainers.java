@@ -241,7 +241,7 @@ final class EngineContainers {
             throws EngineApiException, ContainerRuntimeException, InterruptedException {
         LogRotation cached = logRotation;
         int outages = engine.unreachableCount();
-        if (cached.outages() == outages) {
+        if (cached.outages() == outages || request.attached().isPresent()) {
             return create(image, scope, request, cached.config());
         }
         // Only a container without a log driver of its own reveals the engine's default.

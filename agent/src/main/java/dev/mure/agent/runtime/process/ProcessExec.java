@@ -60,6 +60,11 @@ final class ProcessExec implements RunningCommand {
                 Thread.ofVirtual().name("exec-task").start(() -> killOnTaskExit(taskExit)));
     }
 
+    /** Connects to the main process of a task through the pipes of its shim. */
+    static RunningCommand ofShim(Process shim, boolean terminal) {
+        return new ProcessExec(shim, terminal, shim::waitFor);
+    }
+
     /** Starts the command. If it cannot be started, the returned command exits immediately and outputs the reason. */
     static RunningCommand start(TaskDirectory directory, List<String> detachPrefix, TaskCommand command,
             TaskExit taskExit)
@@ -130,7 +135,7 @@ final class ProcessExec implements RunningCommand {
                 "task " + directory.path().getFileName() + " is not running");
     }
 
-    private static List<String> terminalCommandLine(TaskCommand command) throws ContainerRuntimeException {
+    static List<String> terminalCommandLine(TaskCommand command) throws ContainerRuntimeException {
         if (!Files.isExecutable(Path.of(SCRIPT))) {
             throw new ContainerRuntimeException(ContainerRuntimeException.Kind.APPLICATION,
                     "a terminal for a process needs the program " + SCRIPT + " (package bsdutils): retry without -t");

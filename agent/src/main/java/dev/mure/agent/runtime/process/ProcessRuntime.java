@@ -2,6 +2,7 @@ package dev.mure.agent.runtime.process;
 
 import dev.mure.agent.files.TaskFile;
 import dev.mure.agent.files.TaskFileMounts;
+import dev.mure.agent.runtime.AttachedRun;
 import dev.mure.agent.runtime.ContainerHealth;
 import dev.mure.agent.runtime.ContainerRef;
 import dev.mure.agent.runtime.ContainerRequest;
@@ -270,6 +271,17 @@ public final class ProcessRuntime implements ContainerRuntime {
     @Override
     public ExistingContainer start(ContainerRef container, List<TaskFile> files, NetworkAttachments attachments)
             throws ContainerRuntimeException, InterruptedException {
+        return start(container, files, Optional.empty());
+    }
+
+    @Override
+    public ExistingContainer startAttached(ContainerRef container, List<TaskFile> files, NetworkAttachments attachments,
+            AttachedRun run) throws ContainerRuntimeException, InterruptedException {
+        return start(container, files, Optional.of(run));
+    }
+
+    private ExistingContainer start(ContainerRef container, List<TaskFile> files, Optional<AttachedRun> run)
+            throws ContainerRuntimeException, InterruptedException {
         TaskDirectory directory = directory(container.taskId());
         try {
             ProcessPlan plan = requirePlan(directory);
@@ -279,10 +291,18 @@ public final class ProcessRuntime implements ContainerRuntime {
                 if (!secrets.entries().isEmpty()) {
                     requireFileMounts(files).write(container.taskId(), secrets.entries());
                 }
-                Process process = shim.launch(directory, plan.withVariables(secrets.variables()), executable);
+                ProcessPlan withSecrets = plan.withVariables(secrets.variables());
+                Process process = run.isPresent()
+                        ? shim.launchAttached(directory, withSecrets, executable, run.get().command())
+                        : shim.launch(directory, withSecrets, executable);
                 children.put(container.taskId(), process);
                 var _ = process.onExit().thenRun(() -> children.remove(container.taskId(), process));
-                Shim.awaitStarted(process, container.taskId());
+                if (run.isPresent()) {
+                    Shim.skipStartedLine(process, container.taskId());
+                    run.get().connect(ProcessExec.ofShim(process, run.get().command().hasTerminal()), () -> false);
+                } else {
+                    Shim.awaitStarted(process, container.taskId());
+                }
             }
             if (directory.shim().isEmpty()) {
                 throw new ContainerRuntimeException(ContainerRuntimeException.Kind.INFRASTRUCTURE,

@@ -3,14 +3,17 @@ package dev.mure.agent.runtime.process;
 import dev.mure.agent.runtime.BundledExecutable;
 import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.TimedCall;
+import dev.mure.v1.TaskCommand;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import org.slf4j.Logger;
@@ -27,6 +30,7 @@ record Shim(BundledExecutable script, List<String> detachPrefix, Optional<Path> 
     private static final Logger log = LoggerFactory.getLogger(Shim.class);
 
     private static final Duration START_TIMEOUT = Duration.ofSeconds(10);
+    private static final ProcessBuilder.Redirect NO_INPUT = ProcessBuilder.Redirect.from(Path.of("/dev/null").toFile());
 
     /** Returns the shim whose script is installed next to the task directories. */
     static Shim in(Path tasksDirectory, List<String> detachPrefix) throws IOException {
@@ -38,19 +42,44 @@ record Shim(BundledExecutable script, List<String> detachPrefix, Optional<Path> 
     }
 
     Process launch(TaskDirectory directory, ProcessPlan plan, Path executable) throws IOException {
+        return builder(directory, plan, commandLine(plan, executable))
+                .redirectInput(NO_INPUT)
+                .redirectError(ProcessBuilder.Redirect.appendTo(directory.output().file().toFile()))
+                .start();
+    }
+
+    /** Launches a command whose input and outputs are those of the returned process. */
+    Process launchAttached(TaskDirectory directory, ProcessPlan plan, Path executable, TaskCommand client)
+            throws IOException, ContainerRuntimeException {
+        Files.writeString(directory.path().resolve("attached"), "");
+        List<String> commandLine = commandLine(plan, executable);
+        ProcessBuilder builder = client.hasTerminal()
+                ? builder(directory,
+                        plan.withVariables(Map.of("TERM", plan.environment().getOrDefault("TERM", "xterm"))),
+                        ProcessExec.terminalCommandLine(
+                                client.toBuilder().clearCommand().addAllCommand(commandLine).build()))
+                : builder(directory, plan, commandLine);
+        return (client.getInput() ? builder : builder.redirectInput(NO_INPUT)).start();
+    }
+
+    private static List<String> commandLine(ProcessPlan plan, Path executable) {
+        List<String> commandLine = new ArrayList<>(plan.command());
+        commandLine.set(0, executable.toString());
+        return commandLine;
+    }
+
+    private ProcessBuilder builder(TaskDirectory directory, ProcessPlan plan, List<String> commandLine)
+            throws IOException {
         PackedEnvironment environment = PackedEnvironment.of(plan, env);
         List<String> command = new ArrayList<>(detachPrefix);
         command.addAll(List.of("/bin/sh", script.install().toString(), directory.path().toString()));
         command.addAll(environment.unpack());
         command.addAll(plan.limits());
-        command.add(executable.toString());
-        command.addAll(plan.command().subList(1, plan.command().size()));
-        ProcessBuilder builder = new ProcessBuilder(command).directory(Path.of(plan.directory()).toFile())
-                .redirectInput(ProcessBuilder.Redirect.from(Path.of("/dev/null").toFile()))
-                .redirectError(ProcessBuilder.Redirect.appendTo(directory.output().file().toFile()));
+        command.addAll(commandLine);
+        ProcessBuilder builder = new ProcessBuilder(command).directory(Path.of(plan.directory()).toFile());
         builder.environment().clear();
         builder.environment().putAll(environment.variables());
-        return builder.start();
+        return builder;
     }
 
     /**
@@ -64,5 +93,11 @@ record Shim(BundledExecutable script, List<String> detachPrefix, Optional<Path> 
             }
         });
         log.debug("Task {}: shim {} reported '{}'", taskId, process.pid(), line);
+    }
+
+    /** Like {@link #awaitStarted}, but leaves the command's output that follows the line unread. */
+    static void skipStartedLine(Process process, String taskId) throws ContainerRuntimeException, InterruptedException {
+        byte[] _ = TimedCall.run("start-" + taskId, START_TIMEOUT,
+                () -> process.getInputStream().readNBytes("started\n".length()));
     }
 }

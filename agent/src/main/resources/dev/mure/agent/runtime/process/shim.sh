@@ -4,6 +4,7 @@
 #   DIR/identity    the shim's pid, start time in clock ticks since boot, and boot id
 #   DIR/command     the same for the command; its pid is also its session id and process group id
 #   DIR/output.log  the command's output
+#   DIR/attached    exists if the command gets the input and outputs of this script instead
 #   DIR/exit        the command's exit code, once it has exited
 
 directory=$1
@@ -20,7 +21,7 @@ echo "$pid $start $boot" 2>/dev/null >"$directory/identity" || exit 0
 set +C
 
 # Keeps the shell's messages about signals out of the command's output.
-exec 2>/dev/null
+exec 3>&2 2>/dev/null
 
 # Once the agent has read the "started" line it may send signals: they reach the command, or kill the shell that is
 # about to exec it. A subshell writes the line, because SIGPIPE kills the writer if there is no reader.
@@ -34,7 +35,8 @@ setsid /bin/sh -c '
     # Tasks must not inherit the OOM protection of the agent.
     { echo 0 >/proc/self/oom_score_adj; } 2>/dev/null
     (echo started)
-    exec "$@" </dev/null >>"$directory/output.log" 2>&1
+    [ -e "$directory/attached" ] && exec "$@" 2>&3 3>&-
+    exec "$@" </dev/null >>"$directory/output.log" 2>&1 3>&-
 ' command "$directory" "$task_path" "$@" 2>>"$directory/output.log"
 code=$?
 

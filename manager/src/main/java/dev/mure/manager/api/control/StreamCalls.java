@@ -4,6 +4,7 @@ import dev.mure.docker.StackLabel;
 import dev.mure.manager.api.common.AppliedState;
 import dev.mure.manager.api.common.Statuses;
 import dev.mure.manager.api.streams.AgentStreams;
+import dev.mure.manager.api.streams.RunAttachments;
 import dev.mure.manager.api.streams.TaskCommands;
 import dev.mure.manager.api.streams.TaskLogs;
 import dev.mure.manager.operations.ObjectLookup;
@@ -26,15 +27,17 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
-/** Handles the streaming calls to tasks: logs, exec and port forwarding. */
+/** Handles the streaming calls to tasks: logs, exec, run and port forwarding. */
 public final class StreamCalls implements ControlMethods.MethodGroup {
 
     private final AppliedState state;
     private final TaskLogs logs;
     private final TaskCommands commands;
+    private final RunAttachments runs;
 
     public StreamCalls(AppliedState state, AgentStreams agents) {
         this.state = state;
+        this.runs = new RunAttachments(state, agents);
         this.logs = new TaskLogs(state, agents);
         this.commands = new TaskCommands(agents, target -> runningTask(state.current(), target));
     }
@@ -43,6 +46,7 @@ public final class StreamCalls implements ControlMethods.MethodGroup {
     public void addTo(ControlMethods methods) {
         methods.add(ControlGrpc.getReadLogsMethod(), ServerCalls.asyncServerStreamingCall(this::readLogs));
         methods.add(ControlGrpc.getExecMethod(), ServerCalls.asyncBidiStreamingCall(commands::exec));
+        methods.add(ControlGrpc.getAttachRunMethod(), ServerCalls.asyncBidiStreamingCall(runs::attach));
         methods.add(ControlGrpc.getForwardMethod(), ServerCalls.asyncBidiStreamingCall(commands::forward));
     }
 

@@ -23,6 +23,7 @@ import dev.mure.v1.EndpointSpec;
 import dev.mure.v1.FileContent;
 import dev.mure.v1.Node;
 import dev.mure.v1.NodeDescription;
+import dev.mure.v1.OneOff;
 import dev.mure.v1.Service;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
@@ -32,6 +33,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -208,9 +210,16 @@ final class NodeAssignments {
             state.service(task.getServiceId()).map(Service::getLabelsList).ifPresent(assignment::addAllServiceLabels);
             assignment.setNodeHostname(ExpandedSpec.nodeHostname(state, task));
         }
+        Optional<OneOff> run = state.service(task.getServiceId()).filter(Service::hasOneOff).map(Service::getOneOff);
+        // The agent renders templates with these values.
+        run.ifPresent(origin -> assignment.setOneOff(true).setTaskName(TaskName.of(state, task))
+                .setServiceName(origin.getServiceName()).setSlot(origin.getSlot())
+                .clearServiceLabels().addAllServiceLabels(origin.getServiceLabelsList()));
         if (TaskStates.isDesired(task)
                 && TaskStates.isBefore(task.getStatus().getState(), TaskState.TASK_STATE_READY)) {
-            ServiceLogins.find(state, task.getServiceId(), assignment.getSpec().getContainer().getImage())
+            ServiceLogins
+                    .find(state, run.map(OneOff::getServiceId).orElse(task.getServiceId()),
+                            assignment.getSpec().getContainer().getImage())
                     .ifPresent(assignment::setRegistryLogin);
         }
         return assignment.build();

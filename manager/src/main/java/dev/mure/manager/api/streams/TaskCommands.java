@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
 public final class TaskCommands {
 
     private static final Logger log = LoggerFactory.getLogger(TaskCommands.class);
-    private static final Duration FIRST_REQUEST_TIMEOUT = Duration.ofSeconds(10);
+    static final Duration FIRST_REQUEST_TIMEOUT = Duration.ofSeconds(10);
 
     private final AgentStreams agents;
     private final RunningTasks tasks;
@@ -99,7 +99,7 @@ public final class TaskCommands {
         return client;
     }
 
-    private static <Q> void relay(BlockingCall<Q, TaskOutput> client, Function<Q, TaskInput> input,
+    static <Q> void relay(BlockingCall<Q, TaskOutput> client, Function<Q, TaskInput> input,
             BlockingCall<AgentStreamMessage, TaskInput> agent) throws StatusException, InterruptedException {
         Thread inputThread = Thread.ofVirtual().name("task-input").start(() -> forwardInput(client, input, agent));
         try {

@@ -85,7 +85,7 @@ public final class UpdateFile implements Decision<UpdateFileResponse> {
         for (Service service : users) {
             ServiceSpec spec = views.spec(service);
             ServiceSpec updatedSpec = PinnedFiles.withVersion(spec, kind, previous.getName(), response.getId());
-            if (!service.getRemoved() && !updatedSpec.equals(spec)) {
+            if (!service.getRemoved() && !service.hasOneOff() && !updatedSpec.equals(spec)) {
                 DecisionResult<UpdateServiceResponse> update = new UpdateService(UpdateServiceRequest.newBuilder()
                         .setService(service.getId())
                         .setSpecVersion(service.getSpecVersion())

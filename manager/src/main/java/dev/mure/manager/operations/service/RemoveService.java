@@ -18,7 +18,7 @@ import java.util.Optional;
 
 /**
  * Marks a service as removed, which frees its name immediately, and sets its tasks' desired state to REMOVE. Tasks
- * beyond the first few hundred are left to the planners, which remove them in batches.
+ * beyond the first few hundred are left to the planners, which remove them in batches. Its one-off tasks go with it.
  */
 public record RemoveService(String reference) implements Decision<RemoveServiceResponse> {
 
@@ -34,6 +34,11 @@ public record RemoveService(String reference) implements Decision<RemoveServiceR
                 .limit(MAX_TASKS_PER_TRANSACTION)
                 .map(RemoveService::remove)
                 .forEach(mutations::add);
+        for (Service run : pending.services()) {
+            if (!run.getRemoved() && run.getOneOff().getServiceId().equals(service.getId())) {
+                mutations.addAll(new RemoveService(run.getId()).decide(pending, nowMillis).mutations());
+            }
+        }
         mutations.addAll(ServiceLogins.removeAll(pending, service.getId()));
         return new DecisionResult<>(mutations, Optional.empty(),
                 RemoveServiceResponse.newBuilder().setId(service.getId()).setIndex(pending.index() + 1).build());

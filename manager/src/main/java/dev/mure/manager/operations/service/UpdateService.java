@@ -66,6 +66,7 @@ public record UpdateService(UpdateServiceRequest request, ResolvedImage image,
     @Override
     public DecisionResult<UpdateServiceResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
         Service service = ObjectLookup.service(pending, request.getService());
+        CreateRun.requireNotOneOff(service);
         requireExpectedVersion(service);
         if (ImportPhases.isInProgress(service)) {
             throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "service " + service.getName()

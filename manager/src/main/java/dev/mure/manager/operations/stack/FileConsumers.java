@@ -45,7 +45,8 @@ final class FileConsumers {
         return current.isEmpty()
                 ? List.of()
                 : state.services().stream()
-                        .filter(service -> !service.getRemoved() && !outdatedFiles(service).isEmpty())
+                        .filter(service -> !service.getRemoved() && !service.hasOneOff())
+                        .filter(service -> !outdatedFiles(service).isEmpty())
                         .sorted(Comparator.comparing(Service::getName))
                         .toList();
     }

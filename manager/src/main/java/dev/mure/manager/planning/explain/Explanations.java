@@ -166,6 +166,9 @@ public final class Explanations {
     }
 
     private List<Finding> find(Service service) {
+        if (service.hasOneOff()) {
+            return List.of(); // Its client is told of its problems.
+        }
         List<Finding> findings = new ArrayList<>();
         Optional<Cause> serviceCause = serviceCauses.of(service);
         serviceCause.ifPresent(
@@ -211,6 +214,9 @@ public final class Explanations {
     }
 
     private Optional<Finding> find(Slot slot) {
+        if (state.service(slot.id().serviceId()).filter(Service::hasOneOff).isPresent()) {
+            return Optional.empty();
+        }
         return slotCauses.of(slot).map(cause -> {
             Task task = slot.tasks().getLast();
             return new Finding(Subject.TASK, task.getId(), SlotName.of(state, task), cause,

@@ -127,7 +127,11 @@ final class Remediation {
                     .orElseGet(() -> new Advice("if the data there is not needed any more, let it start elsewhere",
                             "mure volume release " + bindingVolume(task))
                             .withAction(Action.Kind.RELEASE_VOLUME, bindingVolume(task), bindingVolume(task)));
-            case Cause.DataInUse _ -> AWAIT_REMOVAL;
+            case Cause.DataInUse(Task _, var blocker) -> state.service(blocker.task().getServiceId())
+                    .filter(run -> run.hasOneOff() && !run.getRemoved())
+                    .map(run -> new Advice("wait until the command exits, or stop it",
+                            "mure service rm " + run.getName()))
+                    .orElse(AWAIT_REMOVAL);
             case Cause.FailingDomain failing -> FailingDomains.advice(state, failing);
             case Cause.NodeDown(Task task) -> state.node(task.getNodeId())
                     .flatMap(node -> NodeUnavailability.of(node).map(reason -> adviseOnNode(node, reason)))

@@ -70,6 +70,7 @@ public final class Planners {
                 new MovePlanner(ids),
                 new MisplacedTaskPlanner(ids),
                 new MeshPlanner(),
+                new OneOffPlanner(),
                 new RemovalPlanner(batchSize),
                 new ReplicatedPlanner(ids, batchSize),
                 new GlobalPlanner(ids, batchSize),

@@ -41,7 +41,9 @@ public record TaskRequirements(ResourceDemand demand, Constraints constraints, P
         return new TaskRequirements(ResourceDemand.of(service.map(Service::getId).orElse(""), spec),
                 Constraints.of(spec.getPlacement()),
                 Platforms.of(revision), RequiredDevices.of(revision),
-                AgentCompatibility.requiredFields(spec).with(NewFields.of(endpoint)), onlyNodeId,
+                AgentCompatibility.requiredFields(spec).with(NewFields.of(endpoint))
+                        .with(AgentCompatibility.requiredFields(service)),
+                onlyNodeId,
                 TaskStates.hasIngress(endpoint), RequiredNetwork.of(state, spec), predecessorNodeId);
     }
 

@@ -110,7 +110,7 @@ public final class LocalVolumes {
                 .filter(mount -> mount.getType() == Mount.Type.VOLUME && !mount.getSource().isEmpty());
     }
 
-    private static boolean isLocal(Mount mount) {
+    static boolean isLocal(Mount mount) {
         VolumeDriver driver = mount.getVolumeOptions().getDriverConfig();
         return (driver.getName().isEmpty() || driver.getName().equals(LOCAL_DRIVER))
                 && !VolumeNames.requiresPlugin(mount.getSource())

@@ -71,6 +71,10 @@ public final class MoveUsers {
             if (!TaskStates.isDesired(task)) {
                 continue;
             }
+            Optional<Service> run = state.service(task.getServiceId()).filter(Service::hasOneOff);
+            if (run.isPresent()) {
+                return Optional.of(run.get().getName() + ", started by 'mure run', uses it: wait until it exits");
+            }
             if (!task.getOnlyNodeId().isEmpty()) {
                 return Optional
                         .of("global service " + state.service(task.getServiceId()).map(Service::getName).orElse("")

@@ -7,6 +7,7 @@ import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Service;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -16,18 +17,20 @@ import java.util.Optional;
  * Prevents tasks from starting on data that a task of a removed service still uses. Slots serialize the tasks of one
  * service, but nothing else serializes a removed service and the service that is created in its place.
  *
+ * <p>Also keeps other tasks off the data of a one-off task that does not share it, and the reverse ({@link RunData}).
+ *
  * <p>A task on a node that is down counts as running, because it may be until the node returns and reports otherwise.
  *
  * <p>Caches lookups for one state. Tasks without volumes or bind mounts cost one revision lookup.
  */
 public final class RemovalFence {
 
-    /** A task of a removed service that has not terminated, and the data that it uses. */
+    /** A task of a removed service or a one-off task that has not terminated, and the data that it uses. */
     public record Blocker(Task task, DataClaim data) {}
 
     private final ClusterState state;
     private final Map<String, List<Blocker>> blockersByNode = new HashMap<>();
-    private Optional<Boolean> removedDataCache = Optional.empty();
+    private Optional<List<Service>> fencingCache = Optional.empty();
 
     public RemovalFence(ClusterState state) {
         this.state = state;
@@ -45,11 +48,11 @@ public final class RemovalFence {
     public boolean mayBlock(Service service) {
         return state.currentRevision(service)
                 .filter(revision -> LocalVolumes.hasPersistentData(revision.getTask()))
-                .isPresent() && anyRemovedServiceHasData();
+                .isPresent() && !fencingServices().isEmpty();
     }
 
     private boolean mayBlock(Task task) {
-        return LocalVolumes.hasPersistentData(state, task) && anyRemovedServiceHasData();
+        return LocalVolumes.hasPersistentData(state, task) && !fencingServices().isEmpty();
     }
 
     /** Returns the blocker that a held-back task waits for on its node. */
@@ -77,11 +80,20 @@ public final class RemovalFence {
 
     /** Returns, for example, {@code db.1 of a removed service is still stopping on volume pg}. */
     public String describe(Blocker blocker) {
-        return state.service(blocker.task().getServiceId()).map(Service::getName).orElse("") + '.'
-                + blocker.task().getSlot() + " of a removed service is still stopping on " + blocker.data().describe();
+        Service service = state.service(blocker.task().getServiceId()).orElseGet(Service::getDefaultInstance);
+        if (service.hasOneOff()) {
+            return service.getName() + ", started by 'mure run', uses " + blocker.data().describe();
+        }
+        return service.getName() + '.' + blocker.task().getSlot()
+                + (service.getRemoved() ? " of a removed service is still stopping on " : " uses ")
+                + blocker.data().describe();
     }
 
     private Optional<Blocker> find(Task task) {
+        Optional<Service> run = state.service(task.getServiceId()).filter(Service::hasOneOff);
+        if (run.isPresent()) {
+            return RunData.isExclusive(run.get()) ? RunData.otherUser(state, task) : Optional.empty();
+        }
         List<Blocker> blockers = blockersOn(task.getNodeId());
         if (blockers.isEmpty()) {
             return Optional.empty();
@@ -91,11 +103,27 @@ public final class RemovalFence {
     }
 
     private List<Blocker> blockersOn(String nodeId) {
-        return blockersByNode.computeIfAbsent(nodeId, _ -> state.tasksOnNode(nodeId).stream()
-                .filter(task -> TaskStates.occupiesNode(task)
-                        && state.service(task.getServiceId()).filter(Service::getRemoved).isPresent())
-                .flatMap(task -> claims(task).stream().map(claim -> new Blocker(task, claim)))
-                .toList());
+        return blockersByNode.computeIfAbsent(nodeId, this::findBlockersOn);
+    }
+
+    private List<Blocker> findBlockersOn(String nodeId) {
+        List<Blocker> blockers = new ArrayList<>();
+        for (Service service : fencingServices()) {
+            for (Task task : state.tasksOfService(service.getId())) {
+                if (TaskStates.occupiesNode(task)) {
+                    fencedData(service, task, nodeId).forEach(claim -> blockers.add(new Blocker(task, claim)));
+                }
+            }
+        }
+        return blockers;
+    }
+
+    private List<DataClaim> fencedData(Service service, Task task, String nodeId) {
+        boolean sameNode = task.getNodeId().equals(nodeId);
+        if (service.hasOneOff()) {
+            return sameNode ? RunData.writtenBy(state, task) : RunData.writtenOverNetworkBy(state, task);
+        }
+        return sameNode ? claims(task) : List.of();
     }
 
     private List<DataClaim> claims(Task task) {
@@ -104,11 +132,13 @@ public final class RemovalFence {
                 .orElse(List.of());
     }
 
-    private boolean anyRemovedServiceHasData() {
-        removedDataCache = removedDataCache.or(() -> Optional.of(state.services().stream()
-                .filter(Service::getRemoved)
-                .flatMap(service -> state.revisionsOf(service.getId()).stream())
-                .anyMatch(revision -> LocalVolumes.hasPersistentData(revision.getTask()))));
-        return removedDataCache.orElseThrow();
+    /** Returns the removed services and the exclusive one-off jobs that have data. */
+    private List<Service> fencingServices() {
+        fencingCache = fencingCache.or(() -> Optional.of(state.services().stream()
+                .filter(service -> service.hasOneOff() ? RunData.isExclusive(service) : service.getRemoved())
+                .filter(service -> state.revisionsOf(service.getId()).stream()
+                        .anyMatch(revision -> LocalVolumes.hasPersistentData(revision.getTask())))
+                .toList()));
+        return fencingCache.orElseThrow();
     }
 }

@@ -12,6 +12,8 @@ import dev.mure.manager.state.spec.ExpandedSpec;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.NamedObject;
+import dev.mure.v1.OneOff;
+import dev.mure.v1.Service;
 import dev.mure.v1.SlotKey;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
@@ -39,7 +41,11 @@ public final class VolumePlanner implements Planner {
         Map<String, NamedObject> updated = new TreeMap<>();
         Set<SlotId> slots = new TreeSet<>();
         for (Task task : changed.tasksIn(state)) {
-            if (!LocalVolumes.of(state, task).isEmpty() && slots.add(new SlotId(task.getServiceId(), task.getSlot()))) {
+            Optional<Service> run = state.service(task.getServiceId()).filter(Service::hasOneOff);
+            if (run.isPresent()) {
+                recordRun(state, run.get().getOneOff(), task, updated);
+            } else if (!LocalVolumes.of(state, task).isEmpty()
+                    && slots.add(new SlotId(task.getServiceId(), task.getSlot()))) {
                 recordSlot(state, task.getServiceId(), task.getSlot(), updated);
             }
         }
@@ -54,6 +60,21 @@ public final class VolumePlanner implements Planner {
         Plan.Builder plan = new Plan.Builder();
         updated.forEach((name, volume) -> put(state, volume, plan));
         return plan.build();
+    }
+
+    /** A one-off task owns no data. A volume that it is the first to use belongs to its origin, which must find it. */
+    private static void recordRun(ClusterState state, OneOff run, Task task, Map<String, NamedObject> updated) {
+        if (TaskStates.isBefore(task.getStatus().getState(), TaskState.TASK_STATE_STARTING)
+                || task.getStatus().getContainer().getId().isEmpty() || state.node(task.getNodeId()).isEmpty()) {
+            return;
+        }
+        SlotKey origin = SlotKey.newBuilder().setServiceId(run.getServiceId()).setSlot(run.getSlot()).build();
+        for (String name : LocalVolumes.of(state, task)) {
+            if (state.objectNamed(NamedObject.KindCase.VOLUME, name).isEmpty()) {
+                updated.put(name, VolumeRecords.with(recordOf(state, name, task, updated), task.getNodeId(), origin,
+                        service -> state.service(service).isEmpty()));
+            }
+        }
     }
 
     /** Records the volumes of one slot. Of several started tasks the newest counts, because it takes over. */

@@ -43,7 +43,10 @@ public final class ServiceRoutes {
         Route.Builder route = Route.newBuilder()
                 .setServiceId(service.getId())
                 .setServiceName(service.getName())
-                .setStack(StackLabel.stackOf(service.getLabelsList()).orElse(""))
+                // A one-off task resolves names as its origin does.
+                .setStack(StackLabel.stackOf(
+                        service.hasOneOff() ? service.getOneOff().getServiceLabelsList() : service.getLabelsList())
+                        .orElse(""))
                 // While an import is held, the swarm still serves these ports.
                 .addAllPorts(ImportPhases.isHeld(service) ? List.of() : service.getEndpoint().getPortsList())
                 .addAllDomains(ServiceDomain.servedBy(state, service))

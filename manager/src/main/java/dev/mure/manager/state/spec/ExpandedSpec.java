@@ -8,6 +8,7 @@ import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.GenericResource;
 import dev.mure.v1.Node;
 import dev.mure.v1.NodeDescription;
+import dev.mure.v1.OneOff;
 import dev.mure.v1.Revision;
 import dev.mure.v1.Service;
 import dev.mure.v1.Task;
@@ -72,13 +73,20 @@ public final class ExpandedSpec {
             return text;
         }
         Service service = state.service(task.getServiceId()).orElseGet(Service::getDefaultInstance);
+        int slot = task.getSlot();
+        if (service.hasOneOff()) {
+            OneOff run = service.getOneOff();
+            slot = run.getSlot();
+            service = Service.newBuilder().setId(run.getServiceId()).setName(run.getServiceName())
+                    .addAllLabels(run.getServiceLabelsList()).build();
+        }
         NodeDescription node = nodeDescription(state, task);
         try {
             return TaskTemplate.renderValue(text, new TaskTemplate.Task(service.getId(), service.getName(),
                     SpecTemplates.toLabelMap(service.getLabelsList()),
                     new TaskTemplate.Node(task.getNodeId(), nodeHostname(state, task), node.getOs(),
                             node.getArchitecture()),
-                    task.getId(), TaskName.of(state, task), task.getSlot()));
+                    task.getId(), TaskName.of(state, task), slot));
         } catch (IllegalArgumentException e) {
             return text;
         }

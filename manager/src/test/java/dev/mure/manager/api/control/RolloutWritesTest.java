@@ -330,6 +330,7 @@ class RolloutWritesTest {
             ControlGrpc.getExplainMethod().getFullMethodName(), ControlGrpc.getReadLogsMethod().getFullMethodName(),
             ControlGrpc.getExecMethod().getFullMethodName(), ControlGrpc.getForwardMethod().getFullMethodName(),
             ControlGrpc.getUploadImageMethod().getFullMethodName(),
+            ControlGrpc.getAttachRunMethod().getFullMethodName(),
             ControlGrpc.getAcceptLostHistoryMethod().getFullMethodName(),
             ControlGrpc.getPlanLostHistoryMethod().getFullMethodName(),
             ControlGrpc.getCheckHostPathsMethod().getFullMethodName(),

@@ -8,6 +8,7 @@ import dev.mure.manager.api.control.ControlMethods;
 import dev.mure.manager.api.control.Forecaster;
 import dev.mure.manager.operations.ObjectLookup;
 import dev.mure.manager.operations.service.ControlRollout;
+import dev.mure.manager.operations.service.CreateRun;
 import dev.mure.manager.operations.service.CreateService;
 import dev.mure.manager.operations.service.ImportService;
 import dev.mure.manager.operations.service.RemoveService;
@@ -79,6 +80,7 @@ public final class ServiceCalls implements ControlMethods.MethodGroup {
                     false, request.getMessage());
             return request.hasArrival() ? new ImportService(creation, request.getArrival()) : creation;
         });
+        methods.write(ControlGrpc.getCreateRunMethod(), request -> new CreateRun(ids.next(), ids.next(), request));
         methods.unary(ControlGrpc.getLookUpImageMethod(), images::lookUp);
         methods.write(ControlGrpc.getUpdateServiceMethod(), received -> {
             UpdateServiceRequest request = images.pin(received);

@@ -1,0 +1,240 @@
+package dev.mure.agent.runtime;
+
+import dev.mure.v1.ContainerSpec;
+import dev.mure.v1.RunCommand;
+import dev.mure.v1.SecretReference;
+import dev.mure.v1.TaskCommand;
+import dev.mure.v1.TaskInput;
+import dev.mure.v1.TaskOutput;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The main process of a one-off task, as its client's stream sees it. The stream reads and writes; the task's
+ * supervision connects the process and reports how the task ended. Thread-safe.
+ */
+public final class AttachedRun implements RunningCommand {
+    private static final Logger log = LoggerFactory.getLogger(AttachedRun.class);
+    /** More than a client that awaits acknowledgements sends, so that its stream never blocks behind its input. */
+    private static final int MAX_UNWRITTEN = 64;
+    private static final Duration EXIT_POLL_INTERVAL = Duration.ofMillis(100);
+
+    private final RunCommand request;
+    private final Runnable onClose;
+
+    // Guarded by this.
+    private final List<TaskOutput> unread = new ArrayList<>();
+    private Optional<RunningCommand> process = Optional.empty();
+    private Optional<TaskOutput> result = Optional.empty();
+    private final List<TaskInput> unwritten = new ArrayList<>();
+    private int dueAcknowledgements;
+    private boolean outputOpen;
+    private boolean closed;
+
+    /**
+     * @param onClose called when the stream has ended; must not block
+     */
+    public AttachedRun(RunCommand request, Runnable onClose) {
+        this.request = request;
+        this.onClose = onClose;
+    }
+
+    /** Returns the settings of the process's input and terminal. */
+    public TaskCommand command() {
+        return request.getCommand();
+    }
+
+    /** Returns the spec with the client's command, variables, user and directory. */
+    public ContainerSpec applyTo(ContainerSpec original) {
+        TaskCommand command = request.getCommand();
+        ContainerSpec.Builder spec = original.toBuilder().addAllEnv(command.getEnvList()).setTty(command.hasTerminal());
+        if (!request.getEntrypoint().isEmpty()) {
+            spec.clearCommand().addCommand(request.getEntrypoint()).clearArgs().addAllArgs(command.getCommandList());
+        } else if (command.getCommandCount() > 0 && request.hasEntrypoint()) {
+            spec.clearCommand().addAllCommand(command.getCommandList()).clearArgs();
+        } else if (command.getCommandCount() > 0) {
+            spec.clearArgs().addAllArgs(command.getCommandList());
+        }
+        if (!command.getUser().isEmpty()) {
+            spec.setUser(command.getUser());
+        }
+        if (!command.getDir().isEmpty()) {
+            spec.setDir(command.getDir());
+        }
+        // As for exec, the client's variables take precedence over secrets.
+        spec.clearSecrets();
+        for (SecretReference secret : original.getSecretsList()) {
+            if (command.getEnvList().stream().noneMatch(variable -> variable.startsWith(secret.getEnv() + '='))) {
+                spec.addSecrets(secret);
+            } else if (secret.hasFile()) {
+                spec.addSecrets(secret.toBuilder().clearEnv());
+            }
+        }
+        return spec.build();
+    }
+
+    /**
+     * Tells the client that the process has started, forwards its output, and closes the connection at the end of that.
+     *
+     * @param hasExited lifts the backpressure. An engine discards the output that it cannot deliver within two seconds
+     *     of the exit, and no more than its buffers hold is left by then
+     */
+    public void connect(RunningCommand connection, BooleanSupplier hasExited) throws InterruptedException {
+        if (command().getTerminal().getRows() > 0) {
+            try {
+                connection.write(TaskInput.newBuilder().setSize(command().getTerminal()).build());
+            } catch (IOException | ContainerRuntimeException e) {
+                log.debug("Cannot set the size of the terminal", e);
+            }
+        }
+        synchronized (this) {
+            process = Optional.of(connection);
+            outputOpen = true;
+            unread.add(TaskOutput.getDefaultInstance());
+            notifyAll();
+        }
+        Thread.ofVirtual().name("run-output").start(() -> forwardOutput(connection, hasExited));
+        Thread.ofVirtual().name("run-input").start(() -> forwardInput(connection));
+    }
+
+    /** Ends the stream after the remaining output, unless it has a result already. */
+    public synchronized void onExit(int code) {
+        if (process.isEmpty()) {
+            onFailure("the command exited with code " + code + ", but its output was lost");
+        }
+        result = result.or(() -> Optional.of(TaskOutput.newBuilder().setExitCode(code).build()));
+        notifyAll();
+    }
+
+    /** Ends the stream of a process that cannot be executed, as that of an exec command ends. */
+    public synchronized void onExecFailure(String reason) {
+        if (result.isEmpty()) {
+            unread.add(new FailedCommand(reason, command().hasTerminal()).read());
+            result = Optional.of(TaskOutput.newBuilder().setExitCode(FailedCommand.exitCode(reason)).build());
+            notifyAll();
+        }
+    }
+
+    /** Ends the stream with an error, unless it has a result already. */
+    public synchronized void onFailure(String reason) {
+        if (result.isEmpty()) {
+            result = Optional.of(TaskOutput.newBuilder().setTrouble(reason).build());
+            outputOpen = false;
+            notifyAll();
+        }
+    }
+
+    private void forwardOutput(RunningCommand connection, BooleanSupplier hasExited) {
+        try (connection) {
+            for (TaskOutput output = connection.read(); !output.hasExitCode(); output = connection.read()) {
+                enqueue(output, hasExited);
+            }
+        } catch (IOException | ContainerRuntimeException e) {
+            onFailure("the connection to the command broke: " + e.getMessage());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        } finally {
+            synchronized (this) {
+                outputOpen = false;
+                notifyAll();
+            }
+        }
+    }
+
+    /** Discards the output after the stream has ended, so that it does not block a process that is stopping. */
+    private synchronized void enqueue(TaskOutput output, BooleanSupplier hasExited) throws InterruptedException {
+        while (!unread.isEmpty() && !closed && result.isEmpty() && !hasExited.getAsBoolean()) {
+            wait(EXIT_POLL_INTERVAL.toMillis());
+        }
+        if (!closed) {
+            unread.add(output);
+            notifyAll();
+        }
+    }
+
+    private void forwardInput(RunningCommand connection) {
+        try {
+            for (Optional<TaskInput> input = nextInput(); input.isPresent(); input = nextInput()) {
+                try {
+                    connection.write(input.get());
+                } catch (IOException | ContainerRuntimeException e) {
+                    log.debug("The command no longer accepts input", e);
+                }
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    /** Returns empty once the stream has ended. */
+    private synchronized Optional<TaskInput> nextInput() throws InterruptedException {
+        while (unwritten.isEmpty() && !closed) {
+            wait();
+        }
+        if (closed) {
+            return Optional.empty();
+        }
+        if (unwritten.getFirst().hasData()) {
+            dueAcknowledgements++;
+        }
+        notifyAll();
+        return Optional.of(unwritten.removeFirst());
+    }
+
+    /** Returns the next output, the result, or an empty output that acknowledges one chunk of input. */
+    @Override
+    public synchronized TaskOutput read() throws InterruptedException {
+        while (unread.isEmpty() && dueAcknowledgements == 0 && (result.isEmpty() || outputOpen)) {
+            wait();
+        }
+        if (unread.isEmpty() && result.isPresent() && !outputOpen) {
+            return result.get();
+        }
+        if (dueAcknowledgements > 0) {
+            dueAcknowledgements--;
+            return TaskOutput.getDefaultInstance();
+        }
+        notifyAll();
+        return unread.removeFirst();
+    }
+
+    @Override
+    public void write(TaskInput input) throws IOException, ContainerRuntimeException, InterruptedException {
+        RunningCommand connection;
+        synchronized (this) {
+            connection = process.orElseThrow(() -> new IOException("the command has not started"));
+            if (!input.hasSize()) {
+                while (unwritten.size() >= MAX_UNWRITTEN && !closed) {
+                    wait();
+                }
+                if (!closed) {
+                    unwritten.add(input);
+                    notifyAll();
+                }
+                return;
+            }
+        }
+        connection.write(input);
+    }
+
+    /** True once the stream has ended, so that the task must be stopped. */
+    public synchronized boolean isClosed() {
+        return closed;
+    }
+
+    @Override
+    public void close() {
+        synchronized (this) {
+            closed = true;
+            unread.clear();
+            notifyAll();
+        }
+        onClose.run();
+    }
+}

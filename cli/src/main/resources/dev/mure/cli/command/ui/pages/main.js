@@ -47,6 +47,7 @@ function App({ context, flags }) {
         ${context !== 'default' && html`<span class="context">${context}</span>`}
         <nav aria-label="Pages">
           <a class="wide" href="#/" aria-current=${route.kind ? undefined : 'page'}>Overview</a>
+          <a href="#/volumes" aria-current=${route.kind === 'volumes' ? 'page' : undefined}>Volumes</a>
           <a href="#/events" aria-current=${route.kind === 'events' ? 'page' : undefined}>Events</a>
         </nav>
         <input id="find" type="search" aria-label="Find a service or node" placeholder="Find a service or node  /"

@@ -2,11 +2,11 @@
 /** @import * as v1 from 'mure/v1' */
 /** @import { ComponentChildren } from 'preact' */
 import { call } from '../cluster/api.js';
-import { pluralize } from '../format.js';
+import { parseDuration, pluralize } from '../format.js';
 import { html } from '../preact.js';
 import { DrainPlan, RolloutPlan } from './plans.js';
 
-/** @typedef {v1.Action_KindJson | 'SCALE' | 'RUN_NOW' | 'ROLL_BACK_STACK'} Kind */
+/** @typedef {v1.Action_KindJson | 'SCALE' | 'RUN_NOW' | 'BACK_UP_NOW' | 'ROLL_BACK_STACK'} Kind */
 /** @typedef {{kind?: Kind, target?: string, targetName?: string, revision?: string}} Action */
 
 /**
@@ -217,6 +217,20 @@ const releaseVolume = ({ target: name = '' }) => ({
 });
 
 /** @param {Action} action @returns {ActionForm} */
+const backUpNow = ({ target: volume = '' }) => ({
+  title: `Back up ${volume}`,
+  button: () => 'Back up now',
+  command: () => ['volume', 'backup', volume],
+  async plan(_, signal) {
+    const policy = (await call('ListVolumes', { names: [volume] }, signal)).volumes?.[0]?.backups?.policy;
+    const destinations = policy?.destinations?.map(({ s3 }) => s3 ?? 'a node of the cluster').join(' and ') ?? 'a node of the cluster';
+    const pauses = !policy || parseDuration(policy.maxPause) > 0;
+    return { content: html`<p>Saves a snapshot to ${destinations}.${pauses && ' Tasks that use the volume are paused briefly.'}</p>` };
+  },
+  run: (_, request) => call('BackUpVolume', { request, volume }),
+});
+
+/** @param {Action} action @returns {ActionForm} */
 const rollBackStack = ({ target: stack = '' }) => ({
   title: `Roll back ${stack}`,
   button: () => 'Roll back',
@@ -259,5 +273,6 @@ export const ACTIONS = {
   ACTIVATE_NODE: { label: 'Activate', create: activate },
   REMOVE_NODE: { label: 'Remove', create: removeNode },
   RELEASE_VOLUME: { label: 'Release', create: releaseVolume },
+  BACK_UP_NOW: { label: 'Back up now', create: backUpNow },
   ROLL_BACK_STACK: { label: 'Roll back', create: rollBackStack },
 };

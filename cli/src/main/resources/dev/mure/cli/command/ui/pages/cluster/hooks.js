@@ -17,6 +17,7 @@ const IDLE_TIMEOUT_MS = 6000;
 const NO_LEADER_TIMEOUT_MS = 5000;
 const MIN_QUERY_INTERVAL_MS = 1000;
 const DOMAINS_INTERVAL_MS = 5000;
+const VOLUMES_INTERVAL_MS = 2000;
 
 /** @typedef {{reason: string, snapshotTime?: number}} Outage `snapshotTime` is the wall time of the last up-to-date snapshot, if any */
 
@@ -171,6 +172,15 @@ export function useDomains(service, domains) {
     JSON.stringify(domains),
   ]);
   return views;
+}
+
+/** Polls the volumes, which no stream reports. Includes those of which only backups are left. */
+export function useVolumes() {
+  const [state, setState] = useState(/** @type {{volumes?: v1.VolumeViewJson[], error?: CallError}} */ ({}));
+  usePolling('ListVolumes', { withBackupsOnly: true, ...STALE }, VOLUMES_INTERVAL_MS, ({ data, error }) =>
+    setState(({ volumes }) => ({ volumes: data ? (data.volumes ?? []) : volumes, error })),
+  );
+  return state;
 }
 
 /** Records a service's traffic while its page is visible. @param {string} service */

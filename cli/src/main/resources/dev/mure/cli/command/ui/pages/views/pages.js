@@ -6,8 +6,11 @@ import { NodePage } from './node.js';
 import { ServicePage } from './service.js';
 import { ShellPage } from './shell.js';
 import { StackPage } from './stack.js';
+import { VolumesPage } from './volumes.js';
 
-const PAGES = new Map(Object.entries({ services: ServicePage, nodes: NodePage, stacks: StackPage, events: EventsPage, shell: ShellPage }));
+const PAGES = new Map(
+  Object.entries({ services: ServicePage, nodes: NodePage, stacks: StackPage, volumes: VolumesPage, events: EventsPage, shell: ShellPage }),
+);
 
 /** @param {{kind: string, name: string}} route */
 export function Page({ kind, name }) {

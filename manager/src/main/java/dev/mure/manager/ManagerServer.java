@@ -257,7 +257,7 @@ final class ManagerServer {
                 new VolumeCalls(),
                 new VolumeMoveCalls(ids, agents.queries),
                 new UsageCalls(state, agents.usage, agents.traffic),
-                new VolumeBackupCalls(ids, agents.queries),
+                new VolumeBackupCalls(cluster.reads, ids, agents.queries),
                 new NetworkCalls(ids, state),
                 new ImageCalls(state, agents.streams),
                 new DomainCalls(InstantSource.system()), new ReceiverCalls(cluster.decisions),

@@ -302,11 +302,6 @@ public final class Scenario {
         return commit(nodes.reconnectWith(node, NodeDescription.Builder::clearDevices));
     }
 
-    /** Reconnects the node with an agent that has rsync and restic. */
-    public Scenario withRestic(String node) {
-        return reportVolumeSupport(node, "");
-    }
-
     /** Opens a new session in which the agent reports whether it can transfer volumes. */
     public Scenario reportVolumeSupport(String node, String problem) {
         return commit(nodes.reconnectWith(node, description -> description

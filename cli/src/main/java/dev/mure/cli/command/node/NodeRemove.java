@@ -44,6 +44,10 @@ final class NodeRemove implements Command {
                 for (VolumeGone volume : removed.getVolumesList()) {
                     invocation.err().append("mure: ").append(describeLostVolume(volume, node, release)).append('\n');
                 }
+                for (String volume : removed.getLostBackupsList()) {
+                    invocation.err().append("mure: the backups of volume " + volume + " on " + node
+                            + " were lost with it; 'mure volume backup " + volume + "' takes a new one\n");
+                }
             } catch (ControlApiException e) {
                 if (e.code() != Code.NOT_FOUND && e.code() != Code.FAILED_PRECONDITION) {
                     throw e;

@@ -23,7 +23,7 @@ public final class VolumeCommands implements CommandGroup {
 
     @Override
     public List<String> verbs() {
-        return List.of("backup", "backups", "cancel", "inspect", "ls", "move", "release", "rm", "update");
+        return List.of("backup", "backups", "cancel", "inspect", "ls", "move", "release", "restore", "rm", "update");
     }
 
     @Override
@@ -36,6 +36,7 @@ public final class VolumeCommands implements CommandGroup {
             case "ls", "list" -> new VolumeList();
             case "move" -> new VolumeMoveCommand();
             case "release" -> new VolumeRelease();
+            case "restore" -> new VolumeRestoreCommand();
             case "rm", "remove" -> new VolumeRemove();
             case "update" -> new VolumeUpdate();
             default -> null;

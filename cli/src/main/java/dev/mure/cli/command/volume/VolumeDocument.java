@@ -32,7 +32,7 @@ final class VolumeDocument {
         document.put("Scope", DRIVER);
         List<Object> nodes = new ArrayList<>();
         for (VolumeNode node : view.getNodesList()) {
-            nodes.add(node(node));
+            nodes.add(node(view, node));
         }
         document.put("Nodes", nodes);
         if (view.hasBackups()) {
@@ -43,13 +43,13 @@ final class VolumeDocument {
         return document;
     }
 
-    private static TemplateObject node(VolumeNode node) {
+    private static TemplateObject node(VolumeView view, VolumeNode node) {
         TemplateObject document = new TemplateObject();
         document.put("ID", node.getId());
         document.put("Hostname", node.getName());
         document.put("State", DockerText.of(node.getState()));
         document.put("UsedBy", new ArrayList<Object>(node.getUsersList()));
-        String status = VolumeList.status(node);
+        String status = VolumeList.status(view, node);
         if (status.isEmpty()) {
             document.putOmitted("Status", "");
         } else {

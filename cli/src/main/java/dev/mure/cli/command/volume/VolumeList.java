@@ -14,6 +14,7 @@ import dev.mure.v1.Label;
 import dev.mure.v1.ListVolumesRequest;
 import dev.mure.v1.ListVolumesResponse;
 import dev.mure.v1.NodeState;
+import dev.mure.v1.VolumeMove;
 import dev.mure.v1.VolumeNode;
 import dev.mure.v1.VolumeView;
 import java.util.ArrayList;
@@ -124,7 +125,7 @@ final class VolumeList implements Command {
     private static Listing listing(List<Row> rows, Timestamp now) {
         boolean showStatus = false;
         for (Row row : rows) {
-            showStatus |= !status(row.node).isEmpty();
+            showStatus |= !status(row.volume, row.node).isEmpty();
         }
         Listing listing = new Listing(List.of(new Listing.Column("Driver", "DRIVER"),
                 new Listing.Column("Name", "VOLUME NAME"), new Listing.Column("Node", "NODE"),
@@ -134,7 +135,7 @@ final class VolumeList implements Command {
         for (Row row : rows) {
             listing.add(VolumeDocument.DRIVER, row.volume.getVolume().getName(), row.node.getName(),
                     String.join(", ", row.node.getUsersList()), BackupText.newest(row.volume.getBackups(), now),
-                    status(row.node), formatLabels(row.volume),
+                    status(row.volume, row.node), formatLabels(row.volume),
                     VolumeDocument.DRIVER);
         }
         return listing;
@@ -143,7 +144,12 @@ final class VolumeList implements Command {
     /**
      * Returns the status of a volume on a node; empty if nothing is wrong. The table omits the column if all are empty.
      */
-    static String status(VolumeNode node) {
+    static String status(VolumeView volume, VolumeNode node) {
+        VolumeMove move = volume.getMove().getMove();
+        if (volume.hasMove() && !node.getOutdated()
+                && List.of(move.getSourceNodeId(), move.getTargetNodeId(), "").contains(node.getId())) {
+            return (move.hasRestore() ? "being restored: " : "being moved: ") + volume.getMove().getActivity();
+        }
         if (node.getId().isEmpty()) {
             return "on no node";
         }
@@ -151,11 +157,11 @@ final class VolumeList implements Command {
             return "node was removed";
         }
         String down = node.getState() == NodeState.NODE_STATE_DOWN ? "node is down" : "";
-        if (!node.getDeleting()) {
-            return down;
+        if (node.getDeleting()) {
+            String reason = down.isEmpty() ? node.getError() : down;
+            return "being removed" + (reason.isEmpty() ? "" : ": " + reason);
         }
-        return "being removed"
-                + (down.isEmpty() ? node.getError().isEmpty() ? "" : ": " + node.getError() : ": " + down);
+        return node.getOutdated() ? "outdated" + (down.isEmpty() ? "" : "; " + down) : down;
     }
 
     private static String formatLabels(VolumeView volume) {

@@ -10,6 +10,7 @@ import dev.mure.v1.BackUpVolumeResponse;
 import dev.mure.v1.BackupPolicy;
 import dev.mure.v1.ListVolumeSnapshotsResponse;
 import dev.mure.v1.ListVolumesResponse;
+import dev.mure.v1.RestoreVolumeResponse;
 import dev.mure.v1.SetBackupPolicyRequest;
 import dev.mure.v1.SetBackupPolicyResponse;
 import java.io.IOException;
@@ -51,6 +52,30 @@ class VolumeBackupCommandsTest {
         assertThat(CliRun.of(manager, "volume", "inspect", "data", "--format", "json").out())
                 .contains("\"Policy\":{\"backup-schedule\":\"@daily\",\"backup-keep\":\"last=3\"}",
                         "{\"Location\":\"node n2\",\"Snapshot\":\"0123456789\"}");
+    }
+
+    @Test
+    void listsMovesAndOutdatedCopies() throws IOException {
+        manager.close();
+        manager = StubHttpManager.onTcp().respond("ListVolumes", TextFormat.parse("""
+                volumes { volume { name: 'data' } nodes { id: 'a' name: 'n1' } nodes { id: 'b' name: 'n2' outdated: true }
+                  move { move { source_node_id: 'a' target_node_id: 'b' } activity: 'copying to n2' } }
+                """, ListVolumesResponse.class));
+        assertThat(CliRun.of(manager, "volume", "ls", "--format", "{{.Node}} {{.Status}}").out())
+                .isEqualTo("n1 being moved: copying to n2\nn2 outdated\n");
+    }
+
+    @Test
+    void restorePrintsTheSnapshotsAgeAndRejectsAnEmptyName() throws IOException {
+        manager.respond("RestoreVolume", TextFormat.parse("""
+                snapshot { id: '0123456789' time { seconds: 100 } } now { seconds: 400 }
+                location { node_id: 'b' node_name: 'n2' }
+                """, RestoreVolumeResponse.class));
+        assertThat(CliRun.of(manager, "volume", "restore", "data", "--as", "").exitCode())
+                .isEqualTo(ExitCode.WRONG_USAGE);
+        assertThat(CliRun.of(manager, "volume", "restore", "data", "--detach").out())
+                .isEqualTo("restoring snapshot 01234567 of data, taken 5 minutes ago, from node n2\n");
+        assertThat(manager.bodies("RestoreVolume")).hasSize(1);
     }
 
     @Test

@@ -109,6 +109,20 @@ public final class BackupRecords {
                         .filter(task -> LocalVolumes.of(state, task).contains(volume)).isPresent();
     }
 
+    public static boolean hasBackup(ClusterState state, String volume) {
+        return find(state, volume).flatMap(record -> newest(record.getVolumeBackups())).isPresent();
+    }
+
+    /** Returns the volumes of which the node has snapshots. */
+    public static List<String> volumesBackedUpOn(ClusterState state, String nodeId) {
+        return all(state).stream()
+                .filter(record -> record.getVolumeBackups().getLocationsList().stream().anyMatch(
+                        location -> location.getNodeId().equals(nodeId) && location.hasNewest()
+                                && !isDeleting(location)))
+                .map(NamedObject::getName)
+                .toList();
+    }
+
     /** Returns the location of the newest snapshot, preferring the cluster. */
     public static Optional<BackupLocation> newest(VolumeBackups backups) {
         return backups.getLocationsList().stream()

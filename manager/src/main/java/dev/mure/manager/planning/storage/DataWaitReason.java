@@ -44,7 +44,10 @@ public final class DataWaitReason {
         String volumes = String.join(", ", nodesByVolume.keySet());
         String release =
                 "; 'mure volume release " + (nodesByVolume.size() == 1 ? volumes : "VOLUME") + "' lets it start ";
-        String advice = release + "empty elsewhere";
+        String advice = nodesByVolume.entrySet().stream()
+                .filter(volume -> isRestorable(volume.getKey(), volume.getValue())).findFirst()
+                .map(volume -> "; 'mure volume restore " + volume.getKey() + "' restores its newest backup")
+                .orElse(release + "empty elsewhere");
         SortedSet<String> nodes = new TreeSet<>(nodesByVolume.values().iterator().next());
         for (Set<String> holders : nodesByVolume.values()) {
             nodes.retainAll(holders);
@@ -64,6 +67,10 @@ public final class DataWaitReason {
         return "its data (" + volumes + ") is on " + names(nodes) + (problems.contains(Optional.<String>empty())
                 ? ": " + schedulerReason
                 : ", " + problems.getFirst().orElseThrow() + advice);
+    }
+
+    private boolean isRestorable(String volume, Set<String> holders) {
+        return holders.stream().allMatch(node -> state.node(node).isEmpty()) && BackupRecords.hasBackup(state, volume);
     }
 
     /** Returns the text that precedes the scheduler's reason if the target of a move rejects a successor. */

@@ -343,7 +343,7 @@ public final class InMemoryManager implements AutoCloseable {
                 new NetworkCalls(ids, state), new ImageCalls(state, streams),
                 new UsageCalls(state, new UsageQuery(state, this::queryAgent, () -> state.nowMillis() * 1_000_000),
                         new TrafficQuery(this::queryAgent, () -> state.nowMillis() * 1_000_000)),
-                new VolumeBackupCalls(ids, this::queryAgent),
+                new VolumeBackupCalls(reads, ids, this::queryAgent),
                 new ImportCalls(ids, state::nowMillis), new DomainCalls(InstantSource.system()),
                 new ReceiverCalls(decisions),
                 new NodeCalls(decisions, forecaster, new NodeViews(id, leadership, leaderClient, quorum), leadership,

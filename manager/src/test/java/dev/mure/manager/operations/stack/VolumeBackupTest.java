@@ -8,6 +8,7 @@ import dev.mure.manager.api.common.SpecSamples;
 import dev.mure.manager.api.control.stack.ExportedStack;
 import dev.mure.manager.operations.object.BackUpVolume;
 import dev.mure.manager.operations.object.BackupViews;
+import dev.mure.manager.operations.object.MoveVolume;
 import dev.mure.manager.operations.object.PutFile;
 import dev.mure.manager.operations.object.RemoveFile;
 import dev.mure.manager.operations.object.RemoveVolumeBackups;
@@ -18,6 +19,7 @@ import dev.mure.manager.planning.explain.Explanations;
 import dev.mure.manager.planning.explain.ManagerObservations;
 import dev.mure.manager.planning.storage.BackupRecords;
 import dev.mure.manager.planning.storage.NodeVolumeOrders;
+import dev.mure.manager.planning.storage.VolumeMoves;
 import dev.mure.manager.planning.storage.VolumeRecords;
 import dev.mure.manager.planning.storage.VolumeResults;
 import dev.mure.manager.replication.leader.RejectedException;
@@ -31,6 +33,7 @@ import dev.mure.v1.DeployStackResponse;
 import dev.mure.v1.Explanation;
 import dev.mure.v1.FileKind;
 import dev.mure.v1.Mount;
+import dev.mure.v1.MoveVolumeRequest;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.Node;
 import dev.mure.v1.RemoveFileRequest;
@@ -69,7 +72,7 @@ class VolumeBackupTest {
 
     @BeforeEach
     void deployDatabaseOnN1() throws Exception {
-        cluster.withRestic("n1").withRestic("n2");
+        cluster.reportVolumeSupport("n1", "").reportVolumeSupport("n2", "");
         secret("key", "export AWS_ACCESS_KEY_ID=the-id\nAWS_SECRET_ACCESS_KEY='the/key'\n");
         secret("pw", "the password\n");
         deploy("db:1");
@@ -211,6 +214,24 @@ class VolumeBackupTest {
     }
 
     @Test
+    void aMoveOntoTheBackupNodeSuspendsTheRunWhichThenGoesElsewhere() throws Exception {
+        backUp();
+        save("n2", "");
+        backUp();
+        stack.decide(new MoveVolume(MoveVolumeRequest.newBuilder().setName("data").setNode("n2").build(), "m", ""));
+        while (VolumeMoves.active(stack.state(), "data").isPresent()) {
+            assertThat(orders("n2")).noneMatch(VolumeOrder::hasBackup);
+            if (!cluster.stepAgents()) {
+                report("n2", VolumeResult.newBuilder());
+            }
+        }
+        assertThat(orders("n1")).filteredOn(VolumeOrder::hasBackup).singleElement()
+                .satisfies(order -> assertThat(order.getBackup().getSource().getNodeId()).isEqualTo("n2"));
+        assertThat(backups().getLocationsList()).extracting(BackupLocation::getNodeId).containsExactly("n2", "n1");
+        assertThat(backups().hasProblem()).isFalse();
+    }
+
+    @Test
     void aFailedDestinationDoesNotDiscardTheOthersSnapshot() throws Exception {
         set(policy("", "cluster", S3));
         backUp();
@@ -237,12 +258,12 @@ class VolumeBackupTest {
     void anotherNodeTakesOverAndTheOldRepositoryStaysUntilAUserDeletesIt() throws Exception {
         backUp();
         save("n2", "");
-        cluster.availability("n3", Node.Availability.ACTIVE).nodeUp("n3").withRestic("n3");
+        cluster.availability("n3", Node.Availability.ACTIVE).nodeUp("n3").reportVolumeSupport("n3", "");
         backUp();
         cluster.nodeDown("n2");
         pass(1);
         save("n3", "");
-        cluster.nodeUp("n2").withRestic("n2");
+        cluster.nodeUp("n2").reportVolumeSupport("n2", "");
         assertThat(backups().getLocationsList()).extracting(BackupLocation::getNodeId).containsExactly("n2", "n3");
         assertThat(NodeVolumeOrders.of(stack.state(), "n2")).isEqualTo(VolumeOrders.getDefaultInstance());
 
@@ -334,6 +355,8 @@ class VolumeBackupTest {
         assertThat(down.getDetailsList()).anyMatch(line -> line.matches("the newest backup of volume data is 5m.*"));
         assertThat(down.getStep()).endsWith("'mure node rm n1 && mure volume restore data'");
         cluster.removeNode("n1").settleFor(6_000);
+        assertThat(explanation("data-elsewhere").getSummary()).endsWith("restores its newest backup");
+        assertThat(BackupRecords.volumesBackedUpOn(stack.state(), "n2")).containsExactly("data");
         assertThat(explanation("data-elsewhere").getCommand()).isEqualTo("mure volume restore data");
     }
 }

@@ -5,8 +5,8 @@ import dev.mure.manager.api.common.Membership;
 import dev.mure.manager.operations.NextState;
 import dev.mure.manager.operations.ObjectLookup;
 import dev.mure.manager.operations.object.VolumeViews;
+import dev.mure.manager.planning.storage.BackupRecords;
 import dev.mure.manager.planning.storage.NodeRemoval;
-
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
@@ -52,6 +52,7 @@ record RemoveNode(RemoveNodeRequest request, Membership membership, KnownLeader 
         return new DecisionResult<>(mutations, Optional.empty(), RemoveNodeResponse.newBuilder()
                 .setId(node.getId())
                 .addAllVolumes(new VolumeViews(pending).lostVolumes(node.getId()))
+                .addAllLostBackups(BackupRecords.volumesBackedUpOn(pending, node.getId()))
                 .setIndex(NextState.index(pending, mutations))
                 .build());
     }

@@ -1,10 +1,13 @@
 package dev.mure.manager.api.control.object;
 
 import dev.mure.manager.api.common.AgentQueries;
+import dev.mure.manager.api.common.Caller;
+import dev.mure.manager.api.common.ClusterReads;
 import dev.mure.manager.api.control.ControlMethods;
 import dev.mure.manager.api.forwarding.LeaderForwarding;
 import dev.mure.manager.operations.object.BackUpVolume;
 import dev.mure.manager.operations.object.RemoveVolumeBackups;
+import dev.mure.manager.operations.object.RestoreVolume;
 import dev.mure.manager.operations.object.SetBackupPolicy;
 import dev.mure.manager.planning.IdSource;
 import dev.mure.manager.replication.leader.RejectedException;
@@ -12,15 +15,20 @@ import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.ControlGrpc;
 import dev.mure.v1.ListVolumeSnapshotsRequest;
 import dev.mure.v1.ListVolumeSnapshotsResponse;
+import dev.mure.v1.RepositorySnapshots;
+import dev.mure.v1.RestoreVolumeRequest;
+import java.util.List;
 import java.util.Optional;
 
 /** Handles the Control API calls for the backups of volumes. */
 public final class VolumeBackupCalls implements ControlMethods.MethodGroup {
 
+    private final ClusterReads reads;
     private final IdSource ids;
     private final AgentQueries agents;
 
-    public VolumeBackupCalls(IdSource ids, AgentQueries agents) {
+    public VolumeBackupCalls(ClusterReads reads, IdSource ids, AgentQueries agents) {
+        this.reads = reads;
         this.ids = ids;
         this.agents = agents;
     }
@@ -32,6 +40,14 @@ public final class VolumeBackupCalls implements ControlMethods.MethodGroup {
         methods.write(ControlGrpc.getBackUpVolumeMethod(), request -> new BackUpVolume(request.getVolume()));
         methods.write(ControlGrpc.getRemoveVolumeBackupsMethod(), request -> new RemoveVolumeBackups(request, ids));
         methods.read(ControlGrpc.getListVolumeSnapshotsMethod(), this::list);
+        methods.write(ControlGrpc.getRestoreVolumeMethod(), this::restore);
+    }
+
+    /** The leader's applied state has every backup whose result a client can have seen. */
+    private RestoreVolume restore(RestoreVolumeRequest request) throws RejectedException, InterruptedException {
+        List<RepositorySnapshots> repositories = new SnapshotQuery(agents, reads.stale(), LeaderForwarding.timeLeft())
+                .list(request.getVolume(), request.hasFrom() ? Optional.of(request.getFrom()) : Optional.empty());
+        return new RestoreVolume(request, repositories, ids.next(), Caller.current().describe());
     }
 
     private ListVolumeSnapshotsResponse list(ListVolumeSnapshotsRequest request, ClusterState state)

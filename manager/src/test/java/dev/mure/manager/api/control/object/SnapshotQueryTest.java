@@ -1,0 +1,70 @@
+package dev.mure.manager.api.control.object;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import dev.mure.manager.api.common.AgentQueries;
+import dev.mure.manager.operations.object.MoveScenario;
+import dev.mure.manager.planning.Scenario;
+import dev.mure.manager.planning.storage.BackupRecords;
+import dev.mure.v1.AgentResponse;
+import dev.mure.v1.BackupDestination;
+import dev.mure.v1.FileVersion;
+import dev.mure.v1.NamedObject;
+import dev.mure.v1.RepositorySnapshots;
+import dev.mure.v1.VolumeBackups;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+class SnapshotQueryTest {
+
+    private static final BackupDestination S3 = BackupDestination.newBuilder().setS3("https://s3.test/b")
+            .setCredentialsSecret("key").setPasswordSecret("pw").build();
+
+    private final Scenario cluster = new MoveScenario().web;
+    private final List<String> passwords = new CopyOnWriteArrayList<>();
+
+    @BeforeEach
+    void createSecrets() {
+        Map.of("key", "AWS_ACCESS_KEY_ID=id\nAWS_SECRET_ACCESS_KEY=key", "pw", "mine").forEach(
+                (name, text) -> cluster.put(NamedObject.newBuilder().setId(name).setName(name)
+                        .setSecret(FileVersion.newBuilder().setData(ByteString.copyFromUtf8(text))).build()));
+    }
+
+    private List<RepositorySnapshots> list(Optional<BackupDestination> from) throws Exception {
+        AgentQueries agents = (_, query, _) -> {
+            passwords.add(query.getListSnapshots().getRepository().getPassword());
+            AgentResponse.Builder response = AgentResponse.newBuilder();
+            response.getSnapshotsListedBuilder().addSnapshotsBuilder().setId("snapshot");
+            return response.build();
+        };
+        return new SnapshotQuery(agents, cluster.state(), Duration.ofSeconds(30)).list("data", from);
+    }
+
+    @Test
+    void aNewClusterNeedsOnlyTheAddressAndTwoSecrets() throws Exception {
+        assertThatThrownBy(() -> list(Optional.empty())).hasMessageContaining("add --from s3=");
+        assertThat(list(Optional.of(S3)).getFirst().getSnapshotsList()).hasSize(1);
+        assertThat(passwords).containsExactly("mine");
+    }
+
+    @Test
+    void listsEveryKnownRepositoryThatCanBeRead() throws Exception {
+        NamedObject.Builder record = BackupRecords.findOrCreate(cluster.state(), "data").toBuilder();
+        VolumeBackups.Builder backups = record.getVolumeBackupsBuilder().setPassword("generated");
+        backups.addLocationsBuilder().setNodeId("n2");
+        backups.addLocationsBuilder().setNodeId("n3");
+        backups.getPolicyBuilder().addDestinations(S3);
+        cluster.put(record.build()).nodeDown("n2");
+        List<RepositorySnapshots> repositories = list(Optional.empty());
+        assertThat(repositories).extracting(RepositorySnapshots::getError).containsExactly("n2 is down", "", "");
+        assertThat(passwords).containsExactlyInAnyOrder("generated", "mine");
+        assertThat(repositories.toString()).doesNotContain("generated", "mine");
+    }
+}

@@ -1,0 +1,132 @@
+package dev.mure.manager.operations.object;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.util.Timestamps;
+import dev.mure.manager.planning.Scenario;
+import dev.mure.manager.planning.storage.BackupRecords;
+import dev.mure.manager.planning.storage.NodeVolumeOrders;
+import dev.mure.manager.planning.storage.VolumeRecords;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.v1.NamedObject;
+import dev.mure.v1.Placement;
+import dev.mure.v1.RepositorySnapshots;
+import dev.mure.v1.RestoreVolumeRequest;
+import dev.mure.v1.RestoreVolumeResponse;
+import dev.mure.v1.Task;
+import dev.mure.v1.VolumeMove;
+import dev.mure.v1.VolumeSnapshot;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Tests the restore of web.1's volume on n1, whose backups are on n2 and in S3. */
+class RestoreVolumeTest {
+
+    private final MoveScenario cluster = new MoveScenario();
+    private final Scenario web = cluster.web;
+    private final RepositorySnapshots.Builder onNode = RepositorySnapshots.newBuilder().setReaderNodeId("n2");
+    private final RepositorySnapshots.Builder inS3 = RepositorySnapshots.newBuilder().setReaderNodeId("n2");
+    private int lastId;
+
+    @BeforeEach
+    void recordBackups() {
+        onNode.addSnapshots(snapshot("aa1", 100)).addSnapshots(snapshot("aa2", 200)).getLocationBuilder()
+                .setNodeId("n2").setNodeName("n2").setNewest(snapshot("aa2", 200));
+        inS3.addSnapshots(snapshot("bb1", 100)).getLocationBuilder().getDestinationBuilder().setS3("https://s3.test/b");
+        NamedObject.Builder record = BackupRecords.findOrCreate(web.state(), "data").toBuilder();
+        record.getVolumeBackupsBuilder().setPassword("generated").addLocations(onNode.getLocation());
+        web.put(record.build());
+    }
+
+    private static VolumeSnapshot snapshot(String id, long seconds) {
+        return VolumeSnapshot.newBuilder().setId(id).setTime(Timestamps.fromSeconds(seconds)).build();
+    }
+
+    private static RestoreVolumeRequest.Builder data() {
+        return RestoreVolumeRequest.newBuilder().setVolume("data");
+    }
+
+    private RestoreVolumeResponse restore(RestoreVolumeRequest.Builder request) throws RejectedException {
+        return cluster.decide(
+                new RestoreVolume(request.build(), List.of(onNode.build(), inS3.build()), "r" + ++lastId, "admin"));
+    }
+
+    private String complete() {
+        cluster.runUntil(VolumeMove.Phase.COMPLETED);
+        return web.settleFor(6_000).placement();
+    }
+
+    @Test
+    void restoresTheNewestSnapshotInPlaceAndFollowsItWhenRepeated() throws Exception {
+        RestoreVolumeResponse response = restore(data());
+        assertThat(response.getSnapshot().getId()).isEqualTo("aa2");
+        assertThat(NodeVolumeOrders.of(web.state(), "n2").getOrders(0).getExtract().getRepository().getPassword())
+                .isEqualTo("generated");
+        assertThat(restore(data()).getMoveId()).isEqualTo(response.getMoveId());
+        assertThatThrownBy(() -> restore(data().setSnapshot("aa1"))).hasMessageContaining("mure volume cancel data");
+        assertThat(complete()).isEqualTo("1@n1");
+    }
+
+    @Test
+    void aDeadMachineNeedsRemovalOrForceAndTheDataAvoidsTheBackupNode() throws Exception {
+        web.nodeDown("n1").settleFor(1_000);
+        assertThatThrownBy(() -> restore(data())).hasMessageContaining("--force");
+        web.removeNode("n1").settleFor(1_000);
+        assertThat(restore(data()).getWarningsList()).isEmpty();
+        assertThat(complete()).isEqualTo("1@n3");
+    }
+
+    @Test
+    void constraintsTakePrecedenceOverAvoidingTheBackupNode() throws Exception {
+        web.update(spec -> spec.setPlacement(Placement.newBuilder().addConstraints("node.id!=n3"))).settleFor(12_000);
+        web.nodeDown("n1").settleFor(1_000);
+        assertThat(restore(data().setForce(true)).getWarningsList()).singleElement().asString()
+                .startsWith("n2 also has the volume's backups");
+        assertThat(complete()).endsWith("1@n2");
+    }
+
+    @Test
+    void fallsBackToAReadableRepositoryAndSaysWhatIsNewer() throws Exception {
+        onNode.clearSnapshots().setError("n2 is down");
+        assertThat(restore(data()).getWarningsList()).containsExactly("cannot read the backups at node n2, which"
+                + " include a newer one from 1970-01-01T00:03:20Z: n2 is down");
+        assertThat(cluster.move().getRestore().getSnapshotId()).isEqualTo("bb1");
+        assertThat(cluster.move().getRestore().getNodeId()).as("the target downloads it").isEqualTo("n1");
+    }
+
+    @Test
+    void restoresIntoANewVolumeWithoutTouchingTheService() throws Exception {
+        List<Task> tasks = web.tasks(1);
+        restore(data().setNewVolume("test").setSnapshot("aa1"));
+        complete();
+        assertThat(VolumeRecords.holder(web.state(), "test", "n2")).isPresent();
+        assertThat(web.tasks(1)).isEqualTo(tasks);
+        assertThatThrownBy(() -> restore(data().setNewVolume("test"))).hasMessageStartingWith("volume test exists");
+    }
+
+    @Test
+    void theVolumesOfASlotGoToOneNode() throws Exception {
+        web.update(spec -> MoveScenario.mount(spec, "logs")).settleFor(12_000);
+        web.nodeDown("n1").removeNode("n1").settleFor(1_000);
+        assertThat(restore(data()).getWarningsList()).singleElement().asString().contains("also waits for volume logs");
+        assertThat(complete()).doesNotContain("@n");
+        assertThatThrownBy(() -> restore(data().setVolume("logs").setNode("n2")))
+                .hasMessageContaining("also needs volume data, which is on n3");
+        restore(data().setVolume("logs"));
+        assertThat(complete()).isEqualTo("1@n3");
+    }
+
+    @Test
+    void rejectsWhatCannotBeFound() {
+        assertThatThrownBy(() -> restore(data().setSnapshot("aa"))).hasMessageContaining("ambiguous");
+        assertThatThrownBy(() -> restore(data().setSnapshot("cc")))
+                .hasMessage("found no snapshot cc of volume data at node n2 or https://s3.test/b");
+        assertThatThrownBy(() -> restore(data().setNewVolume("../x"))).hasMessageContaining("not a valid name");
+        onNode.clearSnapshots();
+        inS3.clearSnapshots().setError("wrong password");
+        assertThatThrownBy(() -> restore(data())).hasMessage(
+                "found no backup of volume data: cannot read the backups at https://s3.test/b: wrong password");
+    }
+}

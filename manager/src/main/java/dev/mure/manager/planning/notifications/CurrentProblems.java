@@ -1,5 +1,6 @@
 package dev.mure.manager.planning.notifications;
 
+import dev.mure.manager.planning.schedule.ScheduledRuns;
 import com.google.protobuf.util.Timestamps;
 import dev.mure.manager.planning.explain.ProblemKind;
 import dev.mure.manager.state.store.ClusterState;
@@ -38,6 +39,7 @@ final class CurrentProblems {
     private static final Set<String> CERTIFICATE_PROBLEMS = codes(ProblemKind.ACME_TERMS_NOT_AGREED,
             ProblemKind.DOMAIN_UNRESOLVED, ProblemKind.DOMAIN_POINTS_ELSEWHERE, ProblemKind.DOMAIN_PORT_CLOSED,
             ProblemKind.CERTIFICATE_RATE_LIMITED, ProblemKind.CERTIFICATE_FAILED, ProblemKind.CERTIFICATE_EXPIRING);
+    private static final Set<String> BACKUP_PROBLEMS = codes(ProblemKind.BACKUP_FAILED, ProblemKind.BACKUP_OVERDUE);
     /** Findings of a service as a whole that stand in for those of its tasks. */
     private static final Set<String> TASK_PROBLEMS = codes(ProblemKind.RUN_TIMED_OUT, ProblemKind.IMAGE_UNREACHABLE);
 
@@ -92,6 +94,10 @@ final class CurrentProblems {
         return "tasks/" + serviceId;
     }
 
+    static String backupKey(String volume) {
+        return "backup/" + volume;
+    }
+
     private static String outageKey(String nodeId) {
         return "outage/" + nodeId;
     }
@@ -107,6 +113,10 @@ final class CurrentProblems {
         if (CERTIFICATE_PROBLEMS.contains(cause)) {
             // The summary begins with the domain's name. A service may have several names, and may share them.
             return "certificate/" + finding.getSummary().split("[: ]", 2)[0];
+        }
+        if (BACKUP_PROBLEMS.contains(cause)) {
+            // Likewise for volumes.
+            return backupKey(finding.getSummary().replaceFirst("^the backup of volume ", "").split(" ", 2)[0]);
         }
         return cause + '/' + (finding.getId().isEmpty() ? finding.getName() : finding.getId());
     }
@@ -159,12 +169,8 @@ final class CurrentProblems {
 
     /** The findings of a failed run end when the next run starts, which proves nothing yet. */
     private static boolean hasLastRunFailed(Service job) {
-        for (ScheduledRun run : job.getScheduleStatus().getRunsList().reversed()) {
-            if (run.getState() == ScheduledRun.State.FAILED || run.getState() == ScheduledRun.State.SUCCEEDED) {
-                return run.getState() == ScheduledRun.State.FAILED && job.hasSchedule();
-            }
-        }
-        return false;
+        return job.hasSchedule() && ScheduledRuns.lastResult(job.getScheduleStatus())
+                .filter(run -> run.getState() == ScheduledRun.State.FAILED).isPresent();
     }
 
     private static String list(List<String> names) {

@@ -1,5 +1,8 @@
 package dev.mure.manager.planning.notifications;
 
+import dev.mure.manager.planning.schedule.ScheduledRuns;
+import dev.mure.manager.planning.storage.BackupRecords;
+import dev.mure.v1.ScheduledRun;
 import dev.mure.manager.planning.IdSource;
 import dev.mure.manager.planning.StateTime;
 import dev.mure.manager.planning.explain.Explanations;
@@ -84,6 +87,7 @@ public final class NotificationPlanner {
         ProblemTracker tracker = new ProblemTracker(before.getProblemsList(), nowMillis);
         handleStacks(before.getRolledBackDeploymentsList());
         handleEvents(findings, current, tracker);
+        handleBackups(current, tracker);
         tracker.update(current, leaderSinceMillis);
         ledger.clearProblems().addAllProblems(tracker.problems());
 
@@ -104,6 +108,19 @@ public final class NotificationPlanner {
             ledger.addRolledBackDeployments(deployment);
             if (!announced.contains(deployment)) {
                 rollbacks.add(RollbackNotices.ofStack(stack));
+            }
+        }
+    }
+
+    /** A backup's problem lasts until a backup succeeds, and further failures produce no events. */
+    private void handleBackups(CurrentProblems current, ProblemTracker tracker) {
+        for (NamedObject record : BackupRecords.all(state)) {
+            String key = CurrentProblems.backupKey(record.getName());
+            Explanation content = current.announceable().get(key);
+            Optional<ScheduledRun> failed = ScheduledRuns.lastResult(record.getVolumeBackups().getStatus())
+                    .filter(run -> run.getState() == ScheduledRun.State.FAILED);
+            if (content != null && failed.isPresent()) {
+                tracker.onLatestFailure(key, content, StateTime.clockMillis(state, failed.get().getEndedAt()));
             }
         }
     }

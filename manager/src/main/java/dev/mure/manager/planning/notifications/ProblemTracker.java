@@ -50,8 +50,7 @@ final class ProblemTracker {
         problem.clearAbsentSinceClockMillis();
         if (problem.getPhase() != Phase.OPEN) {
             announce(problem, content);
-        } else if (nowMillis - problem.getAnnouncedClockMillis() < REPEAT_DELAY.delay(problem.getRepeats())
-                .toMillis()) {
+        } else if (!isRepeatDue(problem, nowMillis)) {
             problem.setUnannouncedFailures(problem.getUnannouncedFailures() + 1);
         } else {
             Explanation.Builder repeated = content.toBuilder();
@@ -60,6 +59,20 @@ final class ProblemTracker {
             }
             announce(problem.setRepeats(problem.getRepeats() + 1), repeated.build());
         }
+    }
+
+    /** Announces an open problem again if it has had another failure, long enough after its last announcement. */
+    void onLatestFailure(String key, Explanation content, long failedMillis) {
+        TrackedProblem.Builder problem = tracked.get(key);
+        // The time is derived from the wall clock, and so may be in the future.
+        if (problem != null && problem.getPhase() == Phase.OPEN && failedMillis <= nowMillis
+                && isRepeatDue(problem, failedMillis)) {
+            announce(problem.setRepeats(problem.getRepeats() + 1), content);
+        }
+    }
+
+    private static boolean isRepeatDue(TrackedProblem.Builder problem, long failedMillis) {
+        return failedMillis - problem.getAnnouncedClockMillis() >= REPEAT_DELAY.delay(problem.getRepeats()).toMillis();
     }
 
     /** @param leaderSinceMillis the state time since which this leader observes the cluster */

@@ -59,7 +59,9 @@ class RpcFuzzTest {
 
     /** The status codes that result when a handler throws. */
     private static final Set<Status.Code> CRASH_CODES = EnumSet.of(Status.Code.UNKNOWN, Status.Code.INTERNAL);
-    private static final Set<String> EXCLUDED_METHODS = Set.of("mure.v1.Control/LeaveSwarm");
+    /** A test of a receiver would send a request to a random URL. */
+    private static final Set<String> EXCLUDED_METHODS =
+            Set.of("mure.v1.Control/LeaveSwarm", "mure.v1.Control/TestReceiver");
     /** gRPC logs a stack trace here for every malformed request, which would flood the build's output. */
     private static final Logger CALL_FAILURES = Logger.getLogger("io.grpc.internal.SerializingExecutor");
 

@@ -3,6 +3,7 @@ package dev.mure.manager.operations.stack;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.mure.manager.planning.notifications.NotifiedScenario;
 import com.google.protobuf.ByteString;
 import dev.mure.manager.api.common.SpecSamples;
 import dev.mure.manager.api.control.stack.ExportedStack;
@@ -199,6 +200,21 @@ class VolumeBackupTest {
         backUp();
         save("n2", "");
         assertThat(explain()).isEmpty();
+    }
+
+    @Test
+    void eachNightsFailureIsOneNotification() throws Exception {
+        NotifiedScenario notified = new NotifiedScenario(cluster, stack::advance);
+        for (int night = 0; night < 6; night++) {
+            backUp();
+            save("n2", "disk full");
+            assertThat(notified.run(120)).containsExactly("PROBLEM shop_db backup-failed");
+            cluster.advance(Duration.ofDays(1).toMillis());
+            assertThat(notified.run(10)).isEmpty();
+        }
+        backUp();
+        save("n2", "");
+        assertThat(notified.run(60)).containsExactly("RESOLVED shop_db backup-failed");
     }
 
     @Test

@@ -45,8 +45,9 @@ final class EnvironmentReference {
                             "Additional JVM options, such as -Xmx4g. Without them the heap of a manager may grow"
                                     + " to 1 GiB, that of an agent to 256 MiB."),
                     new Entry("HTTPS_PROXY",
-                            "The proxy through which a manager reaches the ACME authority:"
-                                    + " http://[USER:PASSWORD@]HOST:PORT."),
+                            "The proxy through which a manager reaches the ACME authority and the receivers of"
+                                    + " notifications: http://[USER:PASSWORD@]HOST:PORT."),
+                    new Entry("HTTP_PROXY", "The same for receivers whose URL has no TLS."),
                     new Entry("NO_PROXY", "Names, domains and IPv4 ranges that need no proxy, separated by commas."),
                     new Entry("DOCKER_HOST", "The engine of an agent, as with --docker-host.")),
             new Glossary("Starting", "Variable",

@@ -1,8 +1,8 @@
 package dev.mure.manager.planning.notifications;
 
-import dev.mure.manager.planning.schedule.ScheduledRuns;
 import com.google.protobuf.util.Timestamps;
 import dev.mure.manager.planning.explain.ProblemKind;
+import dev.mure.manager.planning.schedule.ScheduledRuns;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Explanation;
 import dev.mure.v1.Explanation.Subject;

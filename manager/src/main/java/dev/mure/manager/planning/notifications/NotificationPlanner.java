@@ -1,12 +1,11 @@
 package dev.mure.manager.planning.notifications;
 
-import dev.mure.manager.planning.schedule.ScheduledRuns;
-import dev.mure.manager.planning.storage.BackupRecords;
-import dev.mure.v1.ScheduledRun;
 import dev.mure.manager.planning.IdSource;
 import dev.mure.manager.planning.StateTime;
 import dev.mure.manager.planning.explain.Explanations;
 import dev.mure.manager.planning.explain.ManagerObservations;
+import dev.mure.manager.planning.schedule.ScheduledRuns;
+import dev.mure.manager.planning.storage.BackupRecords;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Event;
 import dev.mure.v1.Explanation;
@@ -15,6 +14,7 @@ import dev.mure.v1.Mutation;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.Notification;
 import dev.mure.v1.NotificationLedger;
+import dev.mure.v1.ScheduledRun;
 import dev.mure.v1.Urgency;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -3,7 +3,6 @@ package dev.mure.manager.operations.stack;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.mure.manager.planning.notifications.NotifiedScenario;
 import com.google.protobuf.ByteString;
 import dev.mure.manager.api.common.SpecSamples;
 import dev.mure.manager.api.control.stack.ExportedStack;
@@ -18,6 +17,7 @@ import dev.mure.manager.planning.Scenario;
 import dev.mure.manager.planning.StateTime;
 import dev.mure.manager.planning.explain.Explanations;
 import dev.mure.manager.planning.explain.ManagerObservations;
+import dev.mure.manager.planning.notifications.NotifiedScenario;
 import dev.mure.manager.planning.storage.BackupRecords;
 import dev.mure.manager.planning.storage.NodeVolumeOrders;
 import dev.mure.manager.planning.storage.VolumeMoves;

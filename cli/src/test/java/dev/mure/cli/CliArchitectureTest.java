@@ -30,7 +30,8 @@ class CliArchitectureTest {
                         "com.google.protobuf",
                         "com.google.gson.stream", "com.google.gson", "org.apache.commons.compress.archivers.tar",
                         "picocli",
-                        "org.jspecify..", "java..", "javax.net.ssl", "com.sun.net.httpserver")
+                        "org.jspecify..", "java..", "javax.net.ssl", "javax.security.auth.x500",
+                        "com.sun.net.httpserver")
                 .check(CLASSES);
     }
 

@@ -294,9 +294,10 @@ final class ManagerServer {
                 HttpTimeouts.DEFAULT,
                 List.of(new ConnectBridge(inProcess, authentication, HttpTimeouts.DEFAULT),
                         new DockerApiHandler(inProcess, authentication, new DockerApi(random), HttpTimeouts.DEFAULT),
-                        new HealthHandler(this::notReadyReason), new MetricsHandler("/metrics", () -> metrics),
-                        new MetricsHandler("/metrics/usage", this::usageMetrics),
-                        new MetricsHandler("/metrics/usage/tasks",
+                        new HealthHandler(this::notReadyReason),
+                        new MetricsHandler("/metrics", authentication, () -> metrics),
+                        new MetricsHandler("/metrics/usage", authentication, this::usageMetrics),
+                        new MetricsHandler("/metrics/usage/tasks", authentication,
                                 () -> UsageMetrics.ofTasks(agents.usage.measureAll().tasks().toList()))));
     }
 

@@ -119,6 +119,12 @@ public final class Invocation {
         return Endpoints.of(hosts, context, environment).stream().anyMatch(Endpoint.Tls.class::isInstance);
     }
 
+    /** True if this invocation authenticates with a deploy certificate. Needs no manager. */
+    public boolean usesDeployCertificate() {
+        return Endpoints.of(hosts, context, environment).stream()
+                .anyMatch(endpoint -> endpoint instanceof Endpoint.Tls remote && remote.tls().isDeployCertificate());
+    }
+
     /**
      * Creates the request id for a write.
      *

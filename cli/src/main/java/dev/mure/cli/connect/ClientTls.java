@@ -46,6 +46,16 @@ public final class ClientTls {
         return origin;
     }
 
+    /** True if the certificate has the deploy role. One that cannot be parsed is reported on connecting. */
+    public boolean isDeployCertificate() {
+        try {
+            String subject = certificates(credentials.certificate()).getFirst().getSubjectX500Principal().getName();
+            return List.of(subject.split(",", -1)).contains("OU=mure-deploy");
+        } catch (GeneralSecurityException | IllegalArgumentException e) {
+            return false;
+        }
+    }
+
     synchronized SSLSocketFactory socketFactory() {
         if (socketFactory == null) {
             socketFactory = load();

@@ -46,6 +46,8 @@ public final class ComposeProject {
     private static final String SERVICES = "services";
     /** Placeholder for the stack name when the files specify none. */
     private static final String PLACEHOLDER_NAME = "STACK";
+    /** Stands in for omitted content during validation, which rejects an empty secret or config. */
+    private static final ByteString PLACEHOLDER_CONTENT = ByteString.copyFromUtf8("-");
     /** Matches the prefix of a manager's message about a service and, optionally, one of its ports. */
     private static final Pattern SERVICE_MESSAGE_PREFIX =
             Pattern.compile("service (?<name>\\S+): (?<port>publish: (?=(?:port (?<number>\\d+))?))?");
@@ -81,6 +83,7 @@ public final class ComposeProject {
     private final YamlValue document;
     /** The document including the services of inactive profiles. */
     private final YamlValue fullDocument;
+    private boolean omitsFileContent;
 
     private ComposeProject(Input input, Map<String, FlagKeys> flagKeys, ErrorCollector errors) {
         this.errors = errors;
@@ -136,6 +139,15 @@ public final class ComposeProject {
             StackSpec _ = project.reader(PLACEHOLDER_NAME, errors.copy()).read(_ -> ByteString.EMPTY);
         }
         return project;
+    }
+
+    /**
+     * Makes this project return stacks without the content of their secrets and configs, whose files and variables then
+     * need not exist. Builds still read their secrets.
+     */
+    public ComposeProject omitFileContent() {
+        omitsFileContent = true;
+        return this;
     }
 
     /** Returns the top-level {@code name}. */
@@ -202,10 +214,19 @@ public final class ComposeProject {
     /** Returns the spec of the stack, validated by the given checks instead of the managers' rules. */
     StackSpec stack(String name, BiConsumer<StackReader, StackSpec> checks) {
         StackReader reader = reader(name, errors.copy());
-        StackSpec stack = reader.read(file -> SecretAndConfigKeys.readContent(file, loader.contextOf(file, context)));
+        StackSpec stack = reader.read(file -> omitsFileContent
+                ? PLACEHOLDER_CONTENT
+                : SecretAndConfigKeys.readContent(file, loader.contextOf(file, context)));
         checks.accept(reader, stack);
         reader.errors().throwIfAny();
-        return stack;
+        return omitsFileContent ? withoutFileContent(stack) : stack;
+    }
+
+    private static StackSpec withoutFileContent(StackSpec stack) {
+        StackSpec.Builder builder = stack.toBuilder();
+        builder.getSecretsBuilderList().forEach(StackFile.Builder::clearData);
+        builder.getConfigsBuilderList().forEach(StackFile.Builder::clearData);
+        return builder.build();
     }
 
     /** Runs every check that needs no cluster. Without interpolation, only the syntax can be checked. */

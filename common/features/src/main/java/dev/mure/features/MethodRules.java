@@ -38,6 +38,11 @@ public final class MethodRules {
         return method.getOptions().getExtension(MethodOptions.callers);
     }
 
+    /** True if the holders of deploy certificates may call the method too. */
+    public static boolean allowsDeployers(MethodDescriptor method) {
+        return method.getOptions().getExtension(MethodOptions.deployers);
+    }
+
     /** True if the method is not idempotent, so that the caller must be informed whether it was executed. */
     public static boolean isMutating(MethodDescriptor method) {
         return method.getOptions().getIdempotencyLevel() == IdempotencyLevel.IDEMPOTENCY_UNKNOWN;

@@ -18,6 +18,7 @@ import dev.mure.v1.EnrolmentOuterClass;
 import dev.mure.v1.Envelope;
 import dev.mure.v1.FeatureOptions;
 import dev.mure.v1.ManagerMessage;
+import dev.mure.v1.NewValue;
 import dev.mure.v1.PeerOuterClass;
 import dev.mure.v1.ReportRequest;
 import dev.mure.v1.SnapshotHeader;
@@ -208,8 +209,12 @@ class SchemaTest {
             } else if (isMessage(field)) {
                 assertNewFieldsHaveLevel(level, predecessors, field.getMessageType(), seen);
             } else if (field.getJavaType() == FieldDescriptor.JavaType.ENUM) {
-                assertThat(valueNames(field.getEnumType())).as(
-                        "values of %s: new values have no feature level check yet", field.getEnumType().getFullName())
+                List<String> gated = field.getOptions().getExtension(FeatureOptions.newValue).stream()
+                        .filter(value -> value.getSinceLevel() > level && value.getSinceLevel() <= FeatureLevel.CURRENT)
+                        .map(NewValue::getName).filter(name -> released.getEnumType().findValueByName(name) == null)
+                        .toList();
+                assertThat(valueNames(field.getEnumType()).stream().filter(name -> !gated.contains(name)).toList())
+                        .as("values of %s without new_value", field.getFullName())
                         .isEqualTo(valueNames(released.getEnumType()));
             }
         }

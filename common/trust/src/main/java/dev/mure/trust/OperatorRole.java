@@ -9,7 +9,9 @@ public enum OperatorRole {
     /** May use the whole Control API. */
     ADMIN("mure-admin"),
     /** May read everything except secrets, and change nothing. */
-    READ_ONLY("mure-read-only");
+    READ_ONLY("mure-read-only"),
+    /** May deploy the stack that the cluster's record of the certificate names. */
+    DEPLOY("mure-deploy");
 
     private final String unit;
 

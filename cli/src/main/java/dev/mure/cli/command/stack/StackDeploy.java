@@ -97,7 +97,9 @@ final class StackDeploy implements Command {
         Flags flags = invocation.flags();
         ImageChoice choice = imageChoice(flags);
         String message = MessageFlag.value(flags);
-        Application application = ComposeFlags.read(invocation, true, project -> Application.of(project, flags));
+        boolean restricted = invocation.usesDeployCertificate();
+        Application application = ComposeFlags.read(invocation, true,
+                project -> Application.of(restricted ? project.omitFileContent() : project, flags));
         DeployStackRequest.Builder request = DeployStackRequest.newBuilder()
                 .setStack(flags.isSet("--with-registry-auth")
                         ? withLogins(application.stack(), invocation)
@@ -106,7 +108,11 @@ final class StackDeploy implements Command {
                 .setPrune(flags.isSet("--prune"))
                 .setImageChoice(choice)
                 .setMessage(message);
-        RelativeMountCheck.run(invocation, application.project().relativeMounts(application.stack()));
+        if (!restricted) {
+            RelativeMountCheck.run(invocation, application.project().relativeMounts(application.stack()));
+        } else if (application.stack().getSecretsCount() + application.stack().getConfigsCount() > 0) {
+            invocation.warn(List.of("secrets and configs keep their content: a deploy certificate sends none"));
+        }
         try {
             BuiltStack built = application.builds().isEmpty()
                     ? new BuiltStack(request.getStack(), List.of())

@@ -15,6 +15,7 @@ import dev.mure.docker.DockerText;
 import dev.mure.features.ProtoTime;
 import dev.mure.node.Pem;
 import dev.mure.v1.ClientCertificate;
+import dev.mure.v1.DeployScope;
 import dev.mure.v1.GetClusterRequest;
 import dev.mure.v1.GetClusterResponse;
 import dev.mure.v1.GetSwarmStatusRequest;
@@ -51,7 +52,12 @@ final class SwarmClientCertificate implements Command {
                                 + " revoked: protect it like a password."),
                 "With --list print only IDs, with --renew only errors.")
                 .value("--role", "ROLE",
-                        "admin (full access) or read-only (view everything except secrets). Default: read-only.")
+                        "admin (full access), read-only (view everything except secrets) or deploy (release new"
+                                + " versions of one stack, for CI). Default: read-only.")
+                .value("--stack", "STACK", "With --role deploy: the stack that the holder may deploy.")
+                .value("--max-replicas", "NUMBER",
+                        "With --role deploy: the most tasks per service that the holder may ask for, including the"
+                                + " extra ones of an update (default 10).")
                 .value("--valid", "DURATION", "Validity period, 1h to 9600h (default 720h).")
                 .flag("--renewable", "For automation: the holder may renew the certificate until it is revoked.")
                 .value("-o", "--output", "FILE",
@@ -73,7 +79,8 @@ final class SwarmClientCertificate implements Command {
         String renewPath = flags.value("--renew");
         if (renewPath != null) {
             flags.requireNoArguments();
-            for (String other : List.of("--role", "--valid", "--output", "--docker", "--list", "--revoke")) {
+            for (String other : List.of("--role", "--stack", "--max-replicas", "--valid", "--output", "--docker",
+                    "--list", "--revoke")) {
                 if (flags.has(other)) {
                     throw new CliUsageException("--renew keeps a certificate's settings and location: omit " + other);
                 }
@@ -100,6 +107,7 @@ final class SwarmClientCertificate implements Command {
 
     private static ExitCode issue(Invocation invocation, String name) {
         Flags flags = invocation.flags();
+        Optional<DeployScope> scope = deployScope(flags);
         Optional<DockerCertDirectory> docker =
                 Optional.ofNullable(flags.value("--docker")).map(DockerCertDirectory::of);
         String manager = docker.isPresent() ? dockerApiAddress(invocation) : "";
@@ -110,11 +118,13 @@ final class SwarmClientCertificate implements Command {
                 .setRole(parseRole(flags))
                 .setRenewable(flags.isSet("--renewable"))
                 .setPublicKey(ByteString.copyFrom(keyPair.getPublic().getEncoded()));
+        scope.ifPresent(request::setDeployScope);
         if (flags.has("--valid")) {
             request.setValid(ProtoTime.toProto(flags.duration("--valid")));
         }
         IssueClientCertificateResponse response =
                 invocation.client().call(request.build(), IssueClientCertificateResponse.getDefaultInstance());
+        invocation.warn(response.getWarningsList());
         String key = Pem.encode(Pem.PRIVATE_KEY, keyPair.getPrivate().getEncoded());
         if (docker.isPresent()) {
             write(docker.get().path().toString(), () -> docker.get().write(response, key));
@@ -170,8 +180,42 @@ final class SwarmClientCertificate implements Command {
         return switch (role == null ? "read-only" : role) {
             case "admin" -> OperatorRole.OPERATOR_ROLE_ADMIN;
             case "read-only" -> OperatorRole.OPERATOR_ROLE_READ_ONLY;
-            default -> throw new CliUsageException("unknown role " + role + ": expected admin or read-only");
+            case "deploy" -> OperatorRole.OPERATOR_ROLE_DEPLOY;
+            default -> throw new CliUsageException("unknown role " + role + ": expected admin, read-only or deploy");
         };
+    }
+
+    private static String roleName(OperatorRole role) {
+        return switch (role) {
+            case OPERATOR_ROLE_ADMIN -> "admin";
+            case OPERATOR_ROLE_READ_ONLY -> "read-only";
+            case OPERATOR_ROLE_DEPLOY -> "deploy";
+            case OPERATOR_ROLE_UNSPECIFIED, UNRECOGNIZED -> "unknown";
+        };
+    }
+
+    private static Optional<DeployScope> deployScope(Flags flags) {
+        String stack = flags.value("--stack");
+        if (parseRole(flags) != OperatorRole.OPERATOR_ROLE_DEPLOY) {
+            if (stack != null || flags.has("--max-replicas")) {
+                throw new CliUsageException("--stack and --max-replicas need --role deploy");
+            }
+            return Optional.empty();
+        }
+        if (stack == null) {
+            throw new CliUsageException("--role deploy needs --stack STACK");
+        }
+        if (flags.has("--docker")) {
+            throw new CliUsageException("a deploy certificate does not work with Docker's client: omit --docker");
+        }
+        DeployScope.Builder scope = DeployScope.newBuilder().setStack(stack);
+        if (flags.has("--max-replicas")) {
+            scope.setMaxReplicas(flags.count("--max-replicas", Integer.MAX_VALUE));
+            if (scope.getMaxReplicas() == 0) {
+                throw new CliUsageException("--max-replicas must be at least 1");
+            }
+        }
+        return Optional.of(scope.build());
     }
 
     private static KeyPair generateKeyPair() {
@@ -196,14 +240,21 @@ final class SwarmClientCertificate implements Command {
             }
             return ExitCode.OK;
         }
+        boolean hasDeployers = certificates.stream().anyMatch(ClientCertificate::hasDeployScope);
         Listing listing = new Listing(List.of(new Listing.Column("ID", "ID"), new Listing.Column("Name", "NAME"),
                 new Listing.Column("Role", "ROLE"), new Listing.Column("Expires", "EXPIRES"),
-                new Listing.Column("Status", "STATUS"), new Listing.Column("GivenBy", "GIVEN BY")));
+                new Listing.Column("Status", "STATUS"), new Listing.Column("GivenBy", "GIVEN BY"),
+                new Listing.Column("Stack", "STACK", hasDeployers),
+                new Listing.Column("MaxReplicas", "MAX REPLICAS", hasDeployers)));
         long now = invocation.environment().time().now().getEpochSecond();
         for (ClientCertificate certificate : certificates) {
             listing.add(id(certificate), certificate.getName(),
-                    certificate.getRole() == OperatorRole.OPERATOR_ROLE_ADMIN ? "admin" : "read-only",
-                    DockerText.of(certificate.getNotAfter()), status(certificate, now), certificate.getGivenBy());
+                    roleName(certificate.getRole()),
+                    DockerText.of(certificate.getNotAfter()), status(certificate, now), certificate.getGivenBy(),
+                    certificate.getDeployScope().getStack(),
+                    certificate.hasDeployScope()
+                            ? Integer.toString(certificate.getDeployScope().getMaxReplicas())
+                            : "");
         }
         return FormatFlags.print(listing, invocation);
     }

@@ -33,6 +33,10 @@ public final class UiCommand implements Command {
         Flags flags = invocation.flags();
         flags.requireNoArguments();
         int port = flags.has("--port") ? flags.count("--port", MAX_PORT) : 0;
+        if (invocation.usesDeployCertificate()) {
+            throw new CommandException(ExitCode.FAILURE,
+                    "the web UI shows the whole cluster: use an admin or read-only certificate");
+        }
         // Otherwise a wrong address or certificate would be reported only in the browser.
         GetSwarmStatusResponse _ = invocation.client().call(GetSwarmStatusRequest.newBuilder().setOwnView(true).build(),
                 GetSwarmStatusResponse.getDefaultInstance());

@@ -11,6 +11,7 @@ import dev.mure.cli.testing.TestWithManager;
 import dev.mure.node.Pem;
 import dev.mure.v1.ClientCertificate;
 import dev.mure.v1.Cluster;
+import dev.mure.v1.DeployScope;
 import dev.mure.v1.GetClusterResponse;
 import dev.mure.v1.GetSwarmStatusResponse;
 import dev.mure.v1.IssueClientCertificateRequest;
@@ -230,9 +231,32 @@ class SwarmClientCertificateTest extends TestWithManager {
     }
 
     @Test
+    void requestsADeployCertificateAndPrintsTheWarnings() throws IOException {
+        manager.respond("GetSwarmStatus", GetSwarmStatusResponse.getDefaultInstance());
+        manager.respond("IssueClientCertificate",
+                IssueClientCertificateResponse.newBuilder().addWarnings("has access to its hosts").build());
+
+        CliRun run = mure("swarm", "client-certificate", "--role", "deploy", "--stack", "shop", "--max-replicas", "3",
+                "ci");
+
+        assertThat(run.err()).isEqualTo("mure: has access to its hosts\n");
+        assertThat(lastRequest().getRole()).isEqualTo(OperatorRole.OPERATOR_ROLE_DEPLOY);
+        assertThat(lastRequest().getDeployScope())
+                .isEqualTo(DeployScope.newBuilder().setStack("shop").setMaxReplicas(3).build());
+    }
+
+    @Test
+    void aStackAndTheDeployRoleGoOnlyTogether() {
+        assertThat(mure("swarm", "client-certificate", "--role", "deploy", "ci").err())
+                .startsWith("mure: --role deploy needs --stack STACK");
+        assertThat(mure("swarm", "client-certificate", "--role", "admin", "--stack", "shop", "ci").err())
+                .startsWith("mure: --stack and --max-replicas need --role deploy");
+    }
+
+    @Test
     void rejectsAnUnknownRoleOrAMissingName() {
         assertThat(mure("swarm", "client-certificate", "--role", "root", "alice").err())
-                .startsWith("mure: unknown role root: expected admin or read-only");
+                .startsWith("mure: unknown role root: expected admin, read-only or deploy");
         assertThat(mure("swarm", "client-certificate").err()).startsWith("mure: missing argument: NAME");
     }
 }

@@ -1,11 +1,17 @@
 package dev.mure.manager.api.common;
 
+import com.google.protobuf.ByteString;
+import dev.mure.manager.operations.access.DeployPolicy;
+import dev.mure.manager.planning.access.StackIsolation;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.store.ClusterState;
 import dev.mure.trust.NodeIdentity;
 import dev.mure.trust.NodeRole;
 import dev.mure.trust.OperatorIdentity;
 import dev.mure.trust.PeerIdentity;
 import io.grpc.Context;
 import io.grpc.Metadata;
+import java.util.HexFormat;
 import java.util.Optional;
 
 /**
@@ -14,8 +20,10 @@ import java.util.Optional;
  * @param nodeId the id of a worker or manager; empty for other callers
  * @param operator the name in an operator's certificate; empty for other callers, and for local operators on a
  *     manager's host
+ * @param keyDigest SHA-256 of a deployer's public key, which identifies the record of its certificate; empty for other
+ *     callers
  */
-public record Caller(Kind kind, String nodeId, String operator) {
+public record Caller(Kind kind, String nodeId, String operator, ByteString keyDigest) {
 
     /**
      * The header that identifies the original caller of a forwarded request, in the format of {@link #headerValue}.
@@ -34,7 +42,9 @@ public record Caller(Kind kind, String nodeId, String operator) {
         /** An operator with full access: either with an admin certificate, or local to a manager's host. */
         OPERATOR,
         /** An operator with a read-only certificate. */
-        READER
+        READER,
+        /** The holder of a deploy certificate, who is confined to one stack. */
+        DEPLOYER
     }
 
     public static final Caller NOBODY = new Caller(Kind.NOBODY, "");
@@ -52,17 +62,23 @@ public record Caller(Kind kind, String nodeId, String operator) {
         this(kind, nodeId, "");
     }
 
-    /** Returns the caller for the identity in a verified certificate. */
-    public static Caller of(PeerIdentity identity) {
+    /** Creates a caller that is not a deployer. */
+    public Caller(Kind kind, String nodeId, String operator) {
+        this(kind, nodeId, operator, ByteString.EMPTY);
+    }
+
+    /** Returns the caller for the identity and the public key's digest of a verified certificate. */
+    public static Caller of(PeerIdentity identity, ByteString keyDigest) {
         return switch (identity) {
             case NodeIdentity node -> new Caller(switch (node.role()) {
                 case WORKER -> Kind.WORKER;
                 case MANAGER -> Kind.MANAGER;
             }, node.nodeId());
-            case OperatorIdentity operator -> new Caller(switch (operator.role()) {
-                case ADMIN -> Kind.OPERATOR;
-                case READ_ONLY -> Kind.READER;
-            }, "", operator.name());
+            case OperatorIdentity operator -> switch (operator.role()) {
+                case ADMIN -> new Caller(Kind.OPERATOR, "", operator.name());
+                case READ_ONLY -> new Caller(Kind.READER, "", operator.name());
+                case DEPLOY -> new Caller(Kind.DEPLOYER, "", operator.name(), keyDigest);
+            };
         };
     }
 
@@ -74,12 +90,31 @@ public record Caller(Kind kind, String nodeId, String operator) {
             case MANAGER -> "manager " + nodeId;
             case OPERATOR -> operator.isEmpty() ? "an operator on a manager's machine" : "admin " + operator;
             case READER -> "read-only operator " + operator;
+            case DEPLOYER -> "deployer " + operator;
         };
     }
 
     /** Returns the caller of the call that the current thread is serving; {@link #NOBODY} outside a call. */
     public static Caller current() {
         return CONTEXT_KEY.get();
+    }
+
+    public boolean isDeployer() {
+        return kind == Kind.DEPLOYER;
+    }
+
+    /**
+     * Returns the part of the state that the caller may read.
+     *
+     * @throws RejectedException if the caller is a deployer whose certificate is not valid in this state
+     */
+    public ClusterState visiblePart(ClusterState state) throws RejectedException {
+        return isDeployer() ? StackIsolation.of(state, deployPolicy(state).scope().getStack()) : state;
+    }
+
+    /** Returns the policy of a deployer in this state. */
+    public DeployPolicy deployPolicy(ClusterState state) throws RejectedException {
+        return DeployPolicy.ofCertificate(state, keyDigest);
     }
 
     /** True if the caller is authenticated as this node. */
@@ -99,6 +134,9 @@ public record Caller(Kind kind, String nodeId, String operator) {
 
     /** Returns the value of {@link #HEADER} with which one server identifies the caller to another. */
     public String headerValue() {
+        if (isDeployer()) {
+            return kind + " " + operator + " " + HexFormat.of().formatHex(keyDigest.toByteArray());
+        }
         return kind + " " + (isOperator() ? operator : nodeId);
     }
 
@@ -122,6 +160,11 @@ public record Caller(Kind kind, String nodeId, String operator) {
     }
 
     private static Caller fromKindAndName(Kind kind, String name) {
+        if (kind == Kind.DEPLOYER) {
+            int space = name.indexOf(' ');
+            return new Caller(kind, "", name.substring(0, Math.max(0, space)),
+                    ByteString.copyFrom(HexFormat.of().parseHex(name.substring(space + 1))));
+        }
         Caller node = new Caller(kind, name);
         return node.isOperator() ? new Caller(kind, "", name) : node;
     }

@@ -53,6 +53,7 @@ public final class Statuses {
             case NOT_FOUND -> Status.Code.NOT_FOUND;
             case ALREADY_EXISTS -> Status.Code.ALREADY_EXISTS;
             case FAILED_PRECONDITION -> Status.Code.FAILED_PRECONDITION;
+            case DENIED -> Status.Code.PERMISSION_DENIED;
             case CONFLICT -> Status.Code.ABORTED;
             case OUTCOME_UNKNOWN -> Status.Code.UNKNOWN;
             case INTERNAL -> Status.Code.INTERNAL;

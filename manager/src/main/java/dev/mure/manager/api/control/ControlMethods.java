@@ -4,6 +4,7 @@ import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.EnumValueDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
+import dev.mure.manager.api.common.Caller;
 import dev.mure.manager.api.common.ClusterReads;
 import dev.mure.manager.api.common.Freshness;
 import dev.mure.manager.api.common.IdempotentRequest;
@@ -96,6 +97,7 @@ public final class ControlMethods {
         });
     }
 
+    /** Binds a read. For a deployer, the handler gets a state without the other stacks. */
     public <Q extends Message, R extends Message> void read(MethodDescriptor<Q, R> method, ReadHandler<Q, R> handler) {
         unary(method, request -> {
             Consistency requested = consistency(request);
@@ -104,7 +106,8 @@ public final class ControlMethods {
                 Freshness freshness = requested == Consistency.CONSISTENCY_STALE
                         ? Freshness.stale(reads.leaderlessSince())
                         : Freshness.LINEARIZABLE;
-                return freshness.stamp(handler.of(request, state), state, reads.nowMillis());
+                return freshness.stamp(handler.of(request, Caller.current().visiblePart(state)), state,
+                        reads.nowMillis());
             } catch (InterruptedException e) {
                 throw Statuses.interrupted();
             }

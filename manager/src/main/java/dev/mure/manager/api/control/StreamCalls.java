@@ -2,6 +2,7 @@ package dev.mure.manager.api.control;
 
 import dev.mure.docker.StackLabel;
 import dev.mure.manager.api.common.AppliedState;
+import dev.mure.manager.api.common.Caller;
 import dev.mure.manager.api.common.Statuses;
 import dev.mure.manager.api.streams.AgentStreams;
 import dev.mure.manager.api.streams.RunAttachments;
@@ -52,7 +53,7 @@ public final class StreamCalls implements ControlMethods.MethodGroup {
 
     private void readLogs(ReadLogsRequest request, StreamObserver<ReadLogsResponse> out) {
         try {
-            logs.read(selectLogs(state.current(), request), request.getRange(),
+            logs.read(selectLogs(Caller.current().visiblePart(state.current()), request), request.getRange(),
                     request.getReceivedList().stream()
                             .collect(Collectors.toMap(ReadLog::getTaskId, ReadLog::getPosition, (_, last) -> last)),
                     out);

@@ -90,6 +90,11 @@ public final class DockerApi {
         return swarmStatus;
     }
 
+    /** Returns each route as {@code METHOD /PATH}, with asterisks for the variable segments. */
+    public List<String> routes() {
+        return router.describeRoutes();
+    }
+
     /** Handles a request. Never throws: errors are returned as responses. */
     public DockerResponse handle(DockerRequest request) {
         try {

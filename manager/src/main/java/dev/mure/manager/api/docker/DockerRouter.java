@@ -43,6 +43,10 @@ final class DockerRouter {
         return this;
     }
 
+    List<String> describeRoutes() {
+        return routes.stream().map(route -> route.method() + " /" + String.join("/", route.path())).toList();
+    }
+
     /** Returns the handler of the first matching route. */
     Handler find(DockerRequest request) throws DockerApiException {
         return routes.stream()

@@ -154,7 +154,7 @@ public final class EnrolmentService extends EnrolmentGrpc.EnrolmentImplBase {
     public CertificateEnroller.IssuedCertificate renewOwn(byte[] request, NodeIdentity self)
             throws IOException, InterruptedException {
         try {
-            RenewCertificateResponse response = renew(ByteString.copyFrom(request), Caller.of(self));
+            RenewCertificateResponse response = renew(ByteString.copyFrom(request), Caller.of(self, ByteString.EMPTY));
             return CertificateEnroller.IssuedCertificate.parse(response.getCertificate().toByteArray(),
                     response.getRootCertificate().toByteArray(), response.getOutgoingRootCertificate().toByteArray(),
                     response.getCrossCertificate().toByteArray());

@@ -260,8 +260,9 @@ public final class AccessControl implements ServerInterceptor {
 
         static Peer of(X509Certificate certificate) {
             try {
-                Caller caller = Caller.of(PeerIdentity.of(certificate));
-                return new Peer(caller, caller.describe(), ByteString.copyFrom(Certificates.keyDigest(certificate)),
+                ByteString keyDigest = ByteString.copyFrom(Certificates.keyDigest(certificate));
+                Caller caller = Caller.of(PeerIdentity.of(certificate), keyDigest);
+                return new Peer(caller, caller.describe(), keyDigest,
                         caller.operator().isEmpty() ? Optional.empty() : Optional.of(certificate));
             } catch (CertificateException e) {
                 // A certificate that is neither a node's nor an operator's does not pass the handshake.

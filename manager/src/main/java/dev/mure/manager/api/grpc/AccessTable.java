@@ -8,6 +8,7 @@ import dev.mure.v1.ControlGrpc;
 import dev.mure.v1.DispatchGrpc;
 import dev.mure.v1.EnrolmentGrpc;
 import dev.mure.v1.PeerGrpc;
+import io.grpc.MethodDescriptor;
 import io.grpc.ServiceDescriptor;
 import io.grpc.health.v1.HealthGrpc;
 import io.grpc.reflection.v1.ServerReflectionGrpc;
@@ -24,7 +25,8 @@ import java.util.Set;
 final class AccessTable {
 
     private static final Set<Caller.Kind> ANY_CALLER = EnumSet.allOf(Caller.Kind.class);
-    private static final Set<Caller.Kind> AUTHENTICATED = EnumSet.complementOf(EnumSet.of(Caller.Kind.NOBODY));
+    private static final Set<Caller.Kind> HEALTH_WATCHERS =
+            EnumSet.complementOf(EnumSet.of(Caller.Kind.NOBODY, Caller.Kind.DEPLOYER));
 
     private static final Map<String, Set<Caller.Kind>> TABLE = buildTable();
 
@@ -37,9 +39,9 @@ final class AccessTable {
                 PeerGrpc.getServiceDescriptor(), EnrolmentGrpc.getServiceDescriptor())) {
             service.getMethods()
                     .forEach(method -> table.put(method.getFullMethodName(),
-                            kinds(MethodRules.callers(MethodSchema.of(method)))));
+                            kinds(method)));
         }
-        putAllMethods(table, HealthGrpc.getServiceDescriptor(), AUTHENTICATED);
+        putAllMethods(table, HealthGrpc.getServiceDescriptor(), HEALTH_WATCHERS);
         putAllMethods(table, ServerReflectionGrpc.getServiceDescriptor(), kinds(Callers.CALLERS_READERS));
         putAllMethods(table, io.grpc.reflection.v1alpha.ServerReflectionGrpc.getServiceDescriptor(),
                 kinds(Callers.CALLERS_READERS));
@@ -50,6 +52,15 @@ final class AccessTable {
     private static void putAllMethods(Map<String, Set<Caller.Kind>> table, ServiceDescriptor service,
             Set<Caller.Kind> allowed) {
         service.getMethods().forEach(method -> table.put(method.getFullMethodName(), allowed));
+    }
+
+    private static Set<Caller.Kind> kinds(MethodDescriptor<?, ?> method) {
+        Set<Caller.Kind> kinds = EnumSet.noneOf(Caller.Kind.class);
+        kinds.addAll(kinds(MethodRules.callers(MethodSchema.of(method))));
+        if (MethodRules.allowsDeployers(MethodSchema.of(method))) {
+            kinds.add(Caller.Kind.DEPLOYER);
+        }
+        return kinds;
     }
 
     private static Set<Caller.Kind> kinds(Callers callers) {

@@ -55,6 +55,17 @@ public final class ConnectBridge extends Handler.Abstract {
          * @throws StatusException if the caller is denied access
          */
         Caller authenticate(Request request) throws StatusException;
+
+        /** Like {@link #authenticate}, for an API that shows the whole cluster and is therefore closed to deployers. */
+        default Caller authenticateClusterWide(Request request, String api) throws StatusException {
+            Caller caller = authenticate(request);
+            if (caller.isDeployer()) {
+                throw Status.PERMISSION_DENIED
+                        .withDescription(api + " is not allowed for " + caller.describe() + ": use 'mure stack'")
+                        .asException();
+            }
+            return caller;
+        }
     }
 
     /**

@@ -102,7 +102,8 @@ public final class DockerApiHandler extends Handler.Abstract {
         return new DockerRequest(request.getMethod(), segments, query,
                 Objects.requireNonNullElse(request.getHeaders().get("X-Registry-Auth"), ""),
                 new String(RequestBody.read(request, timeouts.body()), StandardCharsets.UTF_8),
-                inProcess.forCaller(authenticator.authenticate(request)), pollState(request));
+                inProcess.forCaller(authenticator.authenticateClusterWide(request, "Docker's API")),
+                pollState(request));
     }
 
     private static PollState pollState(Request request) {

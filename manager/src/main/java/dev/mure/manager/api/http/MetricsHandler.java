@@ -1,7 +1,9 @@
 package dev.mure.manager.api.http;
 
+import dev.mure.manager.api.common.Caller;
 import dev.mure.manager.api.metrics.Metrics;
 import io.grpc.Status;
+import io.grpc.StatusException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import org.eclipse.jetty.http.HttpHeader;
@@ -19,9 +21,11 @@ public final class MetricsHandler extends Handler.Abstract {
     }
 
     private final String path;
+    private final ConnectBridge.Authenticator authenticator;
     private final Source metrics;
 
-    public MetricsHandler(String path, Source metrics) {
+    public MetricsHandler(String path, ConnectBridge.Authenticator authenticator, Source metrics) {
+        this.authenticator = authenticator;
         this.path = path;
         this.metrics = metrics;
     }
@@ -32,9 +36,12 @@ public final class MetricsHandler extends Handler.Abstract {
             return false;
         }
         try {
+            Caller _ = authenticator.authenticateClusterWide(request, path);
             Metrics.Scrape page = metrics.get().scrape(request.getHeaders().get(HttpHeader.ACCEPT));
             JsonResponse.send(response, callback, 200, page.contentType(),
                     page.text().getBytes(StandardCharsets.UTF_8));
+        } catch (StatusException e) {
+            JsonResponse.error(response, callback, e.getStatus());
         } catch (IOException e) {
             JsonResponse.error(response, callback,
                     Status.INTERNAL.withDescription("the metrics can't be written: " + e.getMessage()));

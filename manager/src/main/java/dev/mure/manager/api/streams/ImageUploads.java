@@ -91,6 +91,9 @@ public final class ImageUploads {
         RequestChecks.require(first.hasStart(), "the first request must be a start message");
         UploadStart start = first.getStart();
         ClusterState snapshot = state.current();
+        if (Caller.current().isDeployer()) {
+            Caller.current().deployPolicy(snapshot).images().requirePushable(start.getName());
+        }
         ImageValidation.checkUpload(snapshot, start);
         // An image may contain the same layer twice.
         Map<String, Blob> blobs = new LinkedHashMap<>();

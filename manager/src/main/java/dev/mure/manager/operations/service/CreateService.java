@@ -3,6 +3,7 @@ package dev.mure.manager.operations.service;
 import dev.mure.manager.operations.RequestChecks;
 import dev.mure.manager.operations.SentFields;
 import dev.mure.manager.operations.domain.DomainChecks;
+import dev.mure.manager.planning.access.HostExposure;
 import dev.mure.manager.planning.images.ImageOrigins;
 import dev.mure.manager.planning.traffic.DomainHandover;
 import dev.mure.manager.replication.leader.Decision;
@@ -87,6 +88,7 @@ public record CreateService(String id, ServiceSpec spec, RequestLogin login, Res
                 .addAllWarnings(image.warnings())
                 .addAllWarnings(
                         ImageOrigins.otherStackWarning(pending, TaskSpec.getDefaultInstance(), full).stream().toList())
+                .addAllWarnings(HostExposure.warningsAtChange(pending, ServiceSpec.getDefaultInstance(), full))
                 .addAllWarnings(AnonymousVolumes.onCreate(spec,
                         image.details().orElse(ImageDetails.getDefaultInstance())))
                 .addAllWarnings(

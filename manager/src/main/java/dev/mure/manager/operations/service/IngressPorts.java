@@ -24,7 +24,7 @@ import java.util.stream.Stream;
  * service. As in Docker, an ingress port cannot also be a host port of a task. Conflicts between the host ports of
  * tasks are left to the scheduler.
  */
-final class IngressPorts {
+public final class IngressPorts {
 
     /** Docker's range for automatically assigned ports. */
     private static final int MIN_DYNAMIC_PORT = 30_000;
@@ -57,7 +57,7 @@ final class IngressPorts {
      * @param serviceId the id of the spec's service
      * @throws RejectedException if another service has one of the ports
      */
-    static ServiceSpec assign(ClusterState state, String serviceId, ServiceSpec spec) throws RejectedException {
+    public static ServiceSpec assign(ClusterState state, String serviceId, ServiceSpec spec) throws RejectedException {
         if (spec.getEndpoint().getPortsCount() == 0 && spec.getTask().getPortsCount() == 0) {
             return spec;
         }

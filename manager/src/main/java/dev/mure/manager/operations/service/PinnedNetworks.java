@@ -32,7 +32,7 @@ public final class PinnedNetworks {
      * @param serviceId the id of the spec's service
      * @throws RejectedException if a network does not exist or has no virtual IP left
      */
-    static ServiceSpec pin(ClusterState state, String serviceId, ServiceSpec spec) throws RejectedException {
+    public static ServiceSpec pin(ClusterState state, String serviceId, ServiceSpec spec) throws RejectedException {
         if (TaskNetworks.of(spec.getTask()).isEmpty()) {
             return spec;
         }

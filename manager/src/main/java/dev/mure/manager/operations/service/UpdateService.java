@@ -8,6 +8,7 @@ import dev.mure.manager.operations.domain.DomainChecks;
 import dev.mure.manager.planning.CurrentSpec;
 import dev.mure.manager.planning.ImportPhases;
 import dev.mure.manager.planning.RolloutStates;
+import dev.mure.manager.planning.access.HostExposure;
 import dev.mure.manager.planning.images.ImageOrigins;
 import dev.mure.manager.planning.images.PushedImages;
 import dev.mure.manager.planning.judging.TrafficWatches;
@@ -89,6 +90,7 @@ public record UpdateService(UpdateServiceRequest request, ResolvedImage image,
             List<String> warnings = new ArrayList<>(LostNodes.check(pending, before.getTask(), after));
             warnings.addAll(new ScheduleChange(pending, service, after).warnings());
             ImageOrigins.otherStackWarning(pending, before.getTask(), after).ifPresent(warnings::add);
+            warnings.addAll(HostExposure.warningsAtChange(pending, before, after));
             CurrentSpec current = new CurrentSpec(pending, service);
             boolean continuesRun = keepsRun || (sameImage
                     && current.continuesRun(TaskPolicies.withPolicies(after.getTask(), before.getTask())));

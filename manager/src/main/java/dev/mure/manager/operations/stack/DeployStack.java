@@ -13,6 +13,7 @@ import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.spec.StackValidation;
+import dev.mure.v1.DeployScope;
 import dev.mure.v1.DeployStackRequest;
 import dev.mure.v1.DeployStackResponse;
 import dev.mure.v1.Mutation;
@@ -23,6 +24,7 @@ import dev.mure.v1.Stack;
 import dev.mure.v1.StackRollout;
 import dev.mure.v1.StackService;
 import dev.mure.v1.StackSpec;
+import dev.mure.v1.StackStep;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -38,6 +40,7 @@ public final class DeployStack implements Decision<DeployStackResponse> {
     private final Map<String, ResolvedImage> images;
     private final IdSource ids;
     private final String author;
+    private final Optional<DeployScope> scope;
 
     /**
      * Creates the decision for one deployment.
@@ -46,6 +49,13 @@ public final class DeployStack implements Decision<DeployStackResponse> {
      * @param author the caller that requested the deployment
      */
     public DeployStack(DeployStackRequest request, Map<String, ResolvedImage> images, IdSource ids, String author) {
+        this(request, images, ids, author, Optional.empty());
+    }
+
+    /** Creates the decision for a deployment whose steps may have to stay within the scope of a deploy certificate. */
+    DeployStack(DeployStackRequest request, Map<String, ResolvedImage> images, IdSource ids, String author,
+            Optional<DeployScope> scope) {
+        this.scope = scope;
         this.request = request;
         this.images = images;
         this.ids = ids;
@@ -76,13 +86,19 @@ public final class DeployStack implements Decision<DeployStackResponse> {
                 .addAllReplacedBackupPolicies(unfinished.getReplacedBackupPoliciesList())
                 .addAllNewObjectIds(unfinished.getNewObjectIdsList());
         new StackObjects(transaction, ids, rollout, response).apply(spec);
-        new StackBackups(transaction).deploy(spec, rollout, response);
+        if (scope.isEmpty()) {
+            new StackBackups(transaction).deploy(spec, rollout, response);
+        }
         FileConsumers consumers = new FileConsumers(transaction.state(), rollout.getReplacedFileIdsList());
         rollout.addAllSteps(
                 new StackPlanBuilder(transaction, ids, images, consumers, response).build(request,
                         StackStates.deployed(current),
                         unfinished));
 
+        if (scope.isPresent()) {
+            rollout.setDeployScope(scope.get());
+            keepDependencies(rollout, current);
+        }
         acknowledgeRollbacks(transaction, spec);
 
         Stack.Builder next = Stack.newBuilder().setRollout(rollout);
@@ -105,6 +121,14 @@ public final class DeployStack implements Decision<DeployStackResponse> {
                 .setRolloutIndex(hasChanges ? rollout.getIndex() : 0)
                 .setIndex(NextState.index(pending, transaction.mutations()))
                 .build());
+    }
+
+    /** A deployer cannot change dependencies, not even by omitting a service from the files. */
+    private static void keepDependencies(StackRollout.Builder rollout, Stack current) {
+        Map<String, List<String>> dependencies = StackStates.dependencies(current);
+        for (StackStep.Builder step : rollout.getStepsBuilderList()) {
+            step.clearDependsOn().addAllDependsOn(dependencies.getOrDefault(step.getServiceName(), List.of()));
+        }
     }
 
     /** A service whose files were reverted gets no new rollout, so its automatic rollback would be reported forever. */

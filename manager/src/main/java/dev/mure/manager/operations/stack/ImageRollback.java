@@ -1,5 +1,6 @@
 package dev.mure.manager.operations.stack;
 
+import dev.mure.manager.operations.access.DeployPolicy;
 import dev.mure.manager.operations.service.ServiceViews;
 import dev.mure.manager.planning.images.PushedImages;
 import dev.mure.manager.planning.rollout.Rollback;
@@ -16,6 +17,7 @@ import dev.mure.v1.Revision;
 import dev.mure.v1.Service;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.ServiceVersion;
+import dev.mure.v1.StackRolloutOrBuilder;
 import dev.mure.v1.StackStep;
 import dev.mure.v1.TaskSpec;
 import java.util.List;
@@ -56,7 +58,7 @@ record ImageRollback(TransactionBuilder transaction) {
      * Gives a finished job its earlier image back, with the container settings and labels that belong to it, and does
      * not run it. A job that failed stays as it is, for its log and a manual retry.
      */
-    void restoreJob(StackStep.Builder step) throws RejectedException {
+    void restoreJob(StackStep.Builder step, StackRolloutOrBuilder rollout) throws RejectedException {
         ClusterState state = transaction.state();
         ServiceVersion before = step.getBefore();
         Optional<Service> job = state.serviceByName(step.getServiceName())
@@ -64,6 +66,9 @@ record ImageRollback(TransactionBuilder transaction) {
         if (job.isEmpty() || !step.getTouched() || !before.hasSpec() || !JobRuns.isFinished(state, job.get())
                 || hasImage(state.currentRevision(job.get()).orElseThrow(), before)) {
             return;
+        }
+        if (rollout.hasDeployScope()) {
+            new DeployPolicy(state, rollout.getDeployScope()).checkStep(step.build(), true);
         }
         // A rollback does not raise the feature level for this, which would prevent a downgrade.
         if (state.featureLevel() >= FileConsumers.CONTINUED_RUNS_LEVEL) {

@@ -29,18 +29,23 @@ record JobRollback(TransactionBuilder transaction, Service job) {
     /**
      * Keeps the job if possible. Returns false if it is to be removed instead: it never ran, or the deployment added it
      * and it finished or has a schedule.
+     *
+     * @param evenIfUnstarted keeps a job that never ran, because a deployer could not create it again
      */
-    boolean tryKeep(StackStep.Builder step) throws RejectedException {
+    boolean tryKeep(StackStep.Builder step, boolean evenIfUnstarted) throws RejectedException {
         if (job.hasScheduleStatus() || JobRuns.isFinished(transaction.state(), job)) {
             return step.hasBefore();
         }
         List<Slot> slots = Slot.existingOf(transaction.state(), job.getId());
         int attempted = (int) slots.stream().filter(this::wasAttempted).count();
-        if (attempted == 0) {
+        if (attempted == 0 && !evenIfUnstarted) {
             return false;
         }
         ServiceSpec.Builder spec = new ServiceViews(transaction.state()).spec(job).toBuilder();
-        spec.getTaskBuilder().getRestartBuilder().setCondition(RestartPolicy.Condition.NONE);
+        // A job without completions has no task to restart.
+        if (attempted > 0 || !spec.hasReplicatedJob()) {
+            spec.getTaskBuilder().getRestartBuilder().setCondition(RestartPolicy.Condition.NONE);
+        }
         if (spec.hasReplicatedJob()) {
             spec.getReplicatedJobBuilder().setTotalCompletions(attempted);
         }

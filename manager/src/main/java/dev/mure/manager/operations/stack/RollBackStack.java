@@ -9,6 +9,7 @@ import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.DeployScope;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.RollBackStackResponse;
 import dev.mure.v1.RolloutState;
@@ -19,8 +20,15 @@ import java.util.Optional;
 /**
  * Rolls back the latest deployment of a stack that has not been rolled back yet. A rollback that stopped partway is
  * retried.
+ *
+ * @param scope the scope within which the steps must stay; empty for an admin
  */
-public record RollBackStack(String name, IdSource ids, String author) implements Decision<RollBackStackResponse> {
+public record RollBackStack(String name, IdSource ids, String author,
+        Optional<DeployScope> scope) implements Decision<RollBackStackResponse> {
+
+    public RollBackStack(String name, IdSource ids, String author) {
+        this(name, ids, author, Optional.empty());
+    }
 
     @Override
     public DecisionResult<RollBackStackResponse> decide(ClusterState pending, long nowMillis) throws RejectedException {
@@ -35,8 +43,10 @@ public record RollBackStack(String name, IdSource ids, String author) implements
                                 + " has no earlier deployment to roll back to: deploy the files that you want"));
         TransactionBuilder transaction = new TransactionBuilder(pending, nowMillis);
         if (target.getState() != RolloutState.ROLLOUT_STATE_ROLLBACK_STARTED) {
-            ReconcileStack.beginRollback(transaction, ids, existing.orElseThrow(),
-                    target.toBuilder().setAuthor(author).clearFailure().clearFailedService(),
+            StackRollout.Builder rollback =
+                    target.toBuilder().setAuthor(author).clearFailure().clearFailedService().clearDeployScope();
+            scope.ifPresent(rollback::setDeployScope);
+            ReconcileStack.beginRollback(transaction, ids, existing.orElseThrow(), rollback,
                     "manually requested rollback");
         }
         return new DecisionResult<>(transaction.mutations(), Optional.empty(), RollBackStackResponse.newBuilder()

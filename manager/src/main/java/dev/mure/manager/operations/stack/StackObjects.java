@@ -69,7 +69,7 @@ public record StackObjects(TransactionBuilder transaction, IdSource ids, StackRo
         return Effect.CREATED;
     }
 
-    private static boolean differs(Network current, Network desired) {
+    static boolean differs(Network current, Network desired) {
         return current.getInternal() != desired.getInternal() || current.getAttachable() != desired.getAttachable()
                 || !current.getOptionsList().containsAll(desired.getOptionsList())
                 || (!desired.getSubnet().isEmpty() && !desired.getSubnet().equals(current.getSubnet()));

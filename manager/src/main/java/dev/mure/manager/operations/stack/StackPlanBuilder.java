@@ -229,17 +229,21 @@ final class StackPlanBuilder {
                 .clearLabels()
                 .addAllLabels(StackLabel.withStack(service.getSpec().getLabelsList(), stack))
                 .build();
-        // A temporary problem on the nodes must not detach a service from its network.
-        boolean attached = transaction.state().serviceByName(spec.getName())
-                .filter(existing -> !TaskNetworks.of(transaction.state(), existing).isEmpty()).isPresent();
-        DefaultNetwork unsupported =
-                DefaultNetwork.of(spec).ifUnsupportedOn(attached ? List.of() : transaction.state().nodes());
+        DefaultNetwork unsupported = unsupportedNetwork(transaction.state(), spec);
         warnings.addAll(unsupported.warning());
         ServiceVersion.Builder version = ServiceVersion.newBuilder().setSpec(unsupported.removeFrom(spec));
         if (service.hasRegistryLogin()) {
             version.setRegistryLogin(service.getRegistryLogin());
         }
         return version;
+    }
+
+    /** Returns the default network, if the service has to run without it. */
+    static DefaultNetwork unsupportedNetwork(ClusterState state, ServiceSpec spec) {
+        // A temporary problem on the nodes must not detach a service from its network.
+        boolean attached = state.serviceByName(spec.getName())
+                .filter(existing -> !TaskNetworks.of(state, existing).isEmpty()).isPresent();
+        return DefaultNetwork.of(spec).ifUnsupportedOn(attached ? List.of() : state.nodes());
     }
 
     /**

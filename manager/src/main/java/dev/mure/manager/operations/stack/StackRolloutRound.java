@@ -247,7 +247,7 @@ record StackRolloutRound(TransactionBuilder transaction, IdSource ids, StackRoll
     private void restoreJobImages() {
         for (StackStep.Builder step : rollout.getStepsBuilderList()) {
             try {
-                new ImageRollback(transaction).restoreJob(step);
+                new ImageRollback(transaction).restoreJob(step, rollout);
             } catch (RejectedException rejection) {
                 fail(step,
                         new StepStatus(StepStatus.Kind.FAILED, step.getServiceName() + ": " + rejection.getMessage()));

@@ -1,5 +1,6 @@
 package dev.mure.manager.operations.stack;
 
+import dev.mure.manager.operations.access.DeployPolicy;
 import dev.mure.manager.operations.service.RemoveService;
 import dev.mure.manager.operations.service.ServiceViews;
 import dev.mure.manager.planning.IdSource;
@@ -30,11 +31,15 @@ record StepApplier(TransactionBuilder transaction, IdSource ids, StackRolloutOrB
     /** Removes, creates, restores or updates the step's service. */
     void apply(StackStep.Builder step) throws RejectedException {
         boolean rollingBack = StackStates.isRollback(rollout);
+        if (rollout.hasDeployScope()) {
+            // An admin may have changed the service since the request was checked.
+            new DeployPolicy(transaction.state(), rollout.getDeployScope()).checkStep(step.build(), rollingBack);
+        }
         boolean removesService = step.getGoes();
         Optional<Service> service = serviceOf(step);
         if (rollingBack && removesService && service.filter(Service::hasJob).isPresent()) {
             // A job's work cannot be undone, so one that has run may stay, with its logs.
-            boolean kept = new JobRollback(transaction, service.get()).tryKeep(step);
+            boolean kept = new JobRollback(transaction, service.get()).tryKeep(step, rollout.hasDeployScope());
             if (kept) {
                 markDone(step.clearGoes());
                 return;

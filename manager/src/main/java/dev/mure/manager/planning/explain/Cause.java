@@ -5,6 +5,7 @@ import dev.mure.manager.planning.scheduler.RejectedNode;
 import dev.mure.manager.planning.storage.RemovalFence;
 import dev.mure.manager.state.history.LostHistory;
 import dev.mure.v1.BackupProblem;
+import dev.mure.v1.ClientCertificate;
 import dev.mure.v1.DeliveryFailure;
 import dev.mure.v1.Domain;
 import dev.mure.v1.DomainView;
@@ -42,6 +43,14 @@ sealed interface Cause {
         @Override
         public ProblemKind problem() {
             return ProblemKind.ROOT_OUT_OF_TIME;
+        }
+    }
+
+    /** Deploy certificates expire soon or have expired; the earliest is first. */
+    record DeployCertificatesExpiring(List<ClientCertificate> certificates, Instant now) implements Cause {
+        @Override
+        public ProblemKind problem() {
+            return ProblemKind.DEPLOY_CERTIFICATE_EXPIRING;
         }
     }
 

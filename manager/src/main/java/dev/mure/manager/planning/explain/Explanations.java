@@ -61,6 +61,8 @@ public final class Explanations {
     public List<Explanation> all() {
         List<Finding> findings = new ArrayList<>(findClusterWide());
         findings.addAll(ReceiverCauses.find(state, nowMillis));
+        DeployCertificateCauses.of(state, nowMillis)
+                .ifPresent(cause -> findings.add(new Finding(Subject.CLUSTER, "", "cluster", cause)));
         state.nodes().stream().sorted(Comparator.comparing(Node::getName)).map(this::find).forEach(findings::addAll);
         state.services().stream().sorted(Comparator.comparing(Service::getName))
                 .flatMap(service -> find(service).stream())

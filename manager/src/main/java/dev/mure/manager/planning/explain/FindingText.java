@@ -91,6 +91,7 @@ final class FindingText {
             case Cause.Leaderless(ProblemKind _, String description) -> description;
             case Cause.HistoryLost(LostHistory lost) -> LostHistoryText.summary(lost);
             case Cause.FailingDomain failing -> FailingDomains.summary(failing);
+            case Cause.DeployCertificatesExpiring expiring -> DeployCertificateCauses.summary(expiring);
             case Cause.RootNotValid(String validity) -> "its root certificate is valid only from " + validity
                     + ": a clock was wrong when it was created";
             case Cause.UnreachableManager(Node _, var since) ->
@@ -197,6 +198,7 @@ final class FindingText {
             case Cause.ClosedPort(var _, var port) -> port.nodes().size() == 1
                     ? List.of()
                     : port.nodes().stream().map(failure -> failure.node().getName() + ": " + failure.reason()).toList();
+            case Cause.DeployCertificatesExpiring expiring -> DeployCertificateCauses.details(expiring);
             case Cause.RootNotValid _ ->
                     List.of("nodes still trust each other; curl and other programs don't trust managers");
             case Cause.Draining(Node _, var tasks) -> tasks.stream()

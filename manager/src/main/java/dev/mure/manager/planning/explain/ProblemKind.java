@@ -6,6 +6,8 @@ import java.util.Locale;
 public enum ProblemKind {
     // Problems of the managers.
     QUORUM_LOST, NO_LEADER, HISTORY_LOST, MANAGER_SILENT, MANAGER_STALLED, ROOT_OUT_OF_TIME,
+    // Problems of a client certificate.
+    DEPLOY_CERTIFICATE_EXPIRING,
     // Problems of a node.
     NODE_DOWN, ENGINE_TROUBLE, NODE_DRAINING, NODE_AVOIDED, NODE_CLONED, NETWORK_CUT_OFF, NETWORK_OUTDATED,
     // A task cannot be scheduled.

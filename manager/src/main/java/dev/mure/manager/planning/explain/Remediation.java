@@ -84,6 +84,7 @@ final class Remediation {
                     ? new Advice("start the missing managers again", "systemctl start mure-manager")
                     : new Advice("wait a moment; if no leader is elected, check the managers", "mure swarm status");
             case Cause.HistoryLost(LostHistory lost) -> LostHistoryText.advice(lost);
+            case Cause.DeployCertificatesExpiring expiring -> DeployCertificateCauses.advice(expiring);
             case Cause.RootNotValid _ ->
                     new Advice("rotate it once the managers' clocks are correct", "mure swarm ca --rotate");
             case Cause.UnreachableManager(Node node, var _) ->

@@ -44,6 +44,7 @@ final class RootCauses {
             case Cause.HistoryLost(LostHistory lost) -> LostHistoryText.since(lost);
             case Cause.UnreachableManager(var _, Instant since) -> Optional.of(ProtoTime.toTimestamp(since));
             case Cause.StalledManager(var _, Instant since) -> Optional.of(ProtoTime.toTimestamp(since));
+            case Cause.DeployCertificatesExpiring _ -> Optional.empty();
             case Cause.ClonedNode _ -> Optional.empty();
             case Cause.UnavailableNode(Node node, var _) -> downSince(node);
             case Cause.NodeDown(Task task) -> state.node(task.getNodeId()).flatMap(RootCauses::downSince);

@@ -38,6 +38,7 @@ final class Urgencies {
             case Cause.NotListening(var _, var task, var _) ->
                     TaskStates.isRunning(task) ? Urgency.URGENCY_BROKEN : Urgency.URGENCY_NOTE;
             case Cause.ClonedNode _,Cause.StalledManager _ -> Urgency.URGENCY_BROKEN;
+            case Cause.DeployCertificatesExpiring _ -> Urgency.URGENCY_WAITS;
             case Cause.HistoryLost _ -> Urgency.URGENCY_BROKEN;
             case Cause.ClosedDomainPort _,Cause.FailingDomain _ -> Urgency.URGENCY_BROKEN;
             case Cause.RunTimedOut _ -> Urgency.URGENCY_BROKEN;

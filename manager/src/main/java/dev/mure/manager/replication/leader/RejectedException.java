@@ -17,6 +17,8 @@ public final class RejectedException extends Exception {
         FAILED_PRECONDITION,
         /** The state that the request was based on has changed; the caller must read it again. */
         CONFLICT,
+        /** The caller's role does not permit the request. */
+        DENIED,
         /** The request may have been applied before, but too long ago to determine. */
         OUTCOME_UNKNOWN,
         /** The request cannot be evaluated because of a bug in Mure. */
@@ -42,7 +44,7 @@ public final class RejectedException extends Exception {
 
     /** True if the rejection is a verdict on the request, rather than a failure to reach one. */
     public boolean isFinal() {
-        return kind != Kind.OUTCOME_UNKNOWN && kind != Kind.INTERNAL;
+        return kind != Kind.OUTCOME_UNKNOWN && kind != Kind.INTERNAL && kind != Kind.DENIED;
     }
 
     public Kind kind() {

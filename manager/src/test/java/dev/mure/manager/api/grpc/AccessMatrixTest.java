@@ -145,6 +145,31 @@ class AccessMatrixTest {
         }
     }
 
+    /** A method is closed to deployers until both its schema and the document name them. */
+    @Test
+    void aDeployerMayCallOnlyTheDocumentedMethods() throws Exception {
+        Channel deployer = connect(trust.operator("ci", OperatorRole.DEPLOY).grpcSslContext());
+        Metadata headers = new Caller(Caller.Kind.DEPLOYER, "", "ci", ByteString.copyFromUtf8("key")).headers();
+        headers.put(LeaderClient.FORWARDED, "1");
+        Channel forwarded = ClientInterceptors.intercept(connect(GrpcTls.client(tls("m1"))),
+                MetadataUtils.newAttachHeadersInterceptor(headers));
+        String documented = Files.readAllLines(DOCUMENT).stream()
+                .filter(line -> line.startsWith("Deployers may call")).findFirst().orElseThrow();
+        List<ServiceDescriptor> services = new ArrayList<>(MURE_SERVICES);
+        services.add(ServerReflectionGrpc.getServiceDescriptor());
+        services.add(io.grpc.reflection.v1alpha.ServerReflectionGrpc.getServiceDescriptor());
+
+        for (ServiceDescriptor service : services) {
+            for (MethodDescriptor<?, ?> method : service.getMethods()) {
+                boolean allowed = documented.contains("`" + method.getBareMethodName() + "`")
+                        || AccessTable.allows(Caller.Kind.NOBODY, method.getFullMethodName());
+                assertThat(List.of(accessCell(deployer, method), accessCell(forwarded, method)))
+                        .as(method.getFullMethodName()).containsOnly(allowed ? "yes" : "no");
+            }
+        }
+        assertThat(accessCell(deployer, HealthGrpc.getWatchMethod())).isEqualTo("no");
+    }
+
     /** The original client should retry on another manager, and must not get a permission error for its own request. */
     @Test
     void rejectsARequestForwardedByADemotedManagerAsNotLeading() {

@@ -81,7 +81,9 @@ abstract class HttpServerFixture {
                         new NodeTls(InMemoryManager.TRUST.credentials("m1", NodeRole.MANAGER)).serverContext())),
                 timeouts, List.of(new ProbeHandler(), new ConnectBridge(inProcessChannel, authentication, timeouts),
                         new DockerApiHandler(inProcessChannel, authentication, new DockerApi(new Random(1)), timeouts),
-                        new HealthHandler(() -> notReadyReason)));
+                        new HealthHandler(() -> notReadyReason), new MetricsHandler("/metrics", authentication, () -> {
+                            throw new AssertionError("no test may get the metrics");
+                        })));
         server.start();
     }
 

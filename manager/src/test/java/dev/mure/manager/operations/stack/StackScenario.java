@@ -142,7 +142,11 @@ final class StackScenario {
     }
 
     DeployStackResponse deploy(boolean prune) throws RejectedException {
-        return deploy(prune, StackSpec.newBuilder()
+        return deploy(prune, stackSpec());
+    }
+
+    StackSpec stackSpec() {
+        return StackSpec.newBuilder()
                 .setName("shop")
                 .addAllConfigs(configs.entrySet()
                         .stream()
@@ -151,7 +155,7 @@ final class StackScenario {
                                 .setData(ByteString.copyFromUtf8(config.getValue()))
                                 .build())
                         .toList())
-                .addAllServices(services.values().stream().map(StackService.Builder::build).toList()).build());
+                .addAllServices(services.values().stream().map(StackService.Builder::build).toList()).build();
     }
 
     DeployStackResponse deploy(boolean prune, StackSpec stack) throws RejectedException {
@@ -220,7 +224,7 @@ final class StackScenario {
         decide(new RemoveStack("shop", this::nextId));
     }
 
-    private String nextId() {
+    String nextId() {
         return "id" + ++lastId;
     }
 

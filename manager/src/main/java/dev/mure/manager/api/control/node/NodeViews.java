@@ -1,11 +1,13 @@
 package dev.mure.manager.api.control.node;
 
+import dev.mure.manager.api.common.Caller;
 import dev.mure.manager.api.common.KnownLeader;
 import dev.mure.manager.api.common.PageCursor;
 import dev.mure.manager.api.common.ResultPage;
 import dev.mure.manager.api.control.service.ServiceQuery;
 import dev.mure.manager.api.forwarding.LeaderClient;
 import dev.mure.manager.api.forwarding.Quorum;
+import dev.mure.manager.planning.access.StackIsolation;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Consistency;
@@ -56,8 +58,9 @@ public final class NodeViews {
 
     private NodeView view(Node node, String leaderId, Predicate<String> isReachable) {
         boolean reachable = node.hasManager() && (node.getId().equals(selfId) || isReachable.test(node.getId()));
+        Node effective = withEffectiveState(node, reachable);
         return NodeView.newBuilder()
-                .setNode(withEffectiveState(node, reachable))
+                .setNode(Caller.current().isDeployer() ? StackIsolation.placementView(effective) : effective)
                 .setSelf(node.getId().equals(selfId))
                 .setLeader(node.hasManager() && node.getId().equals(leaderId))
                 .setReachable(reachable)

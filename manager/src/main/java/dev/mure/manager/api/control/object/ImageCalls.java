@@ -1,6 +1,7 @@
 package dev.mure.manager.api.control.object;
 
 import dev.mure.manager.api.common.AppliedState;
+import dev.mure.manager.api.common.Caller;
 import dev.mure.manager.api.common.PageCursor;
 import dev.mure.manager.api.common.ResultPage;
 import dev.mure.manager.api.control.ControlMethods;
@@ -12,6 +13,7 @@ import dev.mure.manager.planning.images.ImageCopies;
 import dev.mure.manager.planning.images.ImageUsage;
 import dev.mure.manager.planning.images.ImageUsers;
 import dev.mure.manager.planning.images.PushedImages;
+import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.ControlGrpc;
@@ -19,6 +21,8 @@ import dev.mure.v1.ImageView;
 import dev.mure.v1.ListImagesRequest;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.Node;
+import dev.mure.v1.PutImageRequest;
+import dev.mure.v1.PutImageResponse;
 import io.grpc.stub.ServerCalls;
 
 /** Handles the Control API calls for pushed images. */
@@ -35,10 +39,19 @@ public final class ImageCalls implements ControlMethods.MethodGroup {
     @Override
     public void addTo(ControlMethods methods) {
         methods.add(ControlGrpc.getUploadImageMethod(), ServerCalls.asyncBidiStreamingCall(uploads::accept));
-        methods.write(ControlGrpc.getPutImageMethod(), PutImage::new);
+        methods.write(ControlGrpc.getPutImageMethod(), ImageCalls::put);
         methods.write(ControlGrpc.getRemoveImageMethod(),
                 request -> new RemoveImage(request.getName(), request.getPrune()));
         methods.list(ControlGrpc.getListImagesMethod(), this::list);
+    }
+
+    private static Decision<PutImageResponse> put(PutImageRequest request) {
+        Caller caller = Caller.current();
+        if (!caller.isDeployer()) {
+            return new PutImage(request);
+        }
+        return (pending, nowMillis) -> new PutImage(caller.deployPolicy(pending).images().checkPush(request))
+                .decide(pending, nowMillis);
     }
 
     private ResultPage<ImageView> list(ListImagesRequest request, ClusterState state) throws RejectedException {

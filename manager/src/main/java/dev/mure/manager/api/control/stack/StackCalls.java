@@ -9,15 +9,18 @@ import dev.mure.manager.api.control.ControlMethods;
 import dev.mure.manager.api.control.service.ImageResolver;
 import dev.mure.manager.api.forwarding.LeaderForwarding;
 import dev.mure.manager.operations.NextState;
+import dev.mure.manager.operations.access.DeployPolicy;
 import dev.mure.manager.operations.object.ImageValidation;
 import dev.mure.manager.operations.service.PinnedImage;
 import dev.mure.manager.operations.service.ResolvedImage;
 import dev.mure.manager.operations.stack.DeployStack;
 import dev.mure.manager.operations.stack.RemoveStack;
+import dev.mure.manager.operations.stack.RestrictedDeployment;
 import dev.mure.manager.operations.stack.RollBackStack;
 import dev.mure.manager.planning.IdSource;
 import dev.mure.manager.planning.images.ImageOrigins;
 import dev.mure.manager.planning.images.PushedImages;
+import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.Decisions;
 import dev.mure.manager.replication.leader.NotLeadingException;
@@ -34,6 +37,7 @@ import dev.mure.v1.Mutation;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.PlanStackResponse;
 import dev.mure.v1.PutImageRequest;
+import dev.mure.v1.RollBackStackResponse;
 import dev.mure.v1.StackService;
 import dev.mure.v1.StackSpec;
 import dev.mure.v1.StackView;
@@ -41,6 +45,7 @@ import dev.mure.v1.TaskSpec;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 
@@ -75,18 +80,46 @@ public final class StackCalls implements ControlMethods.MethodGroup {
     public void addTo(ControlMethods methods) {
         methods.write(ControlGrpc.getDeployStackMethod(), received -> {
             DeployStackRequest request = images.pin(received);
-            return new DeployStack(request, resolveImages(request), ids, Caller.current().describe());
+            return deployment(request, reads.stale());
         });
         methods.unary(ControlGrpc.getPlanStackMethod(),
                 request -> plan(images.pin(request.getDeployment()), request.getPushesList()));
         methods.unary(ControlGrpc.getCheckHostPathsMethod(),
                 request -> new HostPathQuery(agents, reads.stale()).run(request.getChecksList()));
         methods.write(ControlGrpc.getRollBackStackMethod(),
-                request -> new RollBackStack(request.getStack(), ids, Caller.current().describe()));
+                request -> rollback(request.getStack(), Caller.current()));
         methods.write(ControlGrpc.getRemoveStackMethod(), request -> new RemoveStack(request.getStack(), ids));
         methods.read(ControlGrpc.getExportStackMethod(),
                 (request, state) -> new ExportedStack(state, request.getStack()).export());
         methods.list(ControlGrpc.getListStacksMethod(), (request, state) -> list(state, request));
+    }
+
+    /**
+     * Resolves the images, and returns the decision for the current caller.
+     *
+     * @param state the state against which a deployer is checked before any registry is queried
+     */
+    private Decision<DeployStackResponse> deployment(DeployStackRequest request, ClusterState state)
+            throws RejectedException, InterruptedException {
+        Caller caller = Caller.current();
+        if (!caller.isDeployer()) {
+            return new DeployStack(request, resolveImages(request), ids, caller.describe());
+        }
+        RestrictedDeployment restricted = new RestrictedDeployment(request, caller.keyDigest(), ids, caller.describe());
+        restricted.check(state);
+        return restricted.with(resolveImages(request));
+    }
+
+    private Decision<RollBackStackResponse> rollback(String stack, Caller caller) {
+        if (!caller.isDeployer()) {
+            return new RollBackStack(stack, ids, caller.describe());
+        }
+        return (pending, nowMillis) -> {
+            DeployPolicy policy = caller.deployPolicy(pending);
+            policy.checkRollback(stack);
+            return new RollBackStack(stack, ids, caller.describe(), Optional.of(policy.scope())).decide(pending,
+                    nowMillis);
+        };
     }
 
     /**
@@ -105,10 +138,13 @@ public final class StackCalls implements ControlMethods.MethodGroup {
         // First, because it confirms the leadership, and resolving may reject the request from the local state.
         ClusterState state =
                 decisions.commit((pending, _) -> DecisionResult.unchanged(pending), LeaderForwarding.timeLeft());
-        Map<String, ResolvedImage> resolved = resolveImages(request);
+        if (Caller.current().isDeployer()) {
+            Caller.current().deployPolicy(state).images().checkPlannedPushes(request.getStack(), pushes);
+        }
         long now = stateClock.getAsLong();
+        DeployStack.checkStructure(request.getStack());
         ClusterState afterPush = AssumedPushes.apply(state, request.getStack(), pushes, now);
-        DeployStackResponse planned = new DeployStack(request, resolved, ids, "").decide(afterPush, now).response();
+        DeployStackResponse planned = deployment(request, afterPush).decide(afterPush, now).response();
         return PlanStackResponse.newBuilder()
                 .addAllChanges(planned.getChangesList())
                 .addAllWarnings(planned.getWarningsList())

@@ -1,6 +1,7 @@
 package dev.mure.manager.api.control.swarm;
 
 import com.google.protobuf.ByteString;
+import dev.mure.manager.api.common.Caller;
 import dev.mure.manager.api.common.ClusterReads;
 import dev.mure.manager.api.common.KnownLeader;
 import dev.mure.manager.api.common.StateDigest;
@@ -11,7 +12,9 @@ import dev.mure.v1.BackUpClusterResponse;
 import dev.mure.v1.Cluster;
 import dev.mure.v1.ControlGrpc;
 import dev.mure.v1.GetClusterResponse;
+import dev.mure.v1.GetSwarmStatusResponse;
 import dev.mure.v1.LeaveSwarmResponse;
+import dev.mure.v1.ManagerStatus;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.ServerCalls;
 import java.time.InstantSource;
@@ -31,6 +34,17 @@ public final class SwarmCalls implements ControlMethods.MethodGroup {
         this.backups = new ClusterBackups(reads, InstantSource.system());
     }
 
+    /** Keeps what a client needs to check that the leader supports its request. */
+    private static GetSwarmStatusResponse onlyFeatureLevels(GetSwarmStatusResponse status) {
+        GetSwarmStatusResponse.Builder levels =
+                GetSwarmStatusResponse.newBuilder().setFeatureLevel(status.getFeatureLevel());
+        for (ManagerStatus manager : status.getManagersList()) {
+            levels.addManagersBuilder().setNodeName(manager.getNodeName()).setLeader(manager.getLeader())
+                    .setFeatureLevel(manager.getFeatureLevel());
+        }
+        return levels.build();
+    }
+
     @Override
     public void addTo(ControlMethods methods) {
         methods.read(ControlGrpc.getGetClusterMethod(), (request, state) -> GetClusterResponse.newBuilder()
@@ -43,7 +57,9 @@ public final class SwarmCalls implements ControlMethods.MethodGroup {
                 .build());
         methods.write(ControlGrpc.getSetTaskHistoryLimitMethod(),
                 request -> new SetTaskHistoryLimit(request.getLimit()));
-        methods.unary(ControlGrpc.getGetSwarmStatusMethod(), status::describe);
+        methods.unary(ControlGrpc.getGetSwarmStatusMethod(), request -> Caller.current().isDeployer()
+                ? onlyFeatureLevels(status.describe(request))
+                : status.describe(request));
         methods.unary(ControlGrpc.getLeaveSwarmMethod(), request -> {
             leaveSwarm.requireSelf(request.getNodeId());
             leaveSwarm.leave(request.getForce(), LeaderForwarding.timeLeft());

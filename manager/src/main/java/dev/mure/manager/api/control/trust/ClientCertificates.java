@@ -49,6 +49,7 @@ public record ClientCertificates(RandomGenerator random, InstantSource wallTime)
         return IssueClientCertificateResponse.newBuilder()
                 .setCertificate(sign(key, granted, now))
                 .setRootCertificate(granted.authority().signingRoot())
+                .addAllWarnings(granted.warnings())
                 .setIndex(granted.index())
                 .build();
     }

@@ -8,14 +8,17 @@ import dev.mure.manager.api.common.Caller;
 import dev.mure.manager.api.enrolment.ClusterAuthority;
 import dev.mure.manager.operations.NextState;
 import dev.mure.manager.operations.RequestChecks;
+import dev.mure.manager.planning.access.HostExposure;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.spec.SpecValidation;
+import dev.mure.spec.StackValidation;
 import dev.mure.trust.OperatorIdentity;
 import dev.mure.trust.OperatorRole;
 import dev.mure.v1.ClientCertificate;
+import dev.mure.v1.DeployScope;
 import dev.mure.v1.IssueClientCertificateRequest;
 import dev.mure.v1.Mutation;
 import java.time.Duration;
@@ -39,6 +42,7 @@ record IssueClientCertificate(IssueClientCertificateRequest request, ByteString 
     static final int MAX_CERTIFICATES = 1_000;
 
     private static final Duration DEFAULT_VALIDITY = Duration.ofDays(30);
+    private static final int DEFAULT_MAX_REPLICAS = 10;
     /** Tolerated clock skew. */
     private static final Duration CLOCK_SKEW_MARGIN = Duration.ofHours(1);
 
@@ -48,7 +52,13 @@ record IssueClientCertificate(IssueClientCertificateRequest request, ByteString 
      * @param validity the validity period
      * @param index the state index from which the certificate is recorded
      */
-    record Granted(OperatorIdentity holder, Duration validity, ClusterAuthority authority, long index) {}
+    record Granted(OperatorIdentity holder, Duration validity, ClusterAuthority authority, long index,
+            List<String> warnings) {
+
+        Granted(OperatorIdentity holder, Duration validity, ClusterAuthority authority, long index) {
+            this(holder, validity, authority, index, List.of());
+        }
+    }
 
     @Override
     public DecisionResult<Granted> decide(ClusterState pending, long nowMillis) throws RejectedException {
@@ -58,6 +68,9 @@ record IssueClientCertificate(IssueClientCertificateRequest request, ByteString 
         OperatorIdentity holder =
                 new OperatorIdentity(request.getName(), role(request.getRole()), authority.clusterId());
         Duration validity = requestedValidity();
+        Optional<DeployScope> scope = requestedScope();
+        List<String> warnings =
+                scope.map(limits -> HostExposure.warningsAtIssue(pending, limits.getStack())).orElse(List.of());
         List<ClientCertificate> retained = authority.cluster()
                 .getClientCertificatesList()
                 .stream()
@@ -67,7 +80,8 @@ record IssueClientCertificate(IssueClientCertificateRequest request, ByteString 
                 retained.stream().filter(certificate -> certificate.getKeyDigest().equals(keyDigest)).findFirst();
         if (existing.isPresent()) {
             return DecisionResult
-                    .unchanged(new Granted(holder, remainingValidity(existing.get()), authority, pending.index()));
+                    .unchanged(new Granted(holder, remainingValidity(existing.get()), authority, pending.index(),
+                            warnings));
         }
         if (retained.size() >= MAX_CERTIFICATES) {
             throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "there are " + MAX_CERTIFICATES
@@ -78,6 +92,7 @@ record IssueClientCertificate(IssueClientCertificateRequest request, ByteString 
                 .setName(request.getName())
                 .setRole(request.getRole())
                 .setGivenBy(caller.operator());
+        scope.ifPresent(entry::setDeployScope);
         if (request.getRenewable()) {
             entry.setRenewableFor(ProtoTime.toProto(validity));
         }
@@ -89,7 +104,7 @@ record IssueClientCertificate(IssueClientCertificateRequest request, ByteString 
                         .addClientCertificates(entry))
                 .build());
         return new DecisionResult<>(mutations, Optional.empty(),
-                new Granted(holder, validity, authority, NextState.index(pending, mutations)));
+                new Granted(holder, validity, authority, NextState.index(pending, mutations), warnings));
     }
 
     /** Sets the record's expiry to {@code validity} from now. */
@@ -103,6 +118,7 @@ record IssueClientCertificate(IssueClientCertificateRequest request, ByteString 
     private Duration remainingValidity(ClientCertificate certificate) throws RejectedException {
         RequestChecks.require(!certificate.getRevoked() && certificate.getName().equals(request.getName())
                 && certificate.getRole() == request.getRole()
+                && certificate.getDeployScope().equals(requestedScope().orElse(DeployScope.getDefaultInstance()))
                 && certificate.hasRenewableFor() == request.getRenewable(),
                 "public key: already has a certificate: generate a new key");
         Duration remaining =
@@ -115,9 +131,24 @@ record IssueClientCertificate(IssueClientCertificateRequest request, ByteString 
         return switch (role) {
             case OPERATOR_ROLE_ADMIN -> OperatorRole.ADMIN;
             case OPERATOR_ROLE_READ_ONLY -> OperatorRole.READ_ONLY;
+            case OPERATOR_ROLE_DEPLOY -> OperatorRole.DEPLOY;
             case OPERATOR_ROLE_UNSPECIFIED, UNRECOGNIZED ->
-                    throw new RejectedException(RejectedException.Kind.INVALID, "role: must be ADMIN or READ_ONLY");
+                    throw new RejectedException(RejectedException.Kind.INVALID,
+                            "role: must be ADMIN, READ_ONLY or DEPLOY");
         };
+    }
+
+    private Optional<DeployScope> requestedScope() throws RejectedException {
+        if (role(request.getRole()) != OperatorRole.DEPLOY) {
+            RequestChecks.require(!request.hasDeployScope(), "deploy_scope: is only for the role DEPLOY");
+            return Optional.empty();
+        }
+        DeployScope scope = request.getDeployScope();
+        RequestChecks.require(StackValidation.isValidName(scope.getStack()),
+                "stack: " + SpecValidation.quote(scope.getStack()) + " is not the name of a stack");
+        RequestChecks.require(scope.getMaxReplicas() >= 0, "max_replicas: must be at most " + Integer.MAX_VALUE);
+        return Optional.of(DeployScope.newBuilder().setStack(scope.getStack())
+                .setMaxReplicas(scope.getMaxReplicas() == 0 ? DEFAULT_MAX_REPLICAS : scope.getMaxReplicas()).build());
     }
 
     private Duration requestedValidity() throws RejectedException {

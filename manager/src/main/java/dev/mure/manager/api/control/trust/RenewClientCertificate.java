@@ -64,6 +64,9 @@ record RenewClientCertificate(ByteString keyDigest, Caller caller, Instant now)
     }
 
     private boolean canRenew(ClientCertificate certificate) {
+        if (caller.isDeployer()) {
+            return certificate.getKeyDigest().equals(caller.keyDigest());
+        }
         return caller.kind() != Caller.Kind.READER || (certificate.getName().equals(caller.operator())
                 && certificate.getRole() == OperatorRole.OPERATOR_ROLE_READ_ONLY);
     }

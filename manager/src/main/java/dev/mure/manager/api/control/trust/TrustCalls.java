@@ -41,9 +41,11 @@ public final class TrustCalls implements ControlMethods.MethodGroup {
     public void addTo(ControlMethods methods) {
         methods.unary(ControlGrpc.getGetCallerMethod(), _ -> GetCallerResponse.newBuilder()
                 .setName(Caller.current().operator())
-                .setRole(Caller.current().kind() == Caller.Kind.READER
-                        ? OperatorRole.OPERATOR_ROLE_READ_ONLY
-                        : OperatorRole.OPERATOR_ROLE_ADMIN)
+                .setRole(switch (Caller.current().kind()) {
+                    case READER -> OperatorRole.OPERATOR_ROLE_READ_ONLY;
+                    case DEPLOYER -> OperatorRole.OPERATOR_ROLE_DEPLOY;
+                    default -> OperatorRole.OPERATOR_ROLE_ADMIN;
+                })
                 .build());
         methods.read(ControlGrpc.getGetJoinTokenMethod(), (request, state) -> tokens.token(state, request.getRole()));
         methods.write(ControlGrpc.getRotateJoinTokenMethod(), tokens::rotate);

@@ -1,0 +1,253 @@
+package dev.mure.manager.operations.access;
+
+import com.google.protobuf.ByteString;
+import dev.mure.docker.StackLabel;
+import dev.mure.manager.operations.ObjectLookup;
+import dev.mure.manager.operations.RequestChecks;
+import dev.mure.manager.operations.service.IngressPorts;
+import dev.mure.manager.operations.service.PinnedFiles;
+import dev.mure.manager.operations.service.PinnedNetworks;
+import dev.mure.manager.operations.service.ServiceViews;
+import dev.mure.manager.planning.StackStates;
+import dev.mure.manager.planning.access.DeployCertificates;
+import dev.mure.manager.planning.rollout.Rollback;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.spec.HostAccessPolicy;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.node.registry.ImageName;
+import dev.mure.spec.SpecDefaults;
+import dev.mure.spec.SpecValidation;
+import dev.mure.v1.ClientCertificate;
+import dev.mure.v1.DeployScope;
+import dev.mure.v1.DeployedSettings;
+import dev.mure.v1.NamedObject;
+import dev.mure.v1.NamedObject.KindCase;
+import dev.mure.v1.Revision;
+import dev.mure.v1.Service;
+import dev.mure.v1.ServiceSpec;
+import dev.mure.v1.ServiceVersion;
+import dev.mure.v1.Stack;
+import dev.mure.v1.StackRollout;
+import dev.mure.v1.StackStep;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Decides whether the holder of a deploy certificate may change a service. A deployment and a rollback are checked when
+ * they are requested, and each of their steps again in the transaction that starts it.
+ */
+public record DeployPolicy(ClusterState state, DeployScope scope) {
+
+    /** Compose files repeat the image in this label. */
+    private static final String IMAGE_LABEL = "com.docker.stack.image";
+
+    /**
+     * Returns the policy that the certificate's record grants.
+     *
+     * @throws RejectedException if there is no record, as after the restore of an older backup, or it is revoked
+     */
+    public static DeployPolicy ofCertificate(ClusterState state, ByteString keyDigest) throws RejectedException {
+        for (ClientCertificate certificate : DeployCertificates.all(state)) {
+            if (certificate.getKeyDigest().equals(keyDigest)) {
+                return new DeployPolicy(state, certificate.getDeployScope());
+            }
+        }
+        throw denied("this deploy certificate was revoked, or is not known to the cluster: request a new one");
+    }
+
+    public static RejectedException denied(String message) {
+        return new RejectedException(RejectedException.Kind.DENIED, message);
+    }
+
+    /** Returns the rejection for a field that is not on the allow-list. */
+    public static RejectedException needsAdmin(String field) {
+        return denied(field + ": a deploy certificate cannot change this: an admin must deploy this once");
+    }
+
+    static void requireOwnStack(String own, String requested) throws RejectedException {
+        if (!own.equals(requested)) {
+            throw denied("stack " + ObjectLookup.formatReference(requested) + ": this certificate is only for stack "
+                    + own);
+        }
+    }
+
+    public DeployerImages images() {
+        return new DeployerImages(state, scope.getStack());
+    }
+
+    /**
+     * Returns the stack's record, if the deployer may start a deployment or a rollback now. Superseding an admin's
+     * deployment would cancel its remaining steps, and inherit its rollback.
+     */
+    public Stack requireAvailable(String name) throws RejectedException {
+        requireOwnStack(scope.getStack(), name);
+        Stack stack = state.objectNamed(KindCase.STACK, name).filter(object -> object.getName().equals(name))
+                .map(NamedObject::getStack).orElse(Stack.getDefaultInstance());
+        if (StackStates.isInProgress(stack.getRollout()) && !stack.getRollout().hasDeployScope()) {
+            throw denied("stack " + name + ": an admin's deployment is in progress: retry when it has ended");
+        }
+        return stack;
+    }
+
+    /** Returns a service of the stack. Its label decides, which only an admin can set; its name proves nothing. */
+    public Service requireMember(String name) throws RejectedException {
+        return state.serviceByName(name)
+                .filter(service -> StackLabel.belongsTo(service.getLabelsList(), scope.getStack()))
+                .orElseThrow(() -> denied("is not a service of stack " + scope.getStack()
+                        + ": an admin must deploy this once"));
+    }
+
+    /** Checks all that a rollback of the stack would restore. Leaves it to the rollback to report a missing target. */
+    public void checkRollback(String name) throws RejectedException {
+        StackRollout target =
+                StackStates.rollbackTarget(requireAvailable(name)).orElse(StackRollout.getDefaultInstance());
+        if (target.getReplacedFileIdsCount() > 0 || target.getNewObjectIdsCount() > 0) {
+            throw needsAdmin("rollback: secrets, configs or networks");
+        }
+        AllowedFields.requireOnly("rollback: ", target, "index", "state", "message", "author", "started_at", "ended_at",
+                "ended_clock_millis", "steps", "failure", "failed_service", "deploy_scope");
+        for (StackStep step : target.getStepsList()) {
+            try {
+                if (step.getTouched()) {
+                    checkRestore(step, target.hasDeployScope());
+                }
+            } catch (RejectedException rejection) {
+                throw rejection.withPrefix("rollback of service " + step.getServiceName());
+            }
+        }
+    }
+
+    /** Checks a step that is about to start. */
+    public void checkStep(StackStep step, boolean rollingBack) throws RejectedException {
+        if (rollingBack) {
+            checkRestore(step, true);
+        } else if (step.getGoes()) {
+            throw needsAdmin("its removal");
+        } else {
+            Service service = requireMember(step.getServiceName());
+            checkUpdate(service, targetSpec(step.getNext(), service));
+        }
+    }
+
+    /** Checks the spec that a deployment gives a service. */
+    public void checkUpdate(Service service, ServiceSpec requested) throws RejectedException {
+        ServiceSpec before = currentSpec(service);
+        ServiceSpec after = storedForm(service, before, requested);
+        if (labelsItsImage(after)) {
+            checkFields(withoutImageLabel(before), withoutImageLabel(after));
+        } else {
+            checkFields(before, after);
+        }
+        checkValues(before, after);
+        checkFallback(service, before);
+    }
+
+    /**
+     * A deployer may always undo its own change, although the earlier image or replicas may be beyond its limits.
+     *
+     * @param wasChecked true if the deployment, or this rollback of it, has passed this policy before
+     */
+    private void checkRestore(StackStep step, boolean wasChecked) throws RejectedException {
+        Service service = requireMember(step.getServiceName());
+        if (!step.getBefore().hasSpec()) {
+            throw needsAdmin("its removal");
+        }
+        ServiceSpec before = currentSpec(service);
+        ServiceSpec after = storedForm(service, before, targetSpec(step.getBefore(), service));
+        checkFields(withoutImageLabel(before), withoutImageLabel(after));
+        boolean updatedSince =
+                service.getRevision() != step.getRevision() && service.getRevision() != step.getBefore().getRevision();
+        if (!wasChecked || updatedSince) {
+            checkValues(before, after);
+        }
+    }
+
+    private static void checkFields(ServiceSpec before, ServiceSpec after) throws RejectedException {
+        List<String> denied = AllowedFields.deniedChanges(before, after);
+        if (!denied.isEmpty()) {
+            throw needsAdmin(String.join(", ", denied));
+        }
+    }
+
+    private void checkValues(ServiceSpec before, ServiceSpec after) throws RejectedException {
+        if (!images().mayRun(before.getTask(), after.getTask())) {
+            throw denied("task.container.image: must be built for stack " + scope.getStack()
+                    + " alone, or be another tag of "
+                    + ImageName.parse(before.getTask().getContainer().getImage()).name()
+                    + " that was not pushed for others: an admin must deploy this once");
+        }
+        new TaskCounts(state, scope.getMaxReplicas(), before, after).check();
+    }
+
+    /** A failed update falls back to the last stable revision, which may have what an admin has just taken away. */
+    private void checkFallback(Service service, ServiceSpec current) throws RejectedException {
+        if (service.hasJob() || state.currentRevision(service).filter(Revision::getStable).isPresent()) {
+            return;
+        }
+        Optional<Revision> fallback = Rollback.target(state, service);
+        List<String> denied = fallback.map(revision -> AllowedFields.deniedChanges(current, current.toBuilder()
+                .setTask(revision.getTask().toBuilder().setForceUpdate(current.getTask().getForceUpdate())).build()))
+                .orElse(List.of());
+        if (!denied.isEmpty()) {
+            throw denied(String.join(", ", denied) + ": an admin's change has not been rolled out completely: retry"
+                    + " when it has, or an admin must deploy this once");
+        }
+    }
+
+    private ServiceSpec currentSpec(Service service) {
+        return SpecDefaults.complete(new ServiceViews(state).spec(service));
+    }
+
+    private static ServiceSpec targetSpec(ServiceVersion version, Service service) {
+        return version.getKeepsReplicas() && service.hasReplicated() && !service.hasJob()
+                ? version.getSpec().toBuilder().setReplicated(service.getReplicated()).build()
+                : version.getSpec();
+    }
+
+    /** Returns the spec as an update would store it, without the differences that are not the deployer's choice. */
+    private ServiceSpec storedForm(Service service, ServiceSpec before, ServiceSpec requested)
+            throws RejectedException {
+        RequestChecks.requireValid(() -> SpecValidation.check(requested));
+        ServiceSpec.Builder after = SpecDefaults.complete(resolve(service, requested), before).toBuilder();
+        after.getTaskBuilder().setForceUpdate(before.getTask().getForceUpdate());
+        if (isAbandonedJob(service)) {
+            // A rollback has disabled the restarts of the failed job, and its next deployment restores them.
+            after.getTaskBuilder().getRestartBuilder().setCondition(before.getTask().getRestart().getCondition());
+        }
+        return after.build();
+    }
+
+    /** True if the image label has no other content than the image: templates of mounts can read labels. */
+    private static boolean labelsItsImage(ServiceSpec spec) {
+        String image = ImageName.parse(spec.getTask().getContainer().getImage()).withoutDigest().reference();
+        return spec.getLabelsList().stream().anyMatch(label -> label.getKey().equals(IMAGE_LABEL)
+                && ImageName.isSameImage(label.getValue().replaceFirst("@sha256:[0-9a-f]{64}$", ""), image));
+    }
+
+    private static ServiceSpec withoutImageLabel(ServiceSpec spec) {
+        return spec.toBuilder().clearLabels().addAllLabels(
+                spec.getLabelsList().stream().filter(label -> !label.getKey().equals(IMAGE_LABEL)).toList()).build();
+    }
+
+    /** The rejections are replaced, because they name the owner of a port, or tell which secrets exist. */
+    private ServiceSpec resolve(Service service, ServiceSpec requested) throws RejectedException {
+        ServiceSpec spec = HostAccessPolicy.restrict(state, requested);
+        String field = "task.container.secrets or task.container.configs";
+        try {
+            spec = PinnedFiles.pin(state, spec);
+            field = "task.networks";
+            spec = PinnedNetworks.pin(state, service.getId(), spec);
+            field = "endpoint.ports or task.ports";
+            return IngressPorts.assign(state, service.getId(), spec);
+        } catch (RejectedException rejection) {
+            throw needsAdmin(field);
+        }
+    }
+
+    private boolean isAbandonedJob(Service service) {
+        DeployedSettings deployed = state.objectNamed(KindCase.STACK, scope.getStack())
+                .map(stack -> StackStates.deployed(stack.getStack()).get(service.getName()))
+                .orElse(DeployedSettings.getDefaultInstance());
+        return service.hasJob() && deployed.getUnfinishedRevision() == service.getRevision();
+    }
+}

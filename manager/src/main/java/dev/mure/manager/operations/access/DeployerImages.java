@@ -1,0 +1,104 @@
+package dev.mure.manager.operations.access;
+
+import dev.mure.docker.StackLabel;
+import dev.mure.manager.operations.service.PinnedImage;
+import dev.mure.manager.planning.images.PushedImages;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.node.registry.ImageName;
+import dev.mure.spec.SpecValidation;
+import dev.mure.v1.NamedObject;
+import dev.mure.v1.NamedObject.KindCase;
+import dev.mure.v1.PutImageRequest;
+import dev.mure.v1.Revision;
+import dev.mure.v1.StackService;
+import dev.mure.v1.StackSpec;
+import dev.mure.v1.StackStep;
+import dev.mure.v1.TaskSpec;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/** Decides which images a deployer may push and run. No message names another stack or reveals a digest. */
+public record DeployerImages(ClusterState state, String stack) {
+
+    /** The "repositories" under which an engine finds any of its images: by id, and the pushed ones. */
+    private static final Set<String> ENGINE_WIDE_NAMES = Set.of("sha256", "mure.invalid/pushed");
+
+    /** Denies a name unless an admin's deployment of the stack built it, and nothing outside the stack uses it. */
+    public void requirePushable(String name) throws RejectedException {
+        if (!isBuiltForStack(name)) {
+            throw DeployPolicy.denied("image " + SpecValidation.quoteIfNeeded(name) + ": was not built for stack "
+                    + stack + ": an admin must deploy this once, with --build");
+        }
+        if (isUsedElsewhere(name)) {
+            throw DeployPolicy.denied("image " + SpecValidation.quoteIfNeeded(name) + ": is also used outside stack "
+                    + stack + ": give it a name of its own; an admin must deploy this once, with --build");
+        }
+    }
+
+    /** Returns the push with the stack as its origin, so that the name stays the stack's when old versions go. */
+    public PutImageRequest checkPush(PutImageRequest push) throws RejectedException {
+        AllowedFields.requireOnly("image: ", push, "request", "name", "content", "node_ids", "origin");
+        requirePushable(push.getName());
+        return push.toBuilder().setOrigin(push.getOrigin().toBuilder().clearStacks().addStacks(stack)).build();
+    }
+
+    /** Checks the pushes that a plan assumes: the listed ones, and those of the versions that do not exist yet. */
+    public void checkPlannedPushes(StackSpec spec, List<PutImageRequest> pushes) throws RejectedException {
+        DeployPolicy.requireOwnStack(stack, spec.getName());
+        for (PutImageRequest push : pushes) {
+            requirePushable(push.getName());
+        }
+        for (StackService service : spec.getServicesList()) {
+            TaskSpec task = service.getSpec().getTask();
+            if (PinnedImage.isPinned(task) && PushedImages.pinnedBy(state, task).isEmpty()) {
+                requirePushable(task.getContainer().getImage());
+            }
+        }
+    }
+
+    /** True if a service may move from its current image to the next one. */
+    boolean mayRun(TaskSpec current, TaskSpec next) {
+        String image = next.getContainer().getImage();
+        if (ImageName.isSameImage(current.getContainer().getImage(), image)
+                && current.getContainer().getPushedImage().equals(next.getContainer().getPushedImage())) {
+            return true;
+        }
+        ImageName currentName = ImageName.parse(current.getContainer().getImage());
+        boolean sameRepository = currentName.hasSameRepository(ImageName.parse(image))
+                && !ENGINE_WIDE_NAMES.contains(currentName.name());
+        if (!PinnedImage.isPinned(next)) {
+            return sameRepository;
+        }
+        List<String> builtFor = PushedImages.pinnedBy(state, next).map(DeployerImages::stacksOf).orElse(List.of());
+        return (sameRepository || isBuiltForStack(image)) && !isUsedElsewhere(image)
+                && (builtFor.isEmpty() || builtFor.contains(stack));
+    }
+
+    /** Only an admin can add a stack to the origins of a name, because a deployer pushes only names that have it. */
+    private boolean isBuiltForStack(String name) {
+        String stored = PushedImages.storedName(name);
+        return PushedImages.all(state).stream()
+                .anyMatch(version -> version.getName().equals(stored) && stacksOf(version).contains(stack));
+    }
+
+    private static List<String> stacksOf(NamedObject version) {
+        return version.getImage().getOrigin().getStacksList();
+    }
+
+    /** Counts what others would roll back to or are about to deploy, and a registry's image of the same name. */
+    private boolean isUsedElsewhere(String name) {
+        // A one-off job has no labels, and the image of its origin, which is counted instead.
+        Stream<TaskSpec> revisions = state.services().stream().filter(service -> !service.hasOneOff())
+                .filter(service -> !service.getRemoved() && !StackLabel.belongsTo(service.getLabelsList(), stack))
+                .flatMap(service -> state.revisionsOf(service.getId()).stream()).map(Revision::getTask);
+        Stream<TaskSpec> steps = state.objects(KindCase.STACK).stream()
+                .filter(other -> !other.getName().equals(stack))
+                .flatMap(other -> other.getStack().getRollout().getStepsList().stream())
+                .filter(StackStep::hasNext).map(step -> step.getNext().getSpec().getTask());
+        String stored = PushedImages.storedName(name);
+        return Stream.concat(revisions, steps).map(task -> task.getContainer().getImage()).distinct()
+                .anyMatch(image -> PushedImages.storedName(image).equals(stored));
+    }
+}

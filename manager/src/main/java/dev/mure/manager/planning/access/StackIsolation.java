@@ -1,0 +1,176 @@
+package dev.mure.manager.planning.access;
+
+import com.google.protobuf.Message;
+import dev.mure.docker.StackLabel;
+import dev.mure.manager.state.spec.FileReference;
+import dev.mure.manager.state.spec.TaskNetworks;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.BackupDestination;
+import dev.mure.v1.Domain;
+import dev.mure.v1.NamedObject;
+import dev.mure.v1.NamedObject.KindCase;
+import dev.mure.v1.Node;
+import dev.mure.v1.NodeDescription;
+import dev.mure.v1.Revision;
+import dev.mure.v1.Service;
+import dev.mure.v1.ServiceSpec;
+import dev.mure.v1.SnapshotRecord;
+import dev.mure.v1.StackRollout;
+import dev.mure.v1.StackStep;
+import dev.mure.v1.Task;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.regex.Pattern;
+
+/** Builds a state in which one stack is alone, so that no lookup, list or message can reveal another. */
+public final class StackIsolation {
+
+    /** The scheduler names the task that has a port in an error, which is then stored with the waiting task. */
+    private static final Pattern PORT_HOLDER = Pattern.compile("(?<= is held by )([\\w-]+)\\.\\d+");
+
+    private final ClusterState state;
+    private final String stack;
+    private final List<SnapshotRecord> records = new ArrayList<>();
+    /** The ids of the secrets, configs and networks that the stack uses, whoever owns them. */
+    private final Set<String> usedIds = new HashSet<>();
+
+    private StackIsolation(ClusterState state, String stack) {
+        this.state = state;
+        this.stack = stack;
+    }
+
+    /** Returns the state without the services, tasks, stacks, secrets, configs, networks and events of others. */
+    public static ClusterState of(ClusterState state, String stack) {
+        return new StackIsolation(state, stack).build();
+    }
+
+    /** Returns the properties of a node by which a client chooses the platform of a build. */
+    public static Node placementView(Node node) {
+        Node.Builder view = Node.newBuilder().setId(node.getId()).setName(node.getName()).setState(node.getState())
+                .setAvailability(node.getAvailability()).addAllLabels(node.getLabelsList());
+        if (node.hasManager()) {
+            view.getManagerBuilder().setGrpcAddress(node.getManager().getGrpcAddress());
+        }
+        NodeDescription description = node.getDescription();
+        view.getDescriptionBuilder().setOs(description.getOs()).setArchitecture(description.getArchitecture())
+                .addAllEmulatedArchitectures(description.getEmulatedArchitecturesList())
+                .setRuntime(description.getRuntime()).addAllEngineLabels(description.getEngineLabelsList())
+                .setTrafficAddress(description.getTrafficAddress());
+        return view.build();
+    }
+
+    private ClusterState build() {
+        state.cluster().ifPresent(cluster -> records
+                .add(SnapshotRecord.newBuilder().setCluster(cluster.toBuilder().clearClientCertificates()).build()));
+        state.nodes().forEach(node -> records.add(SnapshotRecord.newBuilder().setNode(node).build()));
+        for (Service service : state.services()) {
+            if (StackLabel.belongsTo(service.getLabelsList(), stack)) {
+                addService(service);
+            }
+        }
+        for (NamedObject backups : state.objects(KindCase.VOLUME_BACKUPS)) {
+            if (StackLabel.belongsTo(backups.getLabelsList(), stack)) {
+                for (BackupDestination destination : backups.getVolumeBackups().getPolicy().getDestinationsList()) {
+                    useNewest(KindCase.SECRET, destination.getCredentialsSecret());
+                    useNewest(KindCase.SECRET, destination.getPasswordSecret());
+                }
+            }
+        }
+        for (NamedObject object : state.objects()) {
+            if (isVisible(object)) {
+                SnapshotRecord.Builder record = SnapshotRecord.newBuilder().setNamed(object);
+                records.add(object.hasStack() ? redact(record.setNamed(withOwnSteps(object))) : record.build());
+            }
+        }
+        return ClusterState.restore(state.snapshotHeader().build(), records.iterator());
+    }
+
+    private void addService(Service service) {
+        records.add(redact(SnapshotRecord.newBuilder().setService(service)));
+        for (Revision revision : state.revisionsOf(service.getId())) {
+            records.add(SnapshotRecord.newBuilder().setRevision(revision).build());
+            usedIds.addAll(TaskNetworks.of(revision.getTask()));
+            for (FileReference file : FileReference.in(revision.getTask()).toList()) {
+                usedIds.add(file.id());
+                useNewest(file.kind(), file.name());
+            }
+        }
+        for (Domain domain : service.getEndpoint().getDomainsList()) {
+            useNewest(KindCase.SECRET, domain.getCertificate());
+            useNewest(KindCase.SECRET, domain.getBasicAuth());
+        }
+        state.rollout(service.getId())
+                .ifPresent(rollout -> records.add(redact(SnapshotRecord.newBuilder().setRollout(rollout))));
+        for (Task task : state.tasksOfService(service.getId())) {
+            SnapshotRecord.Builder record = SnapshotRecord.newBuilder().setTask(task);
+            records.add(task.getStatus().getError().isEmpty() ? record.build() : redact(record));
+        }
+    }
+
+    private SnapshotRecord redact(SnapshotRecord.Builder record) {
+        return (SnapshotRecord) redact(record.build());
+    }
+
+    /** Removes the names of other services from all errors and messages. Specs have neither. */
+    private Message redact(Message message) {
+        Message.Builder redacted = message.toBuilder();
+        message.getAllFields().forEach((field, value) -> {
+            if (value instanceof String text && List.of("error", "message").contains(field.getName())) {
+                redacted.setField(field, PORT_HOLDER.matcher(text)
+                        .replaceAll(holder -> isOwnService(holder.group(1)) ? holder.group() : "another service"));
+            } else if (value instanceof Message part && !(part instanceof ServiceSpec)) {
+                redacted.setField(field, redact(part));
+            } else if (value instanceof List<?> parts && parts.getFirst() instanceof Message) {
+                redacted.setField(field, parts.stream().map(part -> redact((Message) part)).toList());
+            }
+        });
+        return redacted.build();
+    }
+
+    private boolean isOwnService(String name) {
+        return state.serviceByName(name).filter(service -> StackLabel.belongsTo(service.getLabelsList(), stack))
+                .isPresent();
+    }
+
+    private void useNewest(KindCase kind, String name) {
+        state.objectNamed(kind, name).ifPresent(object -> usedIds.add(object.getId()));
+    }
+
+    private boolean isVisible(NamedObject object) {
+        return switch (object.getKindCase()) {
+            case STACK -> object.getName().equals(stack);
+            case SECRET, CONFIG, NETWORK ->
+                    usedIds.contains(object.getId()) || StackLabel.belongsTo(object.getLabelsList(), stack);
+            // These have no owner. Deployers cannot list them, and reach them only through their own services.
+            case IMAGE, VOLUME, VOLUME_MOVE, CERTIFICATE, ACME_ACCOUNT, INTERNAL_AUTHORITY -> true;
+            default -> false;
+        };
+    }
+
+    /** An admin's deployment also updates the services of other stacks that use one of its secrets. */
+    private NamedObject withOwnSteps(NamedObject object) {
+        NamedObject.Builder own = object.toBuilder();
+        removeOtherSteps(own.getStackBuilder().getRolloutBuilder());
+        if (object.getStack().hasPrevious()) {
+            removeOtherSteps(own.getStackBuilder().getPreviousBuilder());
+        }
+        return own.build();
+    }
+
+    private void removeOtherSteps(StackRollout.Builder rollout) {
+        for (int i = rollout.getStepsCount() - 1; i >= 0; i--) {
+            StackStep step = rollout.getSteps(i);
+            boolean own = state.serviceByName(step.getServiceName())
+                    .map(service -> StackLabel.belongsTo(service.getLabelsList(), stack)).orElse(!step.getFilesOnly());
+            if (own) {
+                continue;
+            }
+            rollout.removeSteps(i);
+            if (rollout.getMessage().contains(step.getServiceName())) {
+                rollout.setMessage("a service outside the stack failed").clearFailedService().clearFailure();
+            }
+        }
+    }
+}

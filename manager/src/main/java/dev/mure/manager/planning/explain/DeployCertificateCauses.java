@@ -1,0 +1,52 @@
+package dev.mure.manager.planning.explain;
+
+import dev.mure.manager.planning.StateTime;
+import dev.mure.manager.planning.access.DeployCertificates;
+import dev.mure.manager.planning.explain.Remediation.Advice;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.ClientCertificate;
+import java.time.Instant;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
+
+/** Finds and describes deploy certificates that are about to expire. */
+final class DeployCertificateCauses {
+
+    private static final int ID_BYTES = 6;
+
+    private DeployCertificateCauses() {}
+
+    static Optional<Cause> of(ClusterState state, long nowMillis) {
+        if (DeployCertificates.all(state).isEmpty()) {
+            return Optional.empty();
+        }
+        Instant now = Instant.ofEpochSecond(StateTime.wallTime(state, nowMillis).getSeconds());
+        List<ClientCertificate> expiring = DeployCertificates.expiring(state, now);
+        return expiring.isEmpty() ? Optional.empty() : Optional.of(new Cause.DeployCertificatesExpiring(expiring, now));
+    }
+
+    static String summary(Cause.DeployCertificatesExpiring cause) {
+        return describe(cause.certificates().getFirst(), cause.now());
+    }
+
+    static List<String> details(Cause.DeployCertificatesExpiring cause) {
+        return cause.certificates().stream().skip(1).map(other -> describe(other, cause.now())).toList();
+    }
+
+    private static String describe(ClientCertificate certificate, Instant now) {
+        Instant expiry = DeployCertificates.expiry(certificate);
+        return "the deploy certificate " + certificate.getName() + " of stack "
+                + certificate.getDeployScope().getStack()
+                + (now.isAfter(expiry) ? " expired at " : " expires at ") + expiry;
+    }
+
+    static Advice advice(Cause.DeployCertificatesExpiring cause) {
+        ClientCertificate certificate = cause.certificates().getFirst();
+        String id = HexFormat.of().formatHex(certificate.getKeyDigest().substring(0, ID_BYTES).toByteArray());
+        return new Advice("give its holder a new one; if it is no longer needed, use --revoke " + id,
+                "mure swarm client-certificate --role deploy --stack " + certificate.getDeployScope().getStack()
+                        + " --max-replicas " + certificate.getDeployScope().getMaxReplicas()
+                        + (certificate.hasRenewableFor() ? " --renewable" : "") + " -o FILE " + certificate.getName());
+    }
+}

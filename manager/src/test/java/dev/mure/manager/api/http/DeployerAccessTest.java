@@ -1,0 +1,151 @@
+package dev.mure.manager.api.http;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Message;
+import dev.mure.features.MethodRules;
+import dev.mure.features.NewFields;
+import dev.mure.manager.api.common.InMemoryManager;
+import dev.mure.manager.api.common.SpecSamples;
+import dev.mure.manager.api.common.TestOperator;
+import dev.mure.manager.api.docker.DockerApi;
+import dev.mure.trust.OperatorRole;
+import dev.mure.v1.Cluster;
+import dev.mure.v1.DeployScope;
+import dev.mure.v1.DeployStackRequest;
+import dev.mure.v1.GetServiceRequest;
+import dev.mure.v1.IssueClientCertificateRequest;
+import dev.mure.v1.ListRevisionsRequest;
+import dev.mure.v1.ListServicesRequest;
+import dev.mure.v1.ListStacksRequest;
+import dev.mure.v1.ListTasksRequest;
+import dev.mure.v1.PlanStackRequest;
+import dev.mure.v1.PutImageRequest;
+import dev.mure.v1.ReadLogsRequest;
+import dev.mure.v1.RenewClientCertificateRequest;
+import dev.mure.v1.RollBackStackRequest;
+import dev.mure.v1.StackService;
+import dev.mure.v1.StackSpec;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Tests a deploy certificate over TLS against the real handlers, in a cluster that has a second stack. */
+class DeployerAccessTest extends HttpServerFixture {
+
+    private static final TestOperator CI = InMemoryManager.TRUST.operator("ci", OperatorRole.DEPLOY);
+
+    @BeforeEach
+    void deployTwoStacks() throws IOException {
+        for (String stack : List.of("shop", "billing")) {
+            assertThat(call(ADMIN, deployment(stack, "web:1")).status()).isEqualTo(200);
+        }
+        assertThat(call(ADMIN, issue(CI, "ci")).status()).isEqualTo(200);
+    }
+
+    private static IssueClientCertificateRequest issue(TestOperator holder, String name) {
+        return IssueClientCertificateRequest.newBuilder().setName(name).setRenewable(true)
+                .setRole(dev.mure.v1.OperatorRole.OPERATOR_ROLE_DEPLOY).setPublicKey(publicKey(holder))
+                .setDeployScope(DeployScope.newBuilder().setStack("shop")).build();
+    }
+
+    private static ByteString publicKey(TestOperator holder) {
+        return ByteString.copyFrom(holder.keys().getPublic().getEncoded());
+    }
+
+    private static DeployStackRequest deployment(String stack, String image) {
+        return DeployStackRequest.newBuilder().setStack(StackSpec.newBuilder().setName(stack)
+                .addServices(StackService.newBuilder().setSpec(SpecSamples.redis(stack + "_web", image)))).build();
+    }
+
+    private RawHttp.FullResponse call(TestOperator caller, Message request) throws IOException {
+        try (RawHttp client = connectAs(caller)) {
+            return client.post("/mure.v1.Control/" + MethodRules.methodOf(request), "application/proto",
+                    request.toByteArray());
+        }
+    }
+
+    @Test
+    void everyDockerRouteAndTheMetricsAreClosed() throws IOException {
+        List<String> routes = new ArrayList<>(new DockerApi(new Random(1)).routes());
+        assertThat(routes).hasSizeGreaterThan(30);
+        routes.add("GET /metrics");
+
+        for (String route : routes) {
+            String[] parts = route.replaceAll("\\*+", "shop_web").split(" ", 2);
+            try (RawHttp client = connectAs(CI)) {
+                client.send(parts[0], parts[1], "", new byte[0]);
+                assertThat(client.readHead().status()).as(route).isEqualTo(403);
+            }
+        }
+    }
+
+    @Test
+    void listsShowOnlyItsStack() throws IOException {
+        for (Message request : List.of(ListServicesRequest.getDefaultInstance(),
+                ListStacksRequest.getDefaultInstance())) {
+            assertThat(call(ADMIN, request).text()).contains("billing");
+            assertThat(call(CI, request).text()).contains("shop").doesNotContain("billing");
+        }
+    }
+
+    @Test
+    void anotherStackDoesNotExistForIt() throws IOException {
+        for (Message request : List.of(GetServiceRequest.newBuilder().setService("billing_web").build(),
+                ListTasksRequest.newBuilder().addServices("billing_web").build(),
+                ListRevisionsRequest.newBuilder().setService("billing_web").build(),
+                ListStacksRequest.newBuilder().addNames("billing").build())) {
+            assertThat(call(ADMIN, request).status()).as("%s", request).isEqualTo(200);
+            assertThat(call(CI, request).status()).as("%s", request).isEqualTo(404);
+        }
+        for (ReadLogsRequest request : List.of(ReadLogsRequest.newBuilder().setStack("billing").build(),
+                ReadLogsRequest.newBuilder().setTarget("billing_web").build())) {
+            try (RawHttp client = connectAs(CI)) {
+                assertThat(client.post("/mure.v1.Control/ReadLogs", "application/connect+proto",
+                        envelope(request.toByteArray())).text()).contains("not_found");
+            }
+        }
+    }
+
+    @Test
+    void cannotChangeAnotherStackOrPushAnImage() throws IOException {
+        for (Message request : List.of(deployment("billing", "web:2"),
+                PlanStackRequest.newBuilder().setDeployment(deployment("billing", "web:2")).build(),
+                RollBackStackRequest.newBuilder().setStack("billing").build(),
+                PutImageRequest.newBuilder().setName("web:1").build())) {
+            assertThat(call(CI, request).status()).as("%s", request).isEqualTo(403);
+        }
+    }
+
+    @Test
+    void aCertificateWithoutARecordHasNoAccess() throws IOException {
+        RawHttp.FullResponse response = call(InMemoryManager.TRUST.operator("ci", OperatorRole.DEPLOY),
+                ListServicesRequest.getDefaultInstance());
+
+        assertThat(response.status()).isEqualTo(403);
+        assertThat(response.text()).contains("is not known to the cluster");
+    }
+
+    @Test
+    void renewsOnlyItsOwnCertificate() throws IOException {
+        TestOperator namesake = InMemoryManager.TRUST.operator("ci", OperatorRole.DEPLOY);
+        assertThat(call(ADMIN, issue(namesake, "ci")).status()).isEqualTo(200);
+        RenewClientCertificateRequest.Builder renewal = RenewClientCertificateRequest.newBuilder();
+
+        assertThat(call(CI, renewal.setPublicKey(publicKey(CI)).build()).status()).isEqualTo(200);
+        assertThat(call(CI, renewal.setPublicKey(publicKey(namesake)).build()).status()).isEqualTo(404);
+    }
+
+    @Test
+    void theRecordHasADefaultLimitAndKeepsOlderManagersOut() {
+        Cluster cluster = manager.state.current().cluster().orElseThrow();
+
+        assertThat(cluster.getClientCertificates(0).getDeployScope().getMaxReplicas()).isEqualTo(10);
+        assertThat(NewFields.of(cluster).level()).isEqualTo(15);
+        assertThat(NewFields.of(issue(CI, "ci")).level()).isEqualTo(15);
+    }
+}

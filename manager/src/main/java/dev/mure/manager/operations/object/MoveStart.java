@@ -57,14 +57,19 @@ public final class MoveStart {
         VolumeMove.Builder move = request.toBuilder();
         List<NamedObject> conflicts = conflicts(state, request);
         for (NamedObject conflict : conflicts) {
-            if (!isStuck(state, conflict.getVolumeMove()) || !(move.hasRestore() || move.getUseOutdated())) {
+            boolean replacesItsData = (move.hasRestore() || move.getUseOutdated()) && move.getSourceNodeId().equals(conflict.getVolumeMove().getTargetNodeId());
+if (!replacesItsData || !isStuck(state, conflict.getVolumeMove())) {
                 throw busy(state, conflict.getVolumeMove());
             }
         }
-        Optional<Node> source = state.node(move.getSourceNodeId());
+        if (move.hasRestore() && !conflicts.isEmpty()) {
+// The tasks on the stuck target were only prepared, so there is nothing to wait for if it is down.
+move.getRestoreBuilder().setForce(true);
+}
+Optional<Node> source = state.node(move.getSourceNodeId());
         move.setSourceLost(!conflicts.isEmpty() || source.filter(HeldNodes::isReadyAndNotHeld).isEmpty());
         move.setPhase(move.getUseOutdated()
-                ? VolumeMove.Phase.STOPPING
+                ? VolumeMove.Phase.PREPARING
                 : move.hasRestore() ? VolumeMove.Phase.EXTRACTING : VolumeMove.Phase.COPYING);
         require(move, findSourceProblem(state, move, !conflicts.isEmpty()));
         if (move.getTargetNodeId().isEmpty()) {
@@ -113,19 +118,17 @@ public final class MoveStart {
         }
         Optional<Node> source = state.node(move.getSourceNodeId());
         String name = VolumeMoves.nodeName(state, move.getSourceNodeId());
-        if (move.getUseOutdated()) {
-            return source.isEmpty() || replacesStuckMove
-                    ? Optional.empty()
-                    : Optional.of(name + " has the current data: if that node is gone for good, run 'mure node rm "
-                            + name + "' first");
-        }
-        if (move.hasRestore()) {
-            boolean mayBeWriting = source.isPresent() && move.getSourceLost() && !replacesStuckMove;
-            return mayBeWriting && !move.getRestore().getForce()
-                    ? Optional.of(name + " is down, but its tasks may still be writing: run 'mure node rm " + name
-                            + "' if it is gone for good, or use --force")
-                    : findTransferProblem(state, move.getRestore().getNodeId());
-        }
+boolean mayBeWriting = source.isPresent() && move.getSourceLost() && !replacesStuckMove;
+if (mayBeWriting && (move.getUseOutdated() || (move.hasRestore() && !move.getRestore().getForce()))) {
+return Optional.of(name + " is down, but its tasks may still be writing: run 'mure node rm " + name + "' if it is gone for good"
++ (move.hasRestore() ? ", or use --force" : ""));
+}
+if (move.getUseOutdated()) {
+return Optional.empty();
+}
+if (move.hasRestore()) {
+return findTransferProblem(state, move.getRestore().getNodeId());
+}
         return source.isEmpty()
                 ? Optional.of("no node of the cluster has its current data: see 'mure volume ls'")
                 : findTransferProblem(state, move.getSourceNodeId());

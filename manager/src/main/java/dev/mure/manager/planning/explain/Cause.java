@@ -1,5 +1,6 @@
 package dev.mure.manager.planning.explain;
 
+import dev.mure.v1.VolumeMove;
 import dev.mure.manager.planning.NodeUnavailability;
 import dev.mure.manager.planning.scheduler.RejectedNode;
 import dev.mure.manager.planning.storage.RemovalFence;
@@ -181,7 +182,15 @@ sealed interface Cause {
         }
     }
 
-    /** A task is on a node that is down and cannot be replaced. */
+    /** A task waits for a move or restore of its volume, or that operation is failing or was cancelled. */
+record Moving(VolumeMove move) implements Cause {
+@Override
+public ProblemKind problem() {
+return move.getPhase() == VolumeMove.Phase.CANCELLED ? ProblemKind.MOVE_CANCELLED : ProblemKind.VOLUME_MOVING;
+}
+}
+
+/** A task is on a node that is down and cannot be replaced. */
     record NodeDown(Task task) implements Cause {
         @Override
         public ProblemKind problem() {

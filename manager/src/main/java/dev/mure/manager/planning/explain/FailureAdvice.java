@@ -105,7 +105,8 @@ final class FailureAdvice {
                                             MountText.of(mount.toBuilder().setSource(mount.getSource() + "-2").build()))
                                     + ' ' + name))
                     .orElse(null);
-            case FILE_MISSING ->
+            case VOLUME_REFUSED -> new MoveCauses(state).adviseOnRefusal(failed);
+case FILE_MISSING ->
                     new Advice("create it again, then update the service to use the new one",
                             recreateFileCommand(failed, name));
             case OUT_OF_MEMORY -> memoryAdvice(spec, name);

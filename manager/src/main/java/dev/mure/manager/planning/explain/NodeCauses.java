@@ -1,5 +1,7 @@
 package dev.mure.manager.planning.explain;
 
+import dev.mure.manager.planning.storage.MoveFence;
+import dev.mure.v1.VolumeMove;
 import dev.mure.manager.planning.CurrentSpec;
 import dev.mure.manager.planning.DisruptionBudget;
 import dev.mure.manager.planning.EffectiveTaskState;
@@ -132,7 +134,11 @@ final class NodeCauses {
         if (!TaskStates.isDesired(task)) {
             return new Cause.RemainingTask(task, "is stopping", Optional.empty());
         }
-        if (Eviction.isDeferredForJob(state, task)) {
+        Optional<VolumeMove> move = new MoveFence(state).moveOf(task);
+if (move.isPresent()) {
+return new Cause.RemainingTask(task, "leaves with its data", Optional.of(new Cause.Moving(move.get())));
+}
+if (Eviction.isDeferredForJob(state, task)) {
             return new Cause.RemainingTask(task, "is a running job: the drain waits for it to finish",
                     Optional.empty());
         }

@@ -122,9 +122,10 @@ final class Remediation {
                     .orElseGet(
                             () -> new Advice("find out what " + node.getName() + " lacks that other nodes have", ""));
             case Cause.Unschedulable unschedulable -> adviseOnPlacement(unschedulable);
-            case Cause.DataUnavailable(Task task, Optional<Node> holder) -> holder
-                    .filter(node -> !node.getLeaving() && meetsConstraints(task, node))
-                    .flatMap(node -> NodeUnavailability.of(node).map(reason -> adviseOnNode(node, reason)))
+            case Cause.Moving(var move) -> new MoveCauses(state).advice(move);
+case Cause.DataUnavailable(Task task, Optional<Node> holder) -> new MoveCauses(state).adviseOnData(task, holder)
+.or(() -> holder.filter(node -> !node.getLeaving() && meetsConstraints(task, node))
+.flatMap(node -> NodeUnavailability.of(node).map(reason -> adviseOnNode(node, reason))))
                     .orElseGet(() -> new Advice("if the data there is not needed any more, let it start elsewhere",
                             "mure volume release " + bindingVolume(task))
                             .withAction(Action.Kind.RELEASE_VOLUME, bindingVolume(task), bindingVolume(task)));
@@ -263,7 +264,8 @@ final class Remediation {
                             + service.getName());
             case PORT_TAKEN -> portAdvice.forUnschedulable(service, unschedulable.task(), suitable);
             case DATA_IN_USE -> AWAIT_REMOVAL;
-            case VOLUME_BEING_REMOVED -> new Advice("wait until the volume is removed", "mure volume ls");
+            case VOLUME_OUTDATED -> new MoveCauses(state).adviseOnOutdated(unschedulable.task());
+case VOLUME_BEING_REMOVED -> new Advice("wait until the volume is removed", "mure volume ls");
             default -> new Advice("add a node", ADD_NODE_COMMAND);
         };
     }

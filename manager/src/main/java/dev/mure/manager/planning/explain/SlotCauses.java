@@ -1,5 +1,6 @@
 package dev.mure.manager.planning.explain;
 
+import dev.mure.manager.planning.storage.MoveFence;
 import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.NodeUnavailability;
 import dev.mure.manager.planning.PlacementFailure;
@@ -47,6 +48,7 @@ final class SlotCauses {
     private final long nowMillis;
     private final DataLocator dataLocator;
     private final RemovalFence fence;
+private final MoveFence moves;
     private final TaskProblem taskProblems;
     /** Created lazily, only if a task is unschedulable, because it scans all nodes. */
     private final Supplier<Function<Task, List<RejectedNode>>> rejectedNodes;
@@ -58,6 +60,7 @@ final class SlotCauses {
         this.nowMillis = nowMillis;
         this.dataLocator = new DataLocator(state);
         this.fence = new RemovalFence(state);
+this.moves = new MoveFence(state);
         this.taskProblems = new TaskProblem(state);
         this.rejectedNodes = new Supplier<>() {
             private Optional<Function<Task, List<RejectedNode>>> cached = Optional.empty();
@@ -78,6 +81,10 @@ final class SlotCauses {
                     .map(Cause.NotRestarted::new);
         }
         Task newest = desired.getLast();
+Optional<Cause> moving = moves.awaitedBy(newest).map(Cause.Moving::new);
+if (moving.isPresent()) {
+return moving;
+}
         // A held-back successor may have no problem of its own while its predecessor has one.
         return of(newest).or(() -> newest.getDesired().getState() == TaskState.TASK_STATE_RUNNING
                 ? Optional.empty()
@@ -202,7 +209,10 @@ final class SlotCauses {
         if (suitable.stream().anyMatch(node -> node.failure() == PlacementFailure.DATA_IN_USE)) {
             return ProblemKind.DATA_IN_USE;
         }
-        List<ResourceShortage> shortages = suitable.stream().flatMap(node -> node.shortages().stream()).toList();
+        if (suitable.stream().anyMatch(node -> node.failure() == PlacementFailure.VOLUME_OUTDATED)) {
+return ProblemKind.VOLUME_OUTDATED;
+}
+List<ResourceShortage> shortages = suitable.stream().flatMap(node -> node.shortages().stream()).toList();
         return shortages.stream().map(ResourceShortage::resource).max(Comparator.naturalOrder())
                 .map(resource -> switch (resource) {
                     case CPUS -> ProblemKind.NO_CPUS;

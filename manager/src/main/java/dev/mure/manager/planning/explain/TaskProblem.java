@@ -1,5 +1,7 @@
 package dev.mure.manager.planning.explain;
 
+import dev.mure.manager.planning.storage.MoveFence;
+import dev.mure.manager.planning.storage.VolumeMoves;
 import com.google.protobuf.util.Durations;
 import dev.mure.manager.planning.CurrentSpec;
 import dev.mure.manager.planning.EffectiveTaskState;
@@ -42,12 +44,14 @@ public final class TaskProblem {
 
     private final ClusterState state;
     private final RemovalFence fence;
+private final MoveFence moves;
     /** Caches the ids of avoided nodes, by service and revision. */
     private final Map<String, Set<String>> avoided = new HashMap<>();
 
     public TaskProblem(ClusterState state) {
         this.state = state;
         this.fence = new RemovalFence(state);
+this.moves = new MoveFence(state);
     }
 
     /** Describes the task's problem; empty if there is nothing to add to the task's own error. */
@@ -140,7 +144,10 @@ public final class TaskProblem {
 
     /** Returns, for example, {@code waits for its data: db.1 of a removed service is still stopping on volume pg}. */
     Optional<String> dataWaitReason(Task task) {
-        return fence.blockerOf(task).map(blocker -> "waits for its data: " + fence.describe(blocker));
+        return fence.blockerOf(task).map(fence::describe)
+.or(() -> Optional.of(task).filter(held -> held.getDesired().getState() == TaskState.TASK_STATE_READY)
+.flatMap(moves::awaitedBy).map(move -> VolumeMoves.describe(state, move)))
+.map(reason -> "waits for its data: " + reason);
     }
 
     /**

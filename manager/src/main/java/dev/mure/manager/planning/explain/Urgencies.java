@@ -43,7 +43,8 @@ final class Urgencies {
             case Cause.ClosedDomainPort _,Cause.FailingDomain _ -> Urgency.URGENCY_BROKEN;
             case Cause.RunTimedOut _ -> Urgency.URGENCY_BROKEN;
             case Cause.NotBackedUp _ -> Urgency.URGENCY_BROKEN;
-            case Cause.RunOverdue _ -> Urgency.URGENCY_WAITS;
+            case Cause.Moving(var move) -> MoveCauses.urgency(move);
+case Cause.RunOverdue _ -> Urgency.URGENCY_WAITS;
             case Cause.RemovalPending _,Cause.DomainsUnsupported _ -> Urgency.URGENCY_WAITS;
             case Cause.AvoidedNode _,Cause.SlowStart _,Cause.DataInUse _ -> Urgency.URGENCY_NOTE;
             case Cause.FailingReceiver _ -> Urgency.URGENCY_WAITS;

@@ -52,7 +52,7 @@ public final class LocalVolumes {
     }
 
     /** Returns the names of a task's local volumes, with templates expanded. */
-    static List<String> of(ClusterState state, Task task) {
+    public static List<String> of(ClusterState state, Task task) {
         List<String> names = state.revision(task.getServiceId(), task.getRevision())
                 .map(revision -> in(revision.getTask())).orElse(List.of());
         if (names.stream().noneMatch(TaskTemplate::isTemplated)) {

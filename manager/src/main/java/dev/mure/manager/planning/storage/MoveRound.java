@@ -155,7 +155,7 @@ final class MoveRound {
                     : "the successor of " + MoveUsers.slotName(state, awaited.get()) + " was not prepared in time");
         } else if (copying) {
             cancelIfOverdue("a pass did not finish in time");
-        } else if (!catchingUp && !move.hasRestore() && tasks.anyServing()) {
+        } else if (!catchingUp && !move.hasRestore() && !move.getUseOutdated() && tasks.anyServing()) {
             enter(VolumeMove.Phase.CATCHING_UP, passTimeoutMillis());
             startStep();
         } else {
@@ -182,7 +182,7 @@ final class MoveRound {
     }
 
     private void stop() {
-        boolean forced = move.getRestore().getForce() || move.getUseOutdated();
+        boolean forced = move.getRestore().getForce() || (move.getUseOutdated() && move.getSourceLost());
         if (!forced && MoveUsers.tasksOn(state, move.getSourceNodeId(), move).stream()
                 .anyMatch(task -> EffectiveTaskState.isLost(state, task))) {
             cancel(VolumeMoves.nodeName(state, move.getSourceNodeId())
@@ -225,8 +225,10 @@ final class MoveRound {
         }
         MovedRecords.switched(state, move).forEach(plan::put);
         if (isStepDone()) {
-            end(VolumeMove.Phase.COMPLETED, "");
-        }
+end(VolumeMove.Phase.COMPLETED, "");
+} else if (move.getFailures() == 0) {
+move.setMessage(findUnreachableNode().orElse(""));
+}
     }
 
     /** Repeats a failed step when its retry is due. */

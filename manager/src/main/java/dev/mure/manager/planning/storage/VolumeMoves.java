@@ -65,7 +65,7 @@ public final class VolumeMoves {
     }
 
     /** True if no task may start on the move's volumes, neither on its source nor on its target. */
-    static boolean isFenced(VolumeMoveOrBuilder move) {
+    public static boolean isFenced(VolumeMoveOrBuilder move) {
         return isActive(move) && (move.getSourceLost() || !isFirstCopy(move));
     }
 
@@ -97,9 +97,7 @@ public final class VolumeMoves {
             case FINISHING -> move.getUseOutdated()
                     ? "marking the copy on " + target + " as current"
                     : "copying the last changes to " + target;
-            case SWITCHED -> state.node(move.getTargetNodeId()).filter(HeldNodes::isReadyAndNotHeld).isPresent()
-                    ? "switching to the data on " + target
-                    : "waiting for " + target + ", which is down and has taken over the data";
+            case SWITCHED -> "switching to the data on " + target;
             case COMPLETED -> "completed";
             case CANCELLED -> "cancelled";
             case PHASE_UNSPECIFIED, UNRECOGNIZED -> "in an unknown phase";

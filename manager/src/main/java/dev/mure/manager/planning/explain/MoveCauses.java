@@ -1,0 +1,137 @@
+package dev.mure.manager.planning.explain;
+
+import java.util.ArrayList;
+import dev.mure.manager.planning.scheduler.ClusterCapacity;
+import dev.mure.manager.state.store.ClusterState;
+import java.util.Comparator;
+import dev.mure.manager.planning.storage.DataLocator;
+import dev.mure.manager.planning.HeldNodes;
+import java.util.List;
+import dev.mure.manager.planning.storage.LocalVolumes;
+import dev.mure.manager.planning.storage.MoveUsers;
+import dev.mure.v1.NamedObject;
+import dev.mure.v1.Node;
+import dev.mure.manager.state.spec.NodeReference;
+import dev.mure.manager.planning.NodeUnavailability;
+import java.util.Optional;
+import dev.mure.v1.Service;
+import java.util.Set;
+import dev.mure.node.ShellQuoting;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import dev.mure.v1.Task;
+import dev.mure.v1.VolumeMove;
+import dev.mure.manager.planning.storage.VolumeMoves;
+import dev.mure.manager.planning.storage.VolumeRecords;
+import dev.mure.manager.planning.explain.Remediation.Advice;
+import dev.mure.v1.Urgency;
+
+/** Finds and describes the problems that moves and restores of volumes cause, and offers a move where it solves one. */
+record MoveCauses(ClusterState state) {
+
+    /** Returns the service's moves that are failing, or were cancelled against the user's will. */
+    List<Cause> of(Service service) {
+        List<Cause> causes = new ArrayList<>();
+        for (NamedObject object : VolumeMoves.all(state)) {
+            VolumeMove move = object.getVolumeMove();
+            boolean cancelled = move.getPhase() == VolumeMove.Phase.CANCELLED && !move.getCancelledByUser()
+                    && state.node(move.getTargetNodeId()).isPresent()
+                    && VolumeMoves.latest(state, move.getVolumes(0)).equals(Optional.of(object));
+            // Behind the fence, the slots that wait report the move.
+            boolean failing = VolumeMoves.isActive(move) && !VolumeMoves.isFenced(move) && !move.getMessage().isEmpty();
+            if ((cancelled || failing) && MoveUsers.followers(state, move).stream().anyMatch(task -> task.getServiceId().equals(service.getId()))) {
+                causes.add(new Cause.Moving(move));
+            }
+        }
+        return causes;
+    }
+
+    String summary(VolumeMove move) {
+        return VolumeMoves.isActive(move)
+                ? VolumeMoves.describe(state, move) + ": " + VolumeMoves.activity(state, move)
+                : "the " + (move.hasRestore() ? "restore" : "move") + " of volume " + String.join(", ", move.getVolumesList())
+                        + " to " + VolumeMoves.nodeName(state, move.getTargetNodeId()) + " was cancelled: " + move.getMessage();
+    }
+
+    /** After the switch, a move that does not advance keeps its tasks stopped. */
+    static Urgency urgency(VolumeMove move) {
+        if (!VolumeMoves.isActive(move)) {
+            return Urgency.URGENCY_WAITS;
+        }
+        return move.getPhase() == VolumeMove.Phase.SWITCHED && !move.getMessage().isEmpty() ? Urgency.URGENCY_BROKEN : Urgency.URGENCY_NOTE;
+    }
+
+    Advice advice(VolumeMove move) {
+        String volume = move.getVolumes(0);
+        String target = VolumeMoves.nodeName(state, move.getTargetNodeId());
+        if (!VolumeMoves.isActive(move)) {
+            return new Advice("fix the cause, then try again", move.hasRestore()
+                    ? "mure volume restore --snapshot " + ShellQuoting.quote(move.getRestore().getSnapshotId()) + " --node " + ShellQuoting.quote(target) + ' ' + volume
+                    : moveCommand(volume, move.getSourceNodeId(), move.getTargetNodeId(), move.getUseOutdated()));
+        }
+        if (move.getPhase() != VolumeMove.Phase.SWITCHED) {
+            return new Advice("wait; 'mure volume cancel " + volume + "' cancels it", "");
+        }
+        if (move.getMessage().isEmpty()) {
+            return new Advice("wait", "");
+        }
+        String fix = "fix that on " + target + ", and it continues by itself";
+        return VolumeRecords.newestOutdatedNodeId(state, volume)
+                .map(node -> new Advice(fix + "; or return to the old copy", moveCommand(volume, "", node, true)))
+                .orElseGet(() -> new Advice(fix + "; or restore a backup elsewhere", "mure volume restore --node NODE " + volume));
+    }
+
+    /** Recommends a move for a task that cannot run where its data is, or the outdated copy if that data is gone. */
+    Optional<Advice> adviseOnData(Task task, Optional<Node> dataNode) {
+        SortedMap<String, SortedSet<String>> volumes = new DataLocator(state).bindingVolumes(task);
+        if (volumes.isEmpty()) {
+            return Optional.empty();
+        }
+        String volume = volumes.firstKey();
+        if (dataNode.isEmpty()) {
+            return VolumeRecords.newestOutdatedNodeId(state, volume)
+                    .filter(_ -> volumes.values().stream().flatMap(Set::stream).allMatch(node -> state.node(node).isEmpty()))
+                    .map(node -> new Advice("return to the outdated copy on " + VolumeMoves.nodeName(state, node)
+                            + ", which lacks everything that was written since it was moved", moveCommand(volume, "", node, true)));
+        }
+        Node holder = dataNode.get();
+        boolean drained = holder.getAvailability() == Node.Availability.DRAIN;
+        if (!canTransfer(holder) || holder.getLeaving() || !(drained || NodeUnavailability.of(holder).isEmpty())) {
+            return Optional.empty();
+        }
+        String otherwise = drained ? ", or make " + NodeReference.of(state, holder) + " active again" : "";
+        return ClusterCapacity.candidates(state).stream()
+                .filter(node -> canTransfer(node) && VolumeRecords.holder(state, volume, node.getId()).filter(copy -> !copy.getOutdated()).isEmpty()
+                        && ClusterCapacity.successorsBlocker(state, node, List.of(task)).isEmpty())
+                .min(Comparator.comparingInt(node -> state.loadOn(node.getId()).live()))
+                .map(node -> new Advice("move the data to " + NodeReference.of(state, node) + otherwise, moveCommand(volume, holder.getId(), node.getId(), false)));
+    }
+
+    private static boolean canTransfer(Node node) {
+        return HeldNodes.isReadyAndNotHeld(node) && node.getDescription().hasVolumeSupport()
+                && node.getDescription().getVolumeSupport().getProblem().isEmpty();
+    }
+
+    /** Advises on a task whose agent found another marker beside the data than expected. */
+    Advice adviseOnRefusal(Task failed) {
+        String[] words = failed.getStatus().getError().split(" ", 3);
+        String volume = ShellQuoting.quote(words.length < 2 ? "VOLUME" : words[1]);
+        return new Advice("restore a backup with 'mure volume restore " + volume + "', or give up the data and start with what is there",
+                "mure volume release " + volume);
+    }
+
+    /** Advises on a task that fits only on nodes that have an outdated copy of its volume. */
+    Advice adviseOnOutdated(Task task) {
+        String volume = LocalVolumes.of(state, task).stream().filter(name -> VolumeRecords.newestOutdatedNodeId(state, name).isPresent())
+                .findFirst().orElse("VOLUME");
+        return new Advice("delete the outdated copies, so that it can start there with an empty volume", "mure volume rm --outdated " + volume);
+    }
+
+    private String moveCommand(String volume, String sourceId, String targetId, boolean useOutdated) {
+        boolean needsSource = !sourceId.isEmpty() && state.objectNamed(NamedObject.KindCase.VOLUME, volume).stream()
+                .flatMap(record -> record.getVolume().getHoldersList().stream()).filter(holder -> !holder.getOutdated()).count() > 1;
+        return "mure volume move " + (useOutdated ? "--use-outdated " : "")
+                + (needsSource ? "--from " + ShellQuoting.quote(VolumeMoves.nodeName(state, sourceId)) + ' ' : "")
+                + volume + ' ' + ShellQuoting.quote(VolumeMoves.nodeName(state, targetId));
+    }
+}

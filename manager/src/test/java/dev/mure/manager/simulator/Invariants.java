@@ -1,5 +1,7 @@
 package dev.mure.manager.simulator;
 
+import dev.mure.manager.planning.storage.MoveFence;
+import dev.mure.v1.VolumeMove;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.manager.planning.AgentCompatibility;
@@ -79,6 +81,9 @@ final class Invariants {
                 case REMOVE_REVISION -> checkRevisionRemoval(before, after,
                         mutation.getRemoveRevision().getServiceId(), mutation.getRemoveRevision().getNumber());
                 case PUT_OBJECT -> {
+if (mutation.getPutObject().getVolumeMove().getPhase() == VolumeMove.Phase.SWITCHED) {
+volumes.onSwitched(mutation.getPutObject().getVolumeMove());
+}
                     if (byUser) {
                         volumes.onReleased(mutation.getPutObject());
                     }
@@ -218,7 +223,10 @@ final class Invariants {
         if (service.getRemoved() || SimulatedJobs.mayStop(after, service, task)) {
             return;
         }
-        if (service.hasJob() && !AgentCompatibility.isUnsupported(after, old)) {
+        if (new MoveFence(after).moveOf(task).filter(move -> move.getPhase() == VolumeMove.Phase.STOPPING && (!service.hasJob() || move.getRestore().getForce())).isPresent()) {
+return;
+}
+if (service.hasJob() && !AgentCompatibility.isUnsupported(after, old)) {
             assertThat(service.hasReplicated() && task.getDesired().getState() == TaskState.TASK_STATE_REMOVE)
                     .as("only scaling down stops the running job " + Trace.task(task))
                     .isTrue();

@@ -1,5 +1,6 @@
 package dev.mure.manager.simulator;
 
+import dev.mure.manager.planning.storage.MoveFence;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.manager.planning.CurrentSpec;
@@ -75,6 +76,7 @@ final class Quiescence {
         }
         SimulatedFiles.inspect(state, simulation.agents(), problems);
         simulation.stacks().inspect(state, problems);
+simulation.moves().ifPresent(moves -> moves.inspect(state, problems));
         for (SimulatedAgent agent : simulation.agents()) {
             inspect(state, agent, problems);
         }
@@ -91,7 +93,12 @@ final class Quiescence {
             inspectGlobalSlots(state, service, slots, problems);
         }
         Optional<Rollout> rollout = state.rollout(service.getId());
-        rollout.filter(RolloutStates::isInProgress)
+        MoveFence fence = new MoveFence(state);
+if (slots.stream().flatMap(slot -> slot.desiredTasks().stream()).anyMatch(fence::holdsBack)) {
+slots.stream().filter(slot -> !isExplained(state, slot)).forEach(slot -> problems.add(slot.id() + " has no explanation"));
+return; // The move waits for a target that stays down.
+}
+rollout.filter(RolloutStates::isInProgress)
                 .ifPresent(update -> problems.add(service.getId() + " is still " + update.getState()));
         boolean mayBeOutdated = rollout.filter(RolloutStates::isPaused).isPresent();
         for (Slot slot : slots) {

@@ -1,5 +1,6 @@
 package dev.mure.manager.simulator;
 
+import dev.mure.manager.planning.storage.MoveFence;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.util.Durations;
@@ -243,7 +244,7 @@ final class RolloutInvariants {
                 .isPresent();
     }
 
-    /** I15: the progress deadline is reset only by progress, or when a canary wait or share stage ends. */
+    /** I15: the progress deadline is reset only by progress, by the move of a volume, or when a canary wait or share stage ends. */
     private static void checkDeadlineReset(ClusterState after, Rollout previous, Rollout rollout) {
         long deadline = rollout.getProgressDeadlineClockMillis();
         if (deadline == 0) {
@@ -259,7 +260,8 @@ final class RolloutInvariants {
                 .anyMatch(slot -> slot.getSettledClockMillis() > 0 && previous.getSlotsList()
                         .stream()
                         .anyMatch(other -> other.getSlot() == slot.getSlot() && other.getSettledClockMillis() == 0));
-        assertThat(healthy > healthyBefore || canaryFinished || finished).as("the deadline moves without progress")
+        boolean delayedByMove = new MoveFence(after).lastMovingMillis(after.tasksOfService(rollout.getServiceId()), 0).isPresent();
+assertThat(healthy > healthyBefore || canaryFinished || finished || delayedByMove).as("the deadline moves without progress")
                 .isTrue();
         UpdateConfig policy = rollout.getPolicy();
         long start = orDefault(Durations.toMillis(policy.getStartDeadline()), 5 * 60_000)

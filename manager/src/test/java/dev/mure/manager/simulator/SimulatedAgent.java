@@ -1,5 +1,6 @@
 package dev.mure.manager.simulator;
 
+import dev.mure.v1.VolumeSupport;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.features.NewFields;
@@ -62,6 +63,9 @@ final class SimulatedAgent {
         this.description = simulation.networks()
                 .restarted(simulation.versions().restarted(simulation.resources().describeNode(nodeId)));
         this.random = simulation.random();
+if (simulation.moves().isPresent()) {
+description = description.toBuilder().setVolumeSupport(VolumeSupport.getDefaultInstance()).build();
+}
     }
 
     NodeDescription description() {
@@ -156,7 +160,8 @@ final class SimulatedAgent {
             container.interrupted = true;
             container.stopping = false;
             if (container.isAlive()) {
-                container.state = TaskState.TASK_STATE_FAILED;
+simulation.moves().ifPresent(moves -> moves.data().onExited(nodeId, container));
+container.state = TaskState.TASK_STATE_FAILED;
                 container.failure = FailureKind.FAILURE_KIND_INFRASTRUCTURE;
             }
         }
@@ -167,7 +172,8 @@ final class SimulatedAgent {
     private void disconnect() {
         simulation.trace().log(() -> nodeId + " loses its session");
         connected = false;
-        simulation.timeline().after(random.nextInt(2_000), this::reportLost);
+simulation.moves().ifPresent(moves -> moves.onAgentFault(nodeId));
+simulation.timeline().after(random.nextInt(2_000), this::reportLost);
     }
 
     /** Reports the session as lost, as its manager would. Retries until a new session is being opened. */
@@ -418,8 +424,12 @@ final class SimulatedAgent {
 
     private void transition(SimulatedContainer container, TaskState state) {
         simulation.trace().log(() -> nodeId + ": " + container.task.getId() + " is " + Trace.state(state));
-        container.state = state;
+        if (container.isAlive() && TaskStates.isTerminal(state)) {
+simulation.moves().ifPresent(moves -> moves.data().onExited(nodeId, container));
+}
+container.state = state;
         if (state == TaskState.TASK_STATE_STARTING) {
+simulation.moves().ifPresent(moves -> moves.data().onStarted(nodeId, container));
             container.started = true;
             simulation.invariants().checkContainers(simulation);
             simulation.removals().check(this);

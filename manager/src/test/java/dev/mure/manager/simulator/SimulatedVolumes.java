@@ -1,5 +1,7 @@
 package dev.mure.manager.simulator;
 
+import dev.mure.v1.VolumeMove;
+import dev.mure.manager.planning.storage.VolumeMoves;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.manager.planning.storage.DataLocator;
@@ -49,9 +51,9 @@ final class SimulatedVolumes {
      */
     private final Set<SlotVolume> released = new HashSet<>();
 
-    SimulatedVolumes(long seed) {
-        volumesEnabled = seed % 4 == 3 || seed % 8 == 6;
-        bindMountsEnabled = seed % 4 == 1;
+    SimulatedVolumes(long seed, boolean withMoves) {
+volumesEnabled = withMoves ||  seed % 4 == 3 || seed % 8 == 6;
+        bindMountsEnabled = !withMoves && seed % 4 == 1;
         random = new Random(seed * 17);
     }
 
@@ -95,6 +97,9 @@ final class SimulatedVolumes {
             return Optional.empty();
         }
         NamedObject volume = volumes.get(random.nextInt(volumes.size()));
+if (VolumeMoves.active(state, volume.getName()).isPresent()) {
+return Optional.empty();
+}
         return Optional.of(
                 List.of(Mutation.newBuilder().setPutObject(SlotRelease.of(state, volume)).build()));
     }
@@ -131,7 +136,13 @@ final class SimulatedVolumes {
         }
     }
 
-    private static boolean mayHaveWritten(Task task) {
+    /** Handles a move that has switched: the slots' data is now on its target. */
+void onSwitched(VolumeMove move) {
+dataNodes.replaceAll((slotVolume, node) -> move.getVolumesList().contains(slotVolume.volume)
+&& node.equals(move.getSourceNodeId()) ? move.getTargetNodeId() : node);
+}
+
+private static boolean mayHaveWritten(Task task) {
         return task.getStatus().getState() == TaskState.TASK_STATE_STARTING
                 || task.getStatus().getContainer().getStarted();
     }

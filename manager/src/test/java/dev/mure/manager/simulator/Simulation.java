@@ -39,6 +39,7 @@ final class Simulation {
     private final SimulatedRemovals removals;
     private final SimulatedVersions versions;
     private final SimulatedVolumes volumes;
+private final Optional<SimulatedMoves> moves;
     private final SimulatedNetworks networks;
     private final SimulatedFiles files;
     private final SimulatedStacks stacks;
@@ -57,6 +58,12 @@ final class Simulation {
     private int checkedLogSize;
 
     Simulation(long seed, boolean traced) {
+this(seed, traced, false);
+}
+
+/** @param withMoves true if services have volumes, which users move and restore */
+Simulation(long seed, boolean traced, boolean withMoves) {
+moves = withMoves ? Optional.of(new SimulatedMoves(this, seed)) : Optional.empty();
         random = new Random(seed);
         trace = new Trace(traced, timeline);
         faults = new FaultMix(random);
@@ -69,7 +76,7 @@ final class Simulation {
         maxSlotsPerPlan = seed % 2 == 0 ? 1_000 : 1 + new Random(seed).nextInt(3);
         versions = new SimulatedVersions(seed);
         ids = () -> Integer.toString(random.nextInt(36 * 36), 36) + "x" + ++lastId;
-        volumes = new SimulatedVolumes(seed);
+        volumes = new SimulatedVolumes(seed, withMoves);
         networks = new SimulatedNetworks(seed);
         files = new SimulatedFiles(seed, trace, ids);
         stacks = new SimulatedStacks(seed, trace, ids);
@@ -86,7 +93,8 @@ final class Simulation {
         for (int i = 1; i <= 2 + random.nextInt(4); i++) {
             agents.add(new SimulatedAgent(this, "node" + i));
         }
-        log.addListener(this::notifyAgents);
+        moves.ifPresent(simulated -> log.addListener((_, after, transaction) -> simulated.onApplied(after, transaction)));
+log.addListener(this::notifyAgents);
         log.addListener(traffic::onApplied);
         log.addListener(networks::onApplied);
         log.addListener(files::onApplied);
@@ -101,7 +109,11 @@ final class Simulation {
         withLeader(current -> current.decide((state, now) -> bootstrapMutations(state)));
         agents.forEach(SimulatedAgent::boot);
         long faultMillis = 2_000L + random.nextInt(random.nextInt(4) == 0 ? 60_000 : 12_000);
-        scheduleFaults(faultMillis);
+        if (moves.isPresent()) {
+faultMillis += 30_000;
+moves.get().start(faultMillis);
+}
+scheduleFaults(faultMillis);
         while (timeline.step(faultMillis)) {
             runPeriodicChecks();
         }
@@ -170,7 +182,7 @@ final class Simulation {
                 .toList()));
     }
 
-    private void changeLeader() {
+    void changeLeader() {
         leader.ifPresent(current -> current.depose(random.nextInt(current.inFlightCount() + 1)));
         leader = Optional.empty();
         timeline.after(random.nextInt(3_000), () -> {
@@ -285,7 +297,11 @@ final class Simulation {
         return volumes;
     }
 
-    SimulatedNetworks networks() {
+    Optional<SimulatedMoves> moves() {
+return moves;
+}
+
+SimulatedNetworks networks() {
         return networks;
     }
 

@@ -1,7 +1,5 @@
 package dev.mure.manager.simulator;
 
-import dev.mure.manager.planning.storage.MoveFence;
-import dev.mure.v1.VolumeMove;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.manager.planning.AgentCompatibility;
@@ -11,6 +9,7 @@ import dev.mure.manager.planning.Eviction;
 import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.SlotId;
 import dev.mure.manager.planning.storage.LocalVolumes;
+import dev.mure.manager.planning.storage.MoveFence;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Mutation;
@@ -22,6 +21,7 @@ import dev.mure.v1.Task;
 import dev.mure.v1.TaskSpec;
 import dev.mure.v1.TaskState;
 import dev.mure.v1.Transaction;
+import dev.mure.v1.VolumeMove;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -81,9 +81,9 @@ final class Invariants {
                 case REMOVE_REVISION -> checkRevisionRemoval(before, after,
                         mutation.getRemoveRevision().getServiceId(), mutation.getRemoveRevision().getNumber());
                 case PUT_OBJECT -> {
-if (mutation.getPutObject().getVolumeMove().getPhase() == VolumeMove.Phase.SWITCHED) {
-volumes.onSwitched(mutation.getPutObject().getVolumeMove());
-}
+                    if (mutation.getPutObject().getVolumeMove().getPhase() == VolumeMove.Phase.SWITCHED) {
+                        volumes.onSwitched(mutation.getPutObject().getVolumeMove());
+                    }
                     if (byUser) {
                         volumes.onReleased(mutation.getPutObject());
                     }
@@ -223,10 +223,11 @@ volumes.onSwitched(mutation.getPutObject().getVolumeMove());
         if (service.getRemoved() || SimulatedJobs.mayStop(after, service, task)) {
             return;
         }
-        if (new MoveFence(after).moveOf(task).filter(move -> move.getPhase() == VolumeMove.Phase.STOPPING && (!service.hasJob() || move.getRestore().getForce())).isPresent()) {
-return;
-}
-if (service.hasJob() && !AgentCompatibility.isUnsupported(after, old)) {
+        if (new MoveFence(after).moveOf(task).filter(move -> move.getPhase() == VolumeMove.Phase.STOPPING
+                && (!service.hasJob() || move.getRestore().getForce())).isPresent()) {
+            return;
+        }
+        if (service.hasJob() && !AgentCompatibility.isUnsupported(after, old)) {
             assertThat(service.hasReplicated() && task.getDesired().getState() == TaskState.TASK_STATE_REMOVE)
                     .as("only scaling down stops the running job " + Trace.task(task))
                     .isTrue();

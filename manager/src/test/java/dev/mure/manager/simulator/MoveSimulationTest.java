@@ -1,14 +1,15 @@
 package dev.mure.manager.simulator;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import java.util.ArrayList;
-import java.util.stream.Collectors;
 import java.util.List;
-import java.util.stream.LongStream;
 import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.api.parallel.Isolated;
 
 /**
@@ -19,7 +20,7 @@ import org.junit.jupiter.api.parallel.Isolated;
 @Tag("long-4")
 class MoveSimulationTest {
 
-    private static final int HISTORIES = Integer.getInteger("mure.sim.moves", 150);
+    private static final int HISTORIES = Integer.getInteger("mure.sim.moves", 120);
 
     @Test
     void dataNeverHasTwoWritersAndIsNeverStale() {

@@ -1,6 +1,5 @@
 package dev.mure.manager.simulator;
 
-import dev.mure.manager.planning.storage.MoveFence;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.manager.planning.CurrentSpec;
@@ -12,6 +11,7 @@ import dev.mure.manager.planning.explain.Explanations;
 import dev.mure.manager.planning.explain.ManagerObservations;
 import dev.mure.manager.planning.schedule.ScheduledRuns;
 import dev.mure.manager.planning.storage.LocalVolumes;
+import dev.mure.manager.planning.storage.MoveFence;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Explanation;
@@ -76,7 +76,7 @@ final class Quiescence {
         }
         SimulatedFiles.inspect(state, simulation.agents(), problems);
         simulation.stacks().inspect(state, problems);
-simulation.moves().ifPresent(moves -> moves.inspect(state, problems));
+        simulation.moves().ifPresent(moves -> moves.inspect(state, problems));
         for (SimulatedAgent agent : simulation.agents()) {
             inspect(state, agent, problems);
         }
@@ -94,11 +94,12 @@ simulation.moves().ifPresent(moves -> moves.inspect(state, problems));
         }
         Optional<Rollout> rollout = state.rollout(service.getId());
         MoveFence fence = new MoveFence(state);
-if (slots.stream().flatMap(slot -> slot.desiredTasks().stream()).anyMatch(fence::holdsBack)) {
-slots.stream().filter(slot -> !isExplained(state, slot)).forEach(slot -> problems.add(slot.id() + " has no explanation"));
-return; // The move waits for a target that stays down.
-}
-rollout.filter(RolloutStates::isInProgress)
+        if (slots.stream().flatMap(slot -> slot.desiredTasks().stream()).anyMatch(fence::holdsBack)) {
+            slots.stream().filter(slot -> !isExplained(state, slot))
+                    .forEach(slot -> problems.add(slot.id() + " has no explanation"));
+            return; // The move waits for a target that stays down.
+        }
+        rollout.filter(RolloutStates::isInProgress)
                 .ifPresent(update -> problems.add(service.getId() + " is still " + update.getState()));
         boolean mayBeOutdated = rollout.filter(RolloutStates::isPaused).isPresent();
         for (Slot slot : slots) {

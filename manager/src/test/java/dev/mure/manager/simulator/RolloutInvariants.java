@@ -1,6 +1,5 @@
 package dev.mure.manager.simulator;
 
-import dev.mure.manager.planning.storage.MoveFence;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.util.Durations;
@@ -11,6 +10,7 @@ import dev.mure.manager.planning.MinHealthy;
 import dev.mure.manager.planning.RolloutStates;
 import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.SlotId;
+import dev.mure.manager.planning.storage.MoveFence;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.spec.ShutdownDelay;
@@ -260,8 +260,10 @@ final class RolloutInvariants {
                 .anyMatch(slot -> slot.getSettledClockMillis() > 0 && previous.getSlotsList()
                         .stream()
                         .anyMatch(other -> other.getSlot() == slot.getSlot() && other.getSettledClockMillis() == 0));
-        boolean delayedByMove = new MoveFence(after).lastMovingMillis(after.tasksOfService(rollout.getServiceId()), 0).isPresent();
-assertThat(healthy > healthyBefore || canaryFinished || finished || delayedByMove).as("the deadline moves without progress")
+        boolean delayedByMove =
+                new MoveFence(after).lastMovingMillis(after.tasksOfService(rollout.getServiceId()), 0).isPresent();
+        assertThat(healthy > healthyBefore || canaryFinished || finished || delayedByMove)
+                .as("the deadline moves without progress")
                 .isTrue();
         UpdateConfig policy = rollout.getPolicy();
         long start = orDefault(Durations.toMillis(policy.getStartDeadline()), 5 * 60_000)

@@ -1,6 +1,5 @@
 package dev.mure.manager.simulator;
 
-import dev.mure.v1.VolumeSupport;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.features.NewFields;
@@ -25,6 +24,7 @@ import dev.mure.v1.Task;
 import dev.mure.v1.TaskSpec;
 import dev.mure.v1.TaskState;
 import dev.mure.v1.TaskStatus;
+import dev.mure.v1.VolumeSupport;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -63,9 +63,9 @@ final class SimulatedAgent {
         this.description = simulation.networks()
                 .restarted(simulation.versions().restarted(simulation.resources().describeNode(nodeId)));
         this.random = simulation.random();
-if (simulation.moves().isPresent()) {
-description = description.toBuilder().setVolumeSupport(VolumeSupport.getDefaultInstance()).build();
-}
+        if (simulation.moves().isPresent()) {
+            description = description.toBuilder().setVolumeSupport(VolumeSupport.getDefaultInstance()).build();
+        }
     }
 
     NodeDescription description() {
@@ -160,8 +160,8 @@ description = description.toBuilder().setVolumeSupport(VolumeSupport.getDefaultI
             container.interrupted = true;
             container.stopping = false;
             if (container.isAlive()) {
-simulation.moves().ifPresent(moves -> moves.data().onExited(nodeId, container));
-container.state = TaskState.TASK_STATE_FAILED;
+                simulation.moves().ifPresent(moves -> moves.data().onExited(nodeId, container));
+                container.state = TaskState.TASK_STATE_FAILED;
                 container.failure = FailureKind.FAILURE_KIND_INFRASTRUCTURE;
             }
         }
@@ -172,8 +172,8 @@ container.state = TaskState.TASK_STATE_FAILED;
     private void disconnect() {
         simulation.trace().log(() -> nodeId + " loses its session");
         connected = false;
-simulation.moves().ifPresent(moves -> moves.onAgentFault(nodeId));
-simulation.timeline().after(random.nextInt(2_000), this::reportLost);
+        simulation.moves().ifPresent(moves -> moves.onAgentFault(nodeId));
+        simulation.timeline().after(random.nextInt(2_000), this::reportLost);
     }
 
     /** Reports the session as lost, as its manager would. Retries until a new session is being opened. */
@@ -425,11 +425,11 @@ simulation.timeline().after(random.nextInt(2_000), this::reportLost);
     private void transition(SimulatedContainer container, TaskState state) {
         simulation.trace().log(() -> nodeId + ": " + container.task.getId() + " is " + Trace.state(state));
         if (container.isAlive() && TaskStates.isTerminal(state)) {
-simulation.moves().ifPresent(moves -> moves.data().onExited(nodeId, container));
-}
-container.state = state;
+            simulation.moves().ifPresent(moves -> moves.data().onExited(nodeId, container));
+        }
+        container.state = state;
         if (state == TaskState.TASK_STATE_STARTING) {
-simulation.moves().ifPresent(moves -> moves.data().onStarted(nodeId, container));
+            simulation.moves().ifPresent(moves -> moves.data().onStarted(nodeId, container));
             container.started = true;
             simulation.invariants().checkContainers(simulation);
             simulation.removals().check(this);

@@ -1,20 +1,21 @@
 package dev.mure.manager.simulator;
 
-import dev.mure.manager.state.store.ClusterState;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.mure.manager.planning.EffectiveTaskState;
+import dev.mure.manager.planning.storage.VolumeMoves;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.manager.state.store.TaskStates;
+import dev.mure.v1.Mount;
+import dev.mure.v1.VolumeMove;
+import dev.mure.v1.VolumeOrder;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import dev.mure.v1.Mount;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import dev.mure.manager.state.store.TaskStates;
-import dev.mure.v1.VolumeMove;
-import dev.mure.manager.planning.storage.VolumeMoves;
-import dev.mure.v1.VolumeOrder;
-import static org.assertj.core.api.Assertions.assertThat;
 
 /**
  * Models the content of volumes, and executes the orders of moves on it. Checks at every start of a process that the
@@ -55,7 +56,8 @@ final class SimulatedData {
     }
 
     private static List<String> volumesOf(SimulatedContainer container) {
-        return container.spec.getContainer().getMountsList().stream().filter(mount -> mount.getType() == Mount.Type.VOLUME)
+        return container.spec.getContainer().getMountsList().stream()
+                .filter(mount -> mount.getType() == Mount.Type.VOLUME)
                 .map(Mount::getSource).toList();
     }
 
@@ -67,9 +69,11 @@ final class SimulatedData {
         for (String volume : volumesOf(container)) {
             Place place = new Place(nodeId, volume);
             String start = container.task.getId() + " starts on " + place;
-            boolean isRestoring = VolumeMoves.active(state, volume).filter(move -> move.getVolumeMove().getSourceLost()).isPresent()
-                    && state.task(container.task.getId()).filter(TaskStates::isDesired).isPresent();
-            assertThat(!volumes.containsKey(place) && (placeholders.contains(place) || isRestoring)).as("empty data: " + start).isFalse();
+            boolean isRestoring =
+                    VolumeMoves.active(state, volume).filter(move -> move.getVolumeMove().getSourceLost()).isPresent()
+                            && state.task(container.task.getId()).filter(TaskStates::isDesired).isPresent();
+            assertThat(!volumes.containsKey(place) && (placeholders.contains(place) || isRestoring))
+                    .as("empty data: " + start).isFalse();
             Copy copy = volumes.computeIfAbsent(place, _ -> new Copy(new Lineage(), 0));
             for (SimulatedAgent other : simulation.agents()) {
                 Copy otherCopy = volumes.get(new Place(other.nodeId(), volume));
@@ -92,7 +96,8 @@ final class SimulatedData {
     }
 
     private List<String> writers(String nodeId, String volume) {
-        return simulation.agents().stream().filter(agent -> agent.nodeId().equals(nodeId)).flatMap(agent -> agent.containers().stream())
+        return simulation.agents().stream().filter(agent -> agent.nodeId().equals(nodeId))
+                .flatMap(agent -> agent.containers().stream())
                 .filter(container -> container.isAlive() && volumesOf(container).contains(volume))
                 .map(container -> container.task.getId()).filter(id -> !forcedOut.contains(id)).toList();
     }
@@ -111,7 +116,8 @@ final class SimulatedData {
             if (move.getUseOutdated()) {
                 volumes.put(new Place(move.getTargetNodeId(), volume), new Copy(lineage, ++lineage.latest));
             } else if (move.hasRestore()) {
-                assertThat(mirrors.put(new Place(move.getTargetNodeId(), moveId + '/' + volume), new Copy(lineage, ++lineage.latest)))
+                assertThat(mirrors.put(new Place(move.getTargetNodeId(), moveId + '/' + volume),
+                        new Copy(lineage, ++lineage.latest)))
                         .as("the mirror with the snapshot").isNotNull();
             }
         }
@@ -130,14 +136,17 @@ final class SimulatedData {
             case EXTRACT -> mirrors.putIfAbsent(mirror, new Copy(new Lineage(), 0));
             case PULL -> {
                 String source = order.getPull().getSource().getNodeId();
-                Copy copy = fromMirror ? mirrors.get(new Place(source, mirror.name)) : volumes.get(new Place(source, volume.name));
+                Copy copy = fromMirror
+                        ? mirrors.get(new Place(source, mirror.name))
+                        : volumes.get(new Place(source, volume.name));
                 if (copy == null) {
                     return false;
                 }
                 if (!fromMirror || !mirrors.containsKey(mirror)) {
                     mirrors.put(mirror, new Copy(copy.lineage, copy.version));
                 }
-                if (VolumeMoves.active(simulation.log().state(), order.getVolume()).filter(move -> move.getName().equals(order.getOperationId())).isPresent()) {
+                if (VolumeMoves.active(simulation.log().state(), order.getVolume())
+                        .filter(move -> move.getName().equals(order.getOperationId())).isPresent()) {
                     placeholders.add(volume);
                 }
             }

@@ -1,35 +1,35 @@
 package dev.mure.manager.simulator;
 
-import dev.mure.manager.operations.object.CancelVolumeMove;
-import dev.mure.manager.state.store.ClusterState;
 import com.google.protobuf.util.Durations;
-import java.util.HashMap;
-import java.util.HashSet;
-import java.util.List;
-import java.util.Map;
+import dev.mure.manager.operations.object.CancelVolumeMove;
 import dev.mure.manager.operations.object.MoveStart;
 import dev.mure.manager.operations.object.MoveVolume;
+import dev.mure.manager.planning.storage.NodeVolumeOrders;
+import dev.mure.manager.planning.storage.VolumeMoves;
+import dev.mure.manager.planning.storage.VolumeRecords;
+import dev.mure.manager.planning.storage.VolumeResults;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.MoveVolumeRequest;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.NodeState;
-import dev.mure.manager.planning.storage.NodeVolumeOrders;
-import java.util.Optional;
-import java.util.Random;
-import dev.mure.manager.replication.leader.RejectedException;
-import java.util.Set;
 import dev.mure.v1.Transaction;
-import java.util.TreeMap;
-import java.util.TreeSet;
 import dev.mure.v1.VolumeHolder;
 import dev.mure.v1.VolumeMove;
-import dev.mure.manager.planning.storage.VolumeMoves;
+import dev.mure.v1.VolumeMove.Phase;
 import dev.mure.v1.VolumeOrder;
-import dev.mure.manager.planning.storage.VolumeRecords;
 import dev.mure.v1.VolumeRestore;
 import dev.mure.v1.VolumeResult;
-import dev.mure.manager.planning.storage.VolumeResults;
-import dev.mure.v1.VolumeMove.Phase;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
 
 /**
  * Simulates users who move and restore volumes, and the agents' side of the orders. Whenever a move enters a phase, it
@@ -54,7 +54,7 @@ final class SimulatedMoves {
     private final Map<String, Executor> executors = new HashMap<>();
     private final Set<String> reached = new TreeSet<>();
     private final Map<String, Phase> phases = new HashMap<>();
-private int lastId;
+    private int lastId;
     private long recoveryAt;
 
     SimulatedMoves(Simulation simulation, long seed) {
@@ -102,7 +102,8 @@ private int lastId;
             return;
         }
         NamedObject volume = pick(volumes);
-        List<VolumeHolder> current = volume.getVolume().getHoldersList().stream().filter(holder -> !holder.getOutdated()).toList();
+        List<VolumeHolder> current =
+                volume.getVolume().getHoldersList().stream().filter(holder -> !holder.getOutdated()).toList();
         if (current.isEmpty()) {
             return;
         }
@@ -110,8 +111,8 @@ private int lastId;
         if (kind == 0) {
             decide((state, now) -> new CancelVolumeMove(volume.getName()).decide(state, now).mutations());
         } else if (kind == 1) {
-move(MoveVolumeRequest.newBuilder().setName(volume.getName()).setFrom(source).setUseOutdated(true));
-} else if (kind < 6) {
+            move(MoveVolumeRequest.newBuilder().setName(volume.getName()).setFrom(source).setUseOutdated(true));
+        } else if (kind < 6) {
             restore(volume.getName(), source, random.nextBoolean() ? "" : pick(simulation.agents()).nodeId());
         } else {
             move(MoveVolumeRequest.newBuilder().setName(volume.getName()).setFrom(source));
@@ -125,7 +126,8 @@ move(MoveVolumeRequest.newBuilder().setName(volume.getName()).setFrom(source).se
                     continue;
                 }
                 if (VolumeRecords.newestOutdatedNodeId(simulation.log().state(), volume.getName()).isPresent()) {
-                    move(MoveVolumeRequest.newBuilder().setName(volume.getName()).setFrom(holder.getRemovedNodeName()).setUseOutdated(true));
+                    move(MoveVolumeRequest.newBuilder().setName(volume.getName()).setFrom(holder.getRemovedNodeName())
+                            .setUseOutdated(true));
                 } else {
                     restore(volume.getName(), holder.getNodeId(), "");
                 }
@@ -141,7 +143,8 @@ move(MoveVolumeRequest.newBuilder().setName(volume.getName()).setFrom(source).se
         decide((state, now) -> MoveStart.mutations(state, "m" + ++lastId, VolumeMove.newBuilder().addVolumes(volume)
                 .setSourceNodeId(source).setTargetNodeId(target)
                 .setRestore(VolumeRestore.newBuilder().setNodeId(pick(simulation.agents()).nodeId())
-                        .setForce(state.node(source).filter(node -> node.getState() == NodeState.NODE_STATE_DOWN).isPresent()))
+                        .setForce(state.node(source).filter(node -> node.getState() == NodeState.NODE_STATE_DOWN)
+                                .isPresent()))
                 .build(), now));
     }
 
@@ -153,8 +156,8 @@ move(MoveVolumeRequest.newBuilder().setName(volume.getName()).setFrom(source).se
         simulation.withLeader(leader -> leader.decideForUser((state, now) -> {
             try {
                 List<Mutation> mutations = request.decide(state, now);
-// A second mutation ends a stuck move. If its replacement is cancelled, only markers protect the target.
-return mutations.size() > 1 ? List.of() : mutations;
+                // A second mutation ends a stuck move. If its replacement is cancelled, only markers protect the target.
+                return mutations.size() > 1 ? List.of() : mutations;
             } catch (RejectedException e) {
                 simulation.trace().log(() -> "refused: " + e.getMessage());
                 return List.of();
@@ -182,15 +185,16 @@ return mutations.size() > 1 ? List.of() : mutations;
             if (!VolumeMoves.isActive(move)) {
                 data.onEnded(move);
                 reached.add((move.getRestore().getForce() ? "forced " : "") + kind(move) + ' ' + move.getPhase());
-            } else if (random.nextInt(VolumeMoves.awaitsResults(move) && move.getPhase() != Phase.CATCHING_UP ? 3 : 2) == 0) {
-                // Some phases are skipped in many moves, so they get faults more often.
-String fault = pick(FAULTS);
-                simulation.timeline().after(0, () -> inject(fault, object));
+                continue;
+            }
+            // Many moves skip CATCHING_UP, so it gets faults more often.
+            for (String fault : FAULTS) {
+                if (random.nextInt(move.getPhase() == Phase.CATCHING_UP ? 2 : 7) == 0) {
+                    simulation.timeline().after(0, () -> inject(fault, object));
+                }
             }
         }
     }
-
-    
 
     private static String kind(VolumeMove move) {
         return move.getUseOutdated() ? "return" : move.hasRestore() ? "restore" : "move";
@@ -201,7 +205,9 @@ String fault = pick(FAULTS);
             return;
         }
         VolumeMove move = object.getVolumeMove();
-        Optional<SimulatedAgent> victim = agent(fault.equals("source") ? move.getSourceNodeId() : move.getTargetNodeId()).filter(SimulatedAgent::isConnected);
+        Optional<SimulatedAgent> victim =
+                agent(fault.equals("source") ? move.getSourceNodeId() : move.getTargetNodeId())
+                        .filter(SimulatedAgent::isConnected);
         String combination = kind(move) + ' ' + phases.get(object.getId()) + ' ' + fault;
         if (fault.equals("leader")) {
             simulation.changeLeader();
@@ -234,8 +240,10 @@ String fault = pick(FAULTS);
                 simulation.timeline().after(simulation.faults().messageDelay(), () -> receive(agent, executor, state));
             }
             if (agent.isConnected() && !simulation.faults().losesMessage()) {
-                executor.results.values().forEach(result -> simulation.timeline().after(simulation.faults().messageDelay(),
-                        () -> simulation.withLeader(leader -> leader.decide((pending, now) -> VolumeResults.record(pending, agent.nodeId(), result, now)))));
+                executor.results.values().forEach(result -> simulation.timeline().after(
+                        simulation.faults().messageDelay(),
+                        () -> simulation.withLeader(leader -> leader.decide(
+                                (pending, now) -> VolumeResults.record(pending, agent.nodeId(), result, now)))));
             }
         }
         boolean idle = simulation.faults().isStopped() && VolumeMoves.active(state).isEmpty();
@@ -257,13 +265,17 @@ String fault = pick(FAULTS);
     }
 
     private void execute(String nodeId, Executor executor, VolumeOrder order) {
-        if (executor != executor(nodeId) || executor.orders.stream().noneMatch(other -> other.getId().equals(order.getId()))) {
+        if (executor != executor(nodeId)
+                || executor.orders.stream().noneMatch(other -> other.getId().equals(order.getId()))) {
             return;
         }
         Optional<VolumeOrder> serve = executor(order.getPull().getSource().getNodeId()).orders.stream()
-                .filter(other -> other.getServe().getReaderNodeId().equals(nodeId) && other.getVolume().equals(order.getVolume())
-                        && other.getOperationId().equals(order.getOperationId())).findFirst();
-        VolumeResult.Builder result = VolumeResult.newBuilder().setOrderId(order.getId()).setDuration(Durations.fromSeconds(random.nextInt(15)));
+                .filter(other -> other.getServe().getReaderNodeId().equals(nodeId)
+                        && other.getVolume().equals(order.getVolume())
+                        && other.getOperationId().equals(order.getOperationId()))
+                .findFirst();
+        VolumeResult.Builder result = VolumeResult.newBuilder().setOrderId(order.getId())
+                .setDuration(Durations.fromSeconds(random.nextInt(15)));
         if ((order.hasPull() && serve.isEmpty()) || (simulation.faults().engineFails() && random.nextBoolean())) {
             result.setError("it failed").setRetryable(true);
         } else if (!data.execute(nodeId, order, serve.filter(other -> other.getServe().getMirror()).isPresent())) {

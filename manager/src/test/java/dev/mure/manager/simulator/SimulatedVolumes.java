@@ -1,12 +1,11 @@
 package dev.mure.manager.simulator;
 
-import dev.mure.v1.VolumeMove;
-import dev.mure.manager.planning.storage.VolumeMoves;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.mure.manager.planning.storage.DataLocator;
 import dev.mure.manager.planning.storage.NodeRemoval;
 import dev.mure.manager.planning.storage.SlotRelease;
+import dev.mure.manager.planning.storage.VolumeMoves;
 import dev.mure.manager.planning.storage.VolumeRecords;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
@@ -19,6 +18,7 @@ import dev.mure.v1.SlotKey;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskSpec;
 import dev.mure.v1.TaskState;
+import dev.mure.v1.VolumeMove;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -52,7 +52,7 @@ final class SimulatedVolumes {
     private final Set<SlotVolume> released = new HashSet<>();
 
     SimulatedVolumes(long seed, boolean withMoves) {
-volumesEnabled = withMoves ||  seed % 4 == 3 || seed % 8 == 6;
+        volumesEnabled = withMoves || seed % 4 == 3 || seed % 8 == 6;
         bindMountsEnabled = !withMoves && seed % 4 == 1;
         random = new Random(seed * 17);
     }
@@ -97,9 +97,9 @@ volumesEnabled = withMoves ||  seed % 4 == 3 || seed % 8 == 6;
             return Optional.empty();
         }
         NamedObject volume = volumes.get(random.nextInt(volumes.size()));
-if (VolumeMoves.active(state, volume.getName()).isPresent()) {
-return Optional.empty();
-}
+        if (VolumeMoves.active(state, volume.getName()).isPresent()) {
+            return Optional.empty();
+        }
         return Optional.of(
                 List.of(Mutation.newBuilder().setPutObject(SlotRelease.of(state, volume)).build()));
     }
@@ -137,12 +137,12 @@ return Optional.empty();
     }
 
     /** Handles a move that has switched: the slots' data is now on its target. */
-void onSwitched(VolumeMove move) {
-dataNodes.replaceAll((slotVolume, node) -> move.getVolumesList().contains(slotVolume.volume)
-&& node.equals(move.getSourceNodeId()) ? move.getTargetNodeId() : node);
-}
+    void onSwitched(VolumeMove move) {
+        dataNodes.replaceAll((slotVolume, node) -> move.getVolumesList().contains(slotVolume.volume)
+                && node.equals(move.getSourceNodeId()) ? move.getTargetNodeId() : node);
+    }
 
-private static boolean mayHaveWritten(Task task) {
+    private static boolean mayHaveWritten(Task task) {
         return task.getStatus().getState() == TaskState.TASK_STATE_STARTING
                 || task.getStatus().getContainer().getStarted();
     }

@@ -39,7 +39,7 @@ final class Simulation {
     private final SimulatedRemovals removals;
     private final SimulatedVersions versions;
     private final SimulatedVolumes volumes;
-private final Optional<SimulatedMoves> moves;
+    private final Optional<SimulatedMoves> moves;
     private final SimulatedNetworks networks;
     private final SimulatedFiles files;
     private final SimulatedStacks stacks;
@@ -58,12 +58,12 @@ private final Optional<SimulatedMoves> moves;
     private int checkedLogSize;
 
     Simulation(long seed, boolean traced) {
-this(seed, traced, false);
-}
+        this(seed, traced, false);
+    }
 
-/** @param withMoves true if services have volumes, which users move and restore */
-Simulation(long seed, boolean traced, boolean withMoves) {
-moves = withMoves ? Optional.of(new SimulatedMoves(this, seed)) : Optional.empty();
+    /** @param withMoves true if services have volumes, which users move and restore */
+    Simulation(long seed, boolean traced, boolean withMoves) {
+        moves = withMoves ? Optional.of(new SimulatedMoves(this, seed)) : Optional.empty();
         random = new Random(seed);
         trace = new Trace(traced, timeline);
         faults = new FaultMix(random);
@@ -93,8 +93,9 @@ moves = withMoves ? Optional.of(new SimulatedMoves(this, seed)) : Optional.empty
         for (int i = 1; i <= 2 + random.nextInt(4); i++) {
             agents.add(new SimulatedAgent(this, "node" + i));
         }
-        moves.ifPresent(simulated -> log.addListener((_, after, transaction) -> simulated.onApplied(after, transaction)));
-log.addListener(this::notifyAgents);
+        moves.ifPresent(
+                simulated -> log.addListener((_, after, transaction) -> simulated.onApplied(after, transaction)));
+        log.addListener(this::notifyAgents);
         log.addListener(traffic::onApplied);
         log.addListener(networks::onApplied);
         log.addListener(files::onApplied);
@@ -110,10 +111,10 @@ log.addListener(this::notifyAgents);
         agents.forEach(SimulatedAgent::boot);
         long faultMillis = 2_000L + random.nextInt(random.nextInt(4) == 0 ? 60_000 : 12_000);
         if (moves.isPresent()) {
-faultMillis += 30_000;
-moves.get().start(faultMillis);
-}
-scheduleFaults(faultMillis);
+            faultMillis += 30_000;
+            moves.get().start(faultMillis);
+        }
+        scheduleFaults(faultMillis);
         while (timeline.step(faultMillis)) {
             runPeriodicChecks();
         }
@@ -298,10 +299,10 @@ scheduleFaults(faultMillis);
     }
 
     Optional<SimulatedMoves> moves() {
-return moves;
-}
+        return moves;
+    }
 
-SimulatedNetworks networks() {
+    SimulatedNetworks networks() {
         return networks;
     }
 

@@ -66,6 +66,9 @@ final class NodeRemove implements Command {
      */
     private static String describeLostVolume(VolumeGone volume, String node, boolean release) {
         String message = "volume " + volume.getName() + " was lost with " + node;
+        if (release && volume.getUsersCount() > 0 && (volume.getBackedUp() || !volume.getOutdatedNode().isEmpty())) {
+            message += ", and " + String.join(", ", volume.getUsersList()) + " may start with an empty one";
+        }
         if (volume.getBackedUp()) {
             return message + "; 'mure volume restore " + volume.getName() + "' restores its newest backup";
         }

@@ -45,6 +45,17 @@ class NodeRemoveTest extends TestWithManager {
     }
 
     @Test
+    void pointsToWhatIsLeftOfALostVolume() {
+        manager.respond("RemoveNode", RemoveNodeResponse.newBuilder()
+                .addVolumes(VolumeGone.newBuilder().setName("a").setBackedUp(true).setOutdatedNode("n2"))
+                .addVolumes(VolumeGone.newBuilder().setName("b").setOutdatedNode("n2")).build());
+        assertThat(mure("node", "rm", "n1").err()).isEqualTo("""
+        mure: volume a was lost with n1; 'mure volume restore a' restores its newest backup
+        mure: volume b was lost with n1; 'mure volume move --use-outdated b n2' returns to the outdated copy there
+        """);
+    }
+
+    @Test
     void requiresANode() {
         assertThat(mure("node", "rm").exitCode()).isEqualTo(ExitCode.WRONG_USAGE);
     }

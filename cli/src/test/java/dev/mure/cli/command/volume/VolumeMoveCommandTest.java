@@ -1,10 +1,11 @@
 package dev.mure.cli.command.volume;
 
-import org.junit.jupiter.api.BeforeEach;
-import dev.mure.cli.testing.CliRun;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import com.google.protobuf.util.Durations;
-import org.junit.jupiter.params.provider.EnumSource;
 import dev.mure.cli.process.ExitCode;
+import dev.mure.cli.testing.CliRun;
+import dev.mure.cli.testing.StubHttpManager;
 import dev.mure.v1.GetVolumeMoveResponse;
 import dev.mure.v1.ListNodesResponse;
 import dev.mure.v1.ListVolumesResponse;
@@ -12,19 +13,19 @@ import dev.mure.v1.MoveVolumeResponse;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.Node;
 import dev.mure.v1.NodeView;
-import org.junit.jupiter.params.ParameterizedTest;
 import dev.mure.v1.PlanVolumeMoveResponse;
-import dev.mure.cli.testing.StubHttpManager;
-import org.junit.jupiter.api.Test;
 import dev.mure.v1.UpdateNodeResponse;
 import dev.mure.v1.VolumeMeasured;
 import dev.mure.v1.VolumeMove;
 import dev.mure.v1.VolumeMoveView;
 import dev.mure.v1.VolumeNode;
 import dev.mure.v1.VolumeView;
-import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 class VolumeMoveCommandTest {
 
@@ -42,7 +43,8 @@ class VolumeMoveCommandTest {
     }
 
     private static VolumeMoveView.Builder view(VolumeMove.Phase phase) {
-        return VolumeMoveView.newBuilder().setSourceName("n2").setTargetName("n3").setMove(VolumeMove.newBuilder().addVolumes("dbdata").setPhase(phase));
+        return VolumeMoveView.newBuilder().setSourceName("n2").setTargetName("n3")
+                .setMove(VolumeMove.newBuilder().addVolumes("dbdata").setPhase(phase));
     }
 
     private void progress(VolumeMoveView.Builder view) {
@@ -50,9 +52,12 @@ class VolumeMoveCommandTest {
     }
 
     private void plan(long freeBytes) {
-        manager.respond("PlanVolumeMove", PlanVolumeMoveResponse.newBuilder().setMove(view(VolumeMove.Phase.COPYING)).addUsers("db.1")
-                .setDowntime(Durations.fromSeconds(4))
-                .setMeasured(VolumeMeasured.newBuilder().setSizeBytes(1L << 30).setFiles(900).setChangingBytes(1L << 29).setFreeBytes(freeBytes)).build());
+        manager.respond("PlanVolumeMove",
+                PlanVolumeMoveResponse.newBuilder().setMove(view(VolumeMove.Phase.COPYING)).addUsers("db.1")
+                        .setDowntime(Durations.fromSeconds(4))
+                        .setMeasured(VolumeMeasured.newBuilder().setSizeBytes(1L << 30).setFiles(900)
+                                .setChangingBytes(1L << 29).setFreeBytes(freeBytes))
+                        .build());
     }
 
     @Test
@@ -79,7 +84,8 @@ class VolumeMoveCommandTest {
     @Test
     void planChecksTheSpace() {
         plan(1L << 20);
-        assertThat(CliRun.of(manager, "volume", "move", "--plan", "dbdata", "n3")).isEqualTo(new CliRun(ExitCode.FAILURE, """
+        assertThat(CliRun.of(manager, "volume", "move", "--plan", "dbdata", "n3"))
+                .isEqualTo(new CliRun(ExitCode.FAILURE, """
                 dbdata: would move from n2 to n3
                   Size:      1GiB in 900 files, of which 512MiB changed in the last minute
                   Free:      1MiB on n3
@@ -91,9 +97,11 @@ class VolumeMoveCommandTest {
     @ParameterizedTest
     @EnumSource(names = {"COMPLETED", "CANCELLED"})
     void drainsOnlyAfterAllVolumesHaveMoved(VolumeMove.Phase outcome) {
-        manager.respond("ListNodes", ListNodesResponse.newBuilder().addNodes(NodeView.newBuilder().setNode(Node.newBuilder().setId("a2").setName("n2"))).build());
+        manager.respond("ListNodes", ListNodesResponse.newBuilder()
+                .addNodes(NodeView.newBuilder().setNode(Node.newBuilder().setId("a2").setName("n2"))).build());
         manager.respond("ListVolumes", ListVolumesResponse.newBuilder().addVolumes(VolumeView.newBuilder()
-                .setVolume(NamedObject.newBuilder().setName("dbdata")).addNodes(VolumeNode.newBuilder().setId("a2").setBindsTasks(true))).build());
+                .setVolume(NamedObject.newBuilder().setName("dbdata"))
+                .addNodes(VolumeNode.newBuilder().setId("a2").setBindsTasks(true))).build());
         manager.respond("ListVolumes", ListVolumesResponse.getDefaultInstance());
         manager.respond("UpdateNode", UpdateNodeResponse.getDefaultInstance());
         plan(1L << 40);

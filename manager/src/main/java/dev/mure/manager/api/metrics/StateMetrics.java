@@ -1,13 +1,12 @@
 package dev.mure.manager.api.metrics;
 
-import dev.mure.v1.VolumeMove;
-import dev.mure.manager.planning.storage.VolumeMoves;
 import dev.mure.manager.operations.service.ServiceViews;
 import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.judging.FailingRevisions;
 import dev.mure.manager.planning.schedule.ScheduledRuns;
 import dev.mure.manager.planning.storage.BackupRecords;
+import dev.mure.manager.planning.storage.VolumeMoves;
 import dev.mure.manager.replication.raft.RaftMember;
 import dev.mure.manager.replication.raft.disk.DiskUsage;
 import dev.mure.manager.state.history.LostHistory;
@@ -22,6 +21,7 @@ import dev.mure.v1.ScheduledRun;
 import dev.mure.v1.Service;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
+import dev.mure.v1.VolumeMove;
 import io.prometheus.metrics.core.metrics.GaugeWithCallback;
 import java.io.IOException;
 import java.util.Arrays;
@@ -58,10 +58,14 @@ public final class StateMetrics {
         metrics.gauges("mure_rollouts", "Services by the state of their newest rollout.", "state",
                 callback -> countByState(state.get().rollouts(), Rollout::getState, RolloutState.values(),
                         "ROLLOUT_STATE_", callback));
-        metrics.gauges("mure_volume_moves", "Moves and restores of volumes by phase, including those that ended in the last hour.", "phase",
-callback -> countByState(VolumeMoves.all(state.get()), move -> move.getVolumeMove().getPhase(),
-Arrays.stream(VolumeMove.Phase.values()).filter(phase -> phase != VolumeMove.Phase.PHASE_UNSPECIFIED).toArray(VolumeMove.Phase[]::new), "", callback));
-metrics.gauges("mure_service_desired_tasks", "Tasks that a service should have.", "service",
+        metrics.gauges("mure_volume_moves",
+                "Moves and restores of volumes by phase, including those that ended in the last hour.", "phase",
+                callback -> countByState(VolumeMoves.all(state.get()), move -> move.getVolumeMove().getPhase(),
+                        Arrays.stream(VolumeMove.Phase.values())
+                                .filter(phase -> phase != VolumeMove.Phase.PHASE_UNSPECIFIED)
+                                .toArray(VolumeMove.Phase[]::new),
+                        "", callback));
+        metrics.gauges("mure_service_desired_tasks", "Tasks that a service should have.", "service",
                 callback -> collectDesiredTasks(state.get(), callback));
         metrics.gauges("mure_service_running_tasks", "Running tasks of a service.", "service",
                 callback -> collectPerService(state.get(), ServiceViews::runningTasks, callback));

@@ -57,16 +57,17 @@ public final class MoveStart {
         VolumeMove.Builder move = request.toBuilder();
         List<NamedObject> conflicts = conflicts(state, request);
         for (NamedObject conflict : conflicts) {
-            boolean replacesItsData = (move.hasRestore() || move.getUseOutdated()) && move.getSourceNodeId().equals(conflict.getVolumeMove().getTargetNodeId());
-if (!replacesItsData || !isStuck(state, conflict.getVolumeMove())) {
+            boolean replacesItsData = (move.hasRestore() || move.getUseOutdated())
+                    && move.getSourceNodeId().equals(conflict.getVolumeMove().getTargetNodeId());
+            if (!replacesItsData || !isStuck(state, conflict.getVolumeMove())) {
                 throw busy(state, conflict.getVolumeMove());
             }
         }
         if (move.hasRestore() && !conflicts.isEmpty()) {
-// The tasks on the stuck target were only prepared, so there is nothing to wait for if it is down.
-move.getRestoreBuilder().setForce(true);
-}
-Optional<Node> source = state.node(move.getSourceNodeId());
+            // The tasks on the stuck target were only prepared, so there is nothing to wait for if it is down.
+            move.getRestoreBuilder().setForce(true);
+        }
+        Optional<Node> source = state.node(move.getSourceNodeId());
         move.setSourceLost(!conflicts.isEmpty() || source.filter(HeldNodes::isReadyAndNotHeld).isEmpty());
         move.setPhase(move.getUseOutdated()
                 ? VolumeMove.Phase.PREPARING
@@ -118,17 +119,18 @@ Optional<Node> source = state.node(move.getSourceNodeId());
         }
         Optional<Node> source = state.node(move.getSourceNodeId());
         String name = VolumeMoves.nodeName(state, move.getSourceNodeId());
-boolean mayBeWriting = source.isPresent() && move.getSourceLost() && !replacesStuckMove;
-if (mayBeWriting && (move.getUseOutdated() || (move.hasRestore() && !move.getRestore().getForce()))) {
-return Optional.of(name + " is down, but its tasks may still be writing: run 'mure node rm " + name + "' if it is gone for good"
-+ (move.hasRestore() ? ", or use --force" : ""));
-}
-if (move.getUseOutdated()) {
-return Optional.empty();
-}
-if (move.hasRestore()) {
-return findTransferProblem(state, move.getRestore().getNodeId());
-}
+        boolean mayBeWriting = source.isPresent() && move.getSourceLost() && !replacesStuckMove;
+        if (mayBeWriting && (move.getUseOutdated() || (move.hasRestore() && !move.getRestore().getForce()))) {
+            return Optional.of(name + " is down, but its tasks may still be writing: run 'mure node rm " + name
+                    + "' if it is gone for good"
+                    + (move.hasRestore() ? ", or use --force" : ""));
+        }
+        if (move.getUseOutdated()) {
+            return Optional.empty();
+        }
+        if (move.hasRestore()) {
+            return findTransferProblem(state, move.getRestore().getNodeId());
+        }
         return source.isEmpty()
                 ? Optional.of("no node of the cluster has its current data: see 'mure volume ls'")
                 : findTransferProblem(state, move.getSourceNodeId());

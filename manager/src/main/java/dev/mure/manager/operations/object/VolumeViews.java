@@ -95,7 +95,9 @@ public final class VolumeViews {
             VolumeHolder holder = VolumeRecords.holder(volume, nodeId).orElseThrow();
             if (!holder.getOutdated() && !holder.getDeleting()) {
                 lost.add(VolumeGone.newBuilder().setName(volume.getName())
-                        .addAllUsers(VolumeRecords.currentUsers(state, volume.getName(), holder).stream()
+                        .addAllUsers(VolumeRecords.users(holder)
+                                .filter(slot -> state.service(slot.getServiceId())
+                                        .filter(service -> !service.getRemoved()).isPresent())
                                 .map(this::slotName).toList())
                         .setBackedUp(hasBackupOutside(volume.getName(), nodeId))
                         .setOutdatedNode(VolumeRecords.newestOutdatedNodeId(state, volume.getName())

@@ -1,6 +1,5 @@
 package dev.mure.manager.planning.explain;
 
-import dev.mure.v1.VolumeMove;
 import dev.mure.manager.planning.NodeUnavailability;
 import dev.mure.manager.planning.scheduler.RejectedNode;
 import dev.mure.manager.planning.storage.RemovalFence;
@@ -19,6 +18,7 @@ import dev.mure.v1.Rollout;
 import dev.mure.v1.Service;
 import dev.mure.v1.StackRollout;
 import dev.mure.v1.Task;
+import dev.mure.v1.VolumeMove;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -183,14 +183,16 @@ sealed interface Cause {
     }
 
     /** A task waits for a move or restore of its volume, or that operation is failing or was cancelled. */
-record Moving(VolumeMove move) implements Cause {
-@Override
-public ProblemKind problem() {
-return move.getPhase() == VolumeMove.Phase.CANCELLED ? ProblemKind.MOVE_CANCELLED : ProblemKind.VOLUME_MOVING;
-}
-}
+    record Moving(VolumeMove move) implements Cause {
+        @Override
+        public ProblemKind problem() {
+            return move.getPhase() == VolumeMove.Phase.CANCELLED
+                    ? ProblemKind.MOVE_CANCELLED
+                    : ProblemKind.VOLUME_MOVING;
+        }
+    }
 
-/** A task is on a node that is down and cannot be replaced. */
+    /** A task is on a node that is down and cannot be replaced. */
     record NodeDown(Task task) implements Cause {
         @Override
         public ProblemKind problem() {

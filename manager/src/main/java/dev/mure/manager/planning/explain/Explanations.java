@@ -186,8 +186,9 @@ public final class Explanations {
                 .flatMap(slot -> find(slot).stream())
                 .filter(finding -> imageCause.filter(cause -> alreadyExplains(cause, finding.cause())).isEmpty())
                 .filter(finding -> serviceCause.filter(cause -> alreadyExplains(cause, finding.cause())).isEmpty())));
-        new MoveCauses(state).of(service).forEach(cause -> findings.add(new Finding(Subject.SERVICE, service.getId(), service.getName(), cause)));
-findings.addAll(closedPorts(service));
+        new MoveCauses(state).of(service).forEach(
+                cause -> findings.add(new Finding(Subject.SERVICE, service.getId(), service.getName(), cause)));
+        findings.addAll(closedPorts(service));
         findings.addAll(domainProblems(service));
         backupCauses.of(service).forEach(
                 cause -> findings.add(new Finding(Subject.SERVICE, service.getId(), service.getName(), cause)));

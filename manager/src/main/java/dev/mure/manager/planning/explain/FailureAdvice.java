@@ -106,7 +106,7 @@ final class FailureAdvice {
                                     + ' ' + name))
                     .orElse(null);
             case VOLUME_REFUSED -> new MoveCauses(state).adviseOnRefusal(failed);
-case FILE_MISSING ->
+            case FILE_MISSING ->
                     new Advice("create it again, then update the service to use the new one",
                             recreateFileCommand(failed, name));
             case OUT_OF_MEMORY -> memoryAdvice(spec, name);

@@ -117,7 +117,7 @@ final class FindingText {
             case Cause.DataUnavailable(Task task, var _) -> task.getStatus().getError();
             case Cause.DataInUse(Task task, var _) -> taskProblems.dataWaitReason(task).orElseThrow();
             case Cause.Moving(var move) -> new MoveCauses(state).summary(move);
-case Cause.NodeDown(Task task) -> taskProblems.describe(task);
+            case Cause.NodeDown(Task task) -> taskProblems.describe(task);
             case Cause.RunBlocked(Task task) ->
                     "the run has not started: " + ScheduledRuns.describeBlocking(state, task);
             case Cause.RunTimedOut(var _, String error) -> "the run " + error;
@@ -188,7 +188,7 @@ case Cause.NodeDown(Task task) -> taskProblems.describe(task);
             case Cause.FailingDomain _,Cause.ProbeRedirected _ -> List.of();
             case Cause.Leaderless _,Cause.UnreachableManager _,Cause.ConflictingRoute _,Cause.NoEligibleNodes _,Cause.DataUnavailable _,Cause.NodeDown _,Cause.SlowStart _ ->
                     List.of();
-case Cause.StalledManager _,Cause.FailingReceiver _,Cause.Moving _ -> List.of();
+            case Cause.StalledManager _,Cause.FailingReceiver _,Cause.Moving _ -> List.of();
             case Cause.ClonedNode(Node node, var refused) -> cloneDetails(node, refused);
             case Cause.DataInUse(Task _, var blocker) -> List.of(describeRemaining(blocker.task()));
             case Cause.RunBlocked(Task task) -> List.of(describeRemaining(task));

@@ -1,30 +1,30 @@
 package dev.mure.manager.planning.explain;
 
-import java.util.ArrayList;
-import dev.mure.manager.planning.scheduler.ClusterCapacity;
-import dev.mure.manager.state.store.ClusterState;
-import java.util.Comparator;
-import dev.mure.manager.planning.storage.DataLocator;
 import dev.mure.manager.planning.HeldNodes;
-import java.util.List;
+import dev.mure.manager.planning.NodeUnavailability;
+import dev.mure.manager.planning.explain.Remediation.Advice;
+import dev.mure.manager.planning.scheduler.ClusterCapacity;
+import dev.mure.manager.planning.storage.DataLocator;
 import dev.mure.manager.planning.storage.LocalVolumes;
 import dev.mure.manager.planning.storage.MoveUsers;
-import dev.mure.v1.NamedObject;
-import dev.mure.v1.Node;
-import dev.mure.manager.state.spec.NodeReference;
-import dev.mure.manager.planning.NodeUnavailability;
-import java.util.Optional;
-import dev.mure.v1.Service;
-import java.util.Set;
-import dev.mure.node.ShellQuoting;
-import java.util.SortedMap;
-import java.util.SortedSet;
-import dev.mure.v1.Task;
-import dev.mure.v1.VolumeMove;
 import dev.mure.manager.planning.storage.VolumeMoves;
 import dev.mure.manager.planning.storage.VolumeRecords;
-import dev.mure.manager.planning.explain.Remediation.Advice;
+import dev.mure.manager.state.spec.NodeReference;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.node.ShellQuoting;
+import dev.mure.v1.NamedObject;
+import dev.mure.v1.Node;
+import dev.mure.v1.Service;
+import dev.mure.v1.Task;
 import dev.mure.v1.Urgency;
+import dev.mure.v1.VolumeMove;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
 
 /** Finds and describes the problems that moves and restores of volumes cause, and offers a move where it solves one. */
 record MoveCauses(ClusterState state) {
@@ -39,7 +39,8 @@ record MoveCauses(ClusterState state) {
                     && VolumeMoves.latest(state, move.getVolumes(0)).equals(Optional.of(object));
             // Behind the fence, the slots that wait report the move.
             boolean failing = VolumeMoves.isActive(move) && !VolumeMoves.isFenced(move) && !move.getMessage().isEmpty();
-            if ((cancelled || failing) && MoveUsers.followers(state, move).stream().anyMatch(task -> task.getServiceId().equals(service.getId()))) {
+            if ((cancelled || failing) && MoveUsers.followers(state, move).stream()
+                    .anyMatch(task -> task.getServiceId().equals(service.getId()))) {
                 causes.add(new Cause.Moving(move));
             }
         }
@@ -49,8 +50,10 @@ record MoveCauses(ClusterState state) {
     String summary(VolumeMove move) {
         return VolumeMoves.isActive(move)
                 ? VolumeMoves.describe(state, move) + ": " + VolumeMoves.activity(state, move)
-                : "the " + (move.hasRestore() ? "restore" : "move") + " of volume " + String.join(", ", move.getVolumesList())
-                        + " to " + VolumeMoves.nodeName(state, move.getTargetNodeId()) + " was cancelled: " + move.getMessage();
+                : "the " + (move.hasRestore() ? "restore" : "move") + " of volume "
+                        + String.join(", ", move.getVolumesList())
+                        + " to " + VolumeMoves.nodeName(state, move.getTargetNodeId()) + " was cancelled: "
+                        + move.getMessage();
     }
 
     /** After the switch, a move that does not advance keeps its tasks stopped. */
@@ -58,7 +61,9 @@ record MoveCauses(ClusterState state) {
         if (!VolumeMoves.isActive(move)) {
             return Urgency.URGENCY_WAITS;
         }
-        return move.getPhase() == VolumeMove.Phase.SWITCHED && !move.getMessage().isEmpty() ? Urgency.URGENCY_BROKEN : Urgency.URGENCY_NOTE;
+        return move.getPhase() == VolumeMove.Phase.SWITCHED && !move.getMessage().isEmpty()
+                ? Urgency.URGENCY_BROKEN
+                : Urgency.URGENCY_NOTE;
     }
 
     Advice advice(VolumeMove move) {
@@ -66,7 +71,8 @@ record MoveCauses(ClusterState state) {
         String target = VolumeMoves.nodeName(state, move.getTargetNodeId());
         if (!VolumeMoves.isActive(move)) {
             return new Advice("fix the cause, then try again", move.hasRestore()
-                    ? "mure volume restore --snapshot " + ShellQuoting.quote(move.getRestore().getSnapshotId()) + " --node " + ShellQuoting.quote(target) + ' ' + volume
+                    ? "mure volume restore --snapshot " + ShellQuoting.quote(move.getRestore().getSnapshotId())
+                            + " --node " + ShellQuoting.quote(target) + ' ' + volume
                     : moveCommand(volume, move.getSourceNodeId(), move.getTargetNodeId(), move.getUseOutdated()));
         }
         if (move.getPhase() != VolumeMove.Phase.SWITCHED) {
@@ -78,7 +84,8 @@ record MoveCauses(ClusterState state) {
         String fix = "fix that on " + target + ", and it continues by itself";
         return VolumeRecords.newestOutdatedNodeId(state, volume)
                 .map(node -> new Advice(fix + "; or return to the old copy", moveCommand(volume, "", node, true)))
-                .orElseGet(() -> new Advice(fix + "; or restore a backup elsewhere", "mure volume restore --node NODE " + volume));
+                .orElseGet(() -> new Advice(fix + "; or restore a backup elsewhere",
+                        "mure volume restore --node NODE " + volume));
     }
 
     /** Recommends a move for a task that cannot run where its data is, or the outdated copy if that data is gone. */
@@ -90,9 +97,11 @@ record MoveCauses(ClusterState state) {
         String volume = volumes.firstKey();
         if (dataNode.isEmpty()) {
             return VolumeRecords.newestOutdatedNodeId(state, volume)
-                    .filter(_ -> volumes.values().stream().flatMap(Set::stream).allMatch(node -> state.node(node).isEmpty()))
+                    .filter(_ -> volumes.values().stream().flatMap(Set::stream)
+                            .allMatch(node -> state.node(node).isEmpty()))
                     .map(node -> new Advice("return to the outdated copy on " + VolumeMoves.nodeName(state, node)
-                            + ", which lacks everything that was written since it was moved", moveCommand(volume, "", node, true)));
+                            + ", which lacks everything that was written since it was moved",
+                            moveCommand(volume, "", node, true)));
         }
         Node holder = dataNode.get();
         boolean drained = holder.getAvailability() == Node.Availability.DRAIN;
@@ -101,10 +110,13 @@ record MoveCauses(ClusterState state) {
         }
         String otherwise = drained ? ", or make " + NodeReference.of(state, holder) + " active again" : "";
         return ClusterCapacity.candidates(state).stream()
-                .filter(node -> canTransfer(node) && VolumeRecords.holder(state, volume, node.getId()).filter(copy -> !copy.getOutdated()).isEmpty()
+                .filter(node -> canTransfer(node)
+                        && VolumeRecords.holder(state, volume, node.getId()).filter(copy -> !copy.getOutdated())
+                                .isEmpty()
                         && ClusterCapacity.successorsBlocker(state, node, List.of(task)).isEmpty())
                 .min(Comparator.comparingInt(node -> state.loadOn(node.getId()).live()))
-                .map(node -> new Advice("move the data to " + NodeReference.of(state, node) + otherwise, moveCommand(volume, holder.getId(), node.getId(), false)));
+                .map(node -> new Advice("move the data to " + NodeReference.of(state, node) + otherwise,
+                        moveCommand(volume, holder.getId(), node.getId(), false)));
     }
 
     private static boolean canTransfer(Node node) {
@@ -116,20 +128,25 @@ record MoveCauses(ClusterState state) {
     Advice adviseOnRefusal(Task failed) {
         String[] words = failed.getStatus().getError().split(" ", 3);
         String volume = ShellQuoting.quote(words.length < 2 ? "VOLUME" : words[1]);
-        return new Advice("restore a backup with 'mure volume restore " + volume + "', or give up the data and start with what is there",
+        return new Advice(
+                "restore a backup with 'mure volume restore " + volume
+                        + "', or give up the data and start with what is there",
                 "mure volume release " + volume);
     }
 
     /** Advises on a task that fits only on nodes that have an outdated copy of its volume. */
     Advice adviseOnOutdated(Task task) {
-        String volume = LocalVolumes.of(state, task).stream().filter(name -> VolumeRecords.newestOutdatedNodeId(state, name).isPresent())
+        String volume = LocalVolumes.of(state, task).stream()
+                .filter(name -> VolumeRecords.newestOutdatedNodeId(state, name).isPresent())
                 .findFirst().orElse("VOLUME");
-        return new Advice("delete the outdated copies, so that it can start there with an empty volume", "mure volume rm --outdated " + volume);
+        return new Advice("delete the outdated copies, so that it can start there with an empty volume",
+                "mure volume rm --outdated " + volume);
     }
 
     private String moveCommand(String volume, String sourceId, String targetId, boolean useOutdated) {
         boolean needsSource = !sourceId.isEmpty() && state.objectNamed(NamedObject.KindCase.VOLUME, volume).stream()
-                .flatMap(record -> record.getVolume().getHoldersList().stream()).filter(holder -> !holder.getOutdated()).count() > 1;
+                .flatMap(record -> record.getVolume().getHoldersList().stream()).filter(holder -> !holder.getOutdated())
+                .count() > 1;
         return "mure volume move " + (useOutdated ? "--use-outdated " : "")
                 + (needsSource ? "--from " + ShellQuoting.quote(VolumeMoves.nodeName(state, sourceId)) + ' ' : "")
                 + volume + ' ' + ShellQuoting.quote(VolumeMoves.nodeName(state, targetId));

@@ -1,7 +1,5 @@
 package dev.mure.manager.planning.explain;
 
-import dev.mure.manager.planning.storage.MoveFence;
-import dev.mure.v1.VolumeMove;
 import dev.mure.manager.planning.CurrentSpec;
 import dev.mure.manager.planning.DisruptionBudget;
 import dev.mure.manager.planning.EffectiveTaskState;
@@ -13,6 +11,7 @@ import dev.mure.manager.planning.RolloutStates;
 import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.SlotId;
 import dev.mure.manager.planning.scheduler.FailingNodes;
+import dev.mure.manager.planning.storage.MoveFence;
 import dev.mure.manager.state.history.History;
 import dev.mure.manager.state.spec.TaskNetworks;
 import dev.mure.manager.state.store.ClusterState;
@@ -24,6 +23,7 @@ import dev.mure.v1.RefusedAgent;
 import dev.mure.v1.Service;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
+import dev.mure.v1.VolumeMove;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -135,10 +135,10 @@ final class NodeCauses {
             return new Cause.RemainingTask(task, "is stopping", Optional.empty());
         }
         Optional<VolumeMove> move = new MoveFence(state).moveOf(task);
-if (move.isPresent()) {
-return new Cause.RemainingTask(task, "leaves with its data", Optional.of(new Cause.Moving(move.get())));
-}
-if (Eviction.isDeferredForJob(state, task)) {
+        if (move.isPresent()) {
+            return new Cause.RemainingTask(task, "leaves with its data", Optional.of(new Cause.Moving(move.get())));
+        }
+        if (Eviction.isDeferredForJob(state, task)) {
             return new Cause.RemainingTask(task, "is a running job: the drain waits for it to finish",
                     Optional.empty());
         }

@@ -18,9 +18,9 @@ public enum ProblemKind {
     VOLUME_BEING_REMOVED,
     DATA_IN_USE,
     VOLUME_OUTDATED,
-// Problems of a move or restore of a volume.
-VOLUME_MOVING, MOVE_CANCELLED,
-// A task cannot be prepared or started.
+    // Problems of a move or restore of a volume.
+    VOLUME_MOVING, MOVE_CANCELLED,
+    // A task cannot be prepared or started.
     IMAGE_MISSING, REGISTRY_LOGIN_MISSING, REGISTRY_LOGIN_REFUSED, REGISTRY_BUSY, REGISTRY_UNREACHABLE, COMMAND_MISSING,
     REGISTRY_WITHOUT_TLS, REGISTRY_UNTRUSTED, IMAGE_UNREACHABLE,
     EXEC_FORMAT_ERROR, MOUNT_REFUSED, VOLUME_DIFFERS, VOLUME_REFUSED, FILE_MISSING,

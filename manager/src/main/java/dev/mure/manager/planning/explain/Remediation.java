@@ -123,9 +123,10 @@ final class Remediation {
                             () -> new Advice("find out what " + node.getName() + " lacks that other nodes have", ""));
             case Cause.Unschedulable unschedulable -> adviseOnPlacement(unschedulable);
             case Cause.Moving(var move) -> new MoveCauses(state).advice(move);
-case Cause.DataUnavailable(Task task, Optional<Node> holder) -> new MoveCauses(state).adviseOnData(task, holder)
-.or(() -> holder.filter(node -> !node.getLeaving() && meetsConstraints(task, node))
-.flatMap(node -> NodeUnavailability.of(node).map(reason -> adviseOnNode(node, reason))))
+            case Cause.DataUnavailable(Task task, Optional<Node> holder) -> new MoveCauses(state)
+                    .adviseOnData(task, holder)
+                    .or(() -> holder.filter(node -> !node.getLeaving() && meetsConstraints(task, node))
+                            .flatMap(node -> NodeUnavailability.of(node).map(reason -> adviseOnNode(node, reason))))
                     .orElseGet(() -> new Advice("if the data there is not needed any more, let it start elsewhere",
                             "mure volume release " + bindingVolume(task))
                             .withAction(Action.Kind.RELEASE_VOLUME, bindingVolume(task), bindingVolume(task)));
@@ -265,7 +266,7 @@ case Cause.DataUnavailable(Task task, Optional<Node> holder) -> new MoveCauses(s
             case PORT_TAKEN -> portAdvice.forUnschedulable(service, unschedulable.task(), suitable);
             case DATA_IN_USE -> AWAIT_REMOVAL;
             case VOLUME_OUTDATED -> new MoveCauses(state).adviseOnOutdated(unschedulable.task());
-case VOLUME_BEING_REMOVED -> new Advice("wait until the volume is removed", "mure volume ls");
+            case VOLUME_BEING_REMOVED -> new Advice("wait until the volume is removed", "mure volume ls");
             default -> new Advice("add a node", ADD_NODE_COMMAND);
         };
     }

@@ -51,7 +51,7 @@ final class RootCauses {
             case Cause.RunBlocked(Task task) -> state.node(task.getNodeId()).flatMap(RootCauses::downSince);
             case Cause.RunOverdue(var job) -> Optional.of(job.getScheduleStatus().getNextDue());
             case Cause.RunTimedOut _ -> Optional.empty();
-case Cause.Moving(var move) -> Optional.of(move.getStartedAt());
+            case Cause.Moving(var move) -> Optional.of(move.getStartedAt());
             case Cause.NotBackedUp(var _, var backup) -> Optional.of(backup.getSince());
             case Cause.Draining(var _, var tasks) -> tasks.stream()
                     .flatMap(task -> task.blockedBy().flatMap(this::since).stream())

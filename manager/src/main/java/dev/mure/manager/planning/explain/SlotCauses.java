@@ -1,6 +1,5 @@
 package dev.mure.manager.planning.explain;
 
-import dev.mure.manager.planning.storage.MoveFence;
 import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.NodeUnavailability;
 import dev.mure.manager.planning.PlacementFailure;
@@ -10,6 +9,7 @@ import dev.mure.manager.planning.scheduler.RejectedNode;
 import dev.mure.manager.planning.scheduler.ResourceShortage;
 import dev.mure.manager.planning.scheduler.Scheduler;
 import dev.mure.manager.planning.storage.DataLocator;
+import dev.mure.manager.planning.storage.MoveFence;
 import dev.mure.manager.planning.storage.RemovalFence;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
@@ -48,7 +48,7 @@ final class SlotCauses {
     private final long nowMillis;
     private final DataLocator dataLocator;
     private final RemovalFence fence;
-private final MoveFence moves;
+    private final MoveFence moves;
     private final TaskProblem taskProblems;
     /** Created lazily, only if a task is unschedulable, because it scans all nodes. */
     private final Supplier<Function<Task, List<RejectedNode>>> rejectedNodes;
@@ -60,7 +60,7 @@ private final MoveFence moves;
         this.nowMillis = nowMillis;
         this.dataLocator = new DataLocator(state);
         this.fence = new RemovalFence(state);
-this.moves = new MoveFence(state);
+        this.moves = new MoveFence(state);
         this.taskProblems = new TaskProblem(state);
         this.rejectedNodes = new Supplier<>() {
             private Optional<Function<Task, List<RejectedNode>>> cached = Optional.empty();
@@ -81,10 +81,10 @@ this.moves = new MoveFence(state);
                     .map(Cause.NotRestarted::new);
         }
         Task newest = desired.getLast();
-Optional<Cause> moving = moves.awaitedBy(newest).map(Cause.Moving::new);
-if (moving.isPresent()) {
-return moving;
-}
+        Optional<Cause> moving = moves.awaitedBy(newest).map(Cause.Moving::new);
+        if (moving.isPresent()) {
+            return moving;
+        }
         // A held-back successor may have no problem of its own while its predecessor has one.
         return of(newest).or(() -> newest.getDesired().getState() == TaskState.TASK_STATE_RUNNING
                 ? Optional.empty()
@@ -210,9 +210,9 @@ return moving;
             return ProblemKind.DATA_IN_USE;
         }
         if (suitable.stream().anyMatch(node -> node.failure() == PlacementFailure.VOLUME_OUTDATED)) {
-return ProblemKind.VOLUME_OUTDATED;
-}
-List<ResourceShortage> shortages = suitable.stream().flatMap(node -> node.shortages().stream()).toList();
+            return ProblemKind.VOLUME_OUTDATED;
+        }
+        List<ResourceShortage> shortages = suitable.stream().flatMap(node -> node.shortages().stream()).toList();
         return shortages.stream().map(ResourceShortage::resource).max(Comparator.naturalOrder())
                 .map(resource -> switch (resource) {
                     case CPUS -> ProblemKind.NO_CPUS;

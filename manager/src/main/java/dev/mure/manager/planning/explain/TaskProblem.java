@@ -1,7 +1,5 @@
 package dev.mure.manager.planning.explain;
 
-import dev.mure.manager.planning.storage.MoveFence;
-import dev.mure.manager.planning.storage.VolumeMoves;
 import com.google.protobuf.util.Durations;
 import dev.mure.manager.planning.CurrentSpec;
 import dev.mure.manager.planning.EffectiveTaskState;
@@ -12,7 +10,9 @@ import dev.mure.manager.planning.SlotId;
 import dev.mure.manager.planning.StateTime;
 import dev.mure.manager.planning.scheduler.ClusterCapacity;
 import dev.mure.manager.planning.scheduler.FailingNodes;
+import dev.mure.manager.planning.storage.MoveFence;
 import dev.mure.manager.planning.storage.RemovalFence;
+import dev.mure.manager.planning.storage.VolumeMoves;
 import dev.mure.manager.planning.traffic.CompatiblePorts;
 import dev.mure.manager.planning.traffic.HeldStops;
 import dev.mure.manager.state.store.ClusterState;
@@ -44,14 +44,14 @@ public final class TaskProblem {
 
     private final ClusterState state;
     private final RemovalFence fence;
-private final MoveFence moves;
+    private final MoveFence moves;
     /** Caches the ids of avoided nodes, by service and revision. */
     private final Map<String, Set<String>> avoided = new HashMap<>();
 
     public TaskProblem(ClusterState state) {
         this.state = state;
         this.fence = new RemovalFence(state);
-this.moves = new MoveFence(state);
+        this.moves = new MoveFence(state);
     }
 
     /** Describes the task's problem; empty if there is nothing to add to the task's own error. */
@@ -145,9 +145,9 @@ this.moves = new MoveFence(state);
     /** Returns, for example, {@code waits for its data: db.1 of a removed service is still stopping on volume pg}. */
     Optional<String> dataWaitReason(Task task) {
         return fence.blockerOf(task).map(fence::describe)
-.or(() -> Optional.of(task).filter(held -> held.getDesired().getState() == TaskState.TASK_STATE_READY)
-.flatMap(moves::awaitedBy).map(move -> VolumeMoves.describe(state, move)))
-.map(reason -> "waits for its data: " + reason);
+                .or(() -> Optional.of(task).filter(held -> held.getDesired().getState() == TaskState.TASK_STATE_READY)
+                        .flatMap(moves::awaitedBy).map(move -> VolumeMoves.describe(state, move)))
+                .map(reason -> "waits for its data: " + reason);
     }
 
     /**

@@ -44,7 +44,7 @@ final class Urgencies {
             case Cause.RunTimedOut _ -> Urgency.URGENCY_BROKEN;
             case Cause.NotBackedUp _ -> Urgency.URGENCY_BROKEN;
             case Cause.Moving(var move) -> MoveCauses.urgency(move);
-case Cause.RunOverdue _ -> Urgency.URGENCY_WAITS;
+            case Cause.RunOverdue _ -> Urgency.URGENCY_WAITS;
             case Cause.RemovalPending _,Cause.DomainsUnsupported _ -> Urgency.URGENCY_WAITS;
             case Cause.AvoidedNode _,Cause.SlowStart _,Cause.DataInUse _ -> Urgency.URGENCY_NOTE;
             case Cause.FailingReceiver _ -> Urgency.URGENCY_WAITS;

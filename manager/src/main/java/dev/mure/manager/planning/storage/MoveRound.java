@@ -225,10 +225,10 @@ final class MoveRound {
         }
         MovedRecords.switched(state, move).forEach(plan::put);
         if (isStepDone()) {
-end(VolumeMove.Phase.COMPLETED, "");
-} else if (move.getFailures() == 0) {
-move.setMessage(findUnreachableNode().orElse(""));
-}
+            end(VolumeMove.Phase.COMPLETED, "");
+        } else if (move.getFailures() == 0) {
+            move.setMessage(findUnreachableNode().orElse(""));
+        }
     }
 
     /** Repeats a failed step when its retry is due. */

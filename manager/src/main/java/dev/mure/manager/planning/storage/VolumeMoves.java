@@ -1,7 +1,6 @@
 package dev.mure.manager.planning.storage;
 
 import dev.mure.manager.planning.Eviction;
-import dev.mure.manager.planning.HeldNodes;
 import dev.mure.manager.state.spec.NodeReference;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.NamedObject;

@@ -1,6 +1,5 @@
 package dev.mure.manager.state.events;
 
-import dev.mure.v1.VolumeMove;
 import com.google.protobuf.util.Timestamps;
 import dev.mure.docker.DockerText;
 import dev.mure.docker.NodeDocument;
@@ -25,6 +24,7 @@ import dev.mure.v1.Service;
 import dev.mure.v1.Task;
 import dev.mure.v1.TrafficVerdict;
 import dev.mure.v1.VolumeBackups;
+import dev.mure.v1.VolumeMove;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -57,7 +57,7 @@ record EventDeriver(ClusterState before, ClusterState after, String author) {
         List<Event> events = new ArrayList<>();
         delta.objects().forEach(id -> ofObject(id).ifPresent(events::add));
         delta.objects().forEach(id -> ofCertificate(id).ifPresent(events::add));
-delta.objects().forEach(id -> events.addAll(ofMove(id)));
+        delta.objects().forEach(id -> events.addAll(ofMove(id)));
         delta.objects().forEach(id -> ofBackups(id).ifPresent(events::add));
         delta.nodes().forEach(id -> ofNode(id).ifPresent(events::add));
         if (delta.cluster()) {
@@ -328,35 +328,35 @@ delta.objects().forEach(id -> events.addAll(ofMove(id)));
     }
 
     /** Reports the start and the end of a move or restore, for each of its volumes. */
-private List<Event> ofMove(String id) {
-VolumeMove move = after.object(id).map(NamedObject::getVolumeMove).orElseGet(VolumeMove::getDefaultInstance);
-String state = moveState(move);
-if (before.object(id).filter(old -> moveState(old.getVolumeMove()).equals(state)).isPresent()) {
-return List.of();
-}
-List<Event> events = new ArrayList<>();
-for (String volume : move.getVolumesList()) {
-Map<String, String> attributes = nameAttributes(volume);
-attributes.put(move.hasRestore() ? "restore" : "move", state);
-after.node(move.getSourceNodeId()).ifPresent(node -> attributes.put("from", node.getName()));
-after.node(move.getTargetNodeId()).ifPresent(node -> attributes.put("to", node.getName()));
-if (move.getPhase() == VolumeMove.Phase.CANCELLED) {
-attributes.put("message", move.getMessage());
-}
-events.add(event("volume", UPDATE, volume, attributes));
-}
-return events;
-}
+    private List<Event> ofMove(String id) {
+        VolumeMove move = after.object(id).map(NamedObject::getVolumeMove).orElseGet(VolumeMove::getDefaultInstance);
+        String state = moveState(move);
+        if (before.object(id).filter(old -> moveState(old.getVolumeMove()).equals(state)).isPresent()) {
+            return List.of();
+        }
+        List<Event> events = new ArrayList<>();
+        for (String volume : move.getVolumesList()) {
+            Map<String, String> attributes = nameAttributes(volume);
+            attributes.put(move.hasRestore() ? "restore" : "move", state);
+            after.node(move.getSourceNodeId()).ifPresent(node -> attributes.put("from", node.getName()));
+            after.node(move.getTargetNodeId()).ifPresent(node -> attributes.put("to", node.getName()));
+            if (move.getPhase() == VolumeMove.Phase.CANCELLED) {
+                attributes.put("message", move.getMessage());
+            }
+            events.add(event("volume", UPDATE, volume, attributes));
+        }
+        return events;
+    }
 
-private static String moveState(VolumeMove move) {
-return switch (move.getPhase()) {
-case COMPLETED -> "completed";
-case CANCELLED -> "cancelled";
-default -> "started";
-};
-}
+    private static String moveState(VolumeMove move) {
+        return switch (move.getPhase()) {
+            case COMPLETED -> "completed";
+            case CANCELLED -> "cancelled";
+            default -> "started";
+        };
+    }
 
-private static String problemCode(DomainCertificate record) {
+    private static String problemCode(DomainCertificate record) {
         return record.hasProblem() ? ServiceDomain.problemCode(record.getProblem().getKind()) : "none";
     }
 

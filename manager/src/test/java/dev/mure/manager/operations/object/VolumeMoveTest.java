@@ -9,7 +9,6 @@ import dev.mure.manager.planning.Scenario;
 import dev.mure.manager.planning.storage.VolumeDeletions;
 import dev.mure.manager.planning.storage.VolumeMoves;
 import dev.mure.manager.planning.storage.VolumeRecords;
-import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.FailureKind;
 import dev.mure.v1.Job;
@@ -300,9 +299,10 @@ class VolumeMoveTest {
         MoveVolumeRequest.Builder back = MoveVolumeRequest.newBuilder().setNode("n1").setUseOutdated(true);
         cluster.moveTo("n2").runUntil(phase);
         web.nodeDown("n2");
-if (phase == Phase.COMPLETED) {
-assertThatThrownBy(() -> cluster.request(back)).hasMessageEndingWith("run 'mure node rm n2' if it is gone for good");
-}
+        if (phase == Phase.COMPLETED) {
+            assertThatThrownBy(() -> cluster.request(back))
+                    .hasMessageEndingWith("run 'mure node rm n2' if it is gone for good");
+        }
         assertThat(new VolumeViews(web.state()).lostVolumes("n2")).extracting(VolumeGone::getOutdatedNode)
                 .containsExactly("n1");
         web.removeNode("n2").settleFor(6_000);
@@ -312,20 +312,21 @@ assertThatThrownBy(() -> cluster.request(back)).hasMessageEndingWith("run 'mure 
     }
 
     @ParameterizedTest
-@ValueSource(booleans = {false, true})
-void anotherCopyReplacesOneThatItsTargetDoesNotAdopt(boolean fromBackup) throws Exception {
-cluster.moveTo("n2").runUntil(Phase.SWITCHED).web.nodeDown("n2");
-assertThatThrownBy(() -> cluster.restore("data", "", "n3", false)).hasMessageStartingWith("volume data is being moved");
-if (fromBackup) {
-cluster.restore("data", "n2", "n1", false);
-} else {
-cluster.request(MoveVolumeRequest.newBuilder().setNode("n1").setUseOutdated(true));
-}
-cluster.runUntil(Phase.COMPLETED).web.settle().nodeUp("n2").settle();
-assertThat(List.of(cluster.started(), cluster.holders())).containsExactly("n1", "n1=3 n2=2*");
-}
+    @ValueSource(booleans = {false, true})
+    void anotherCopyReplacesOneThatItsTargetDoesNotAdopt(boolean fromBackup) throws Exception {
+        cluster.moveTo("n2").runUntil(Phase.SWITCHED).web.nodeDown("n2");
+        assertThatThrownBy(() -> cluster.restore("data", "", "n3", false))
+                .hasMessageStartingWith("volume data is being moved");
+        if (fromBackup) {
+            cluster.restore("data", "n2", "n1", false);
+        } else {
+            cluster.request(MoveVolumeRequest.newBuilder().setNode("n1").setUseOutdated(true));
+        }
+        cluster.runUntil(Phase.COMPLETED).web.settle().nodeUp("n2").settle();
+        assertThat(List.of(cluster.started(), cluster.holders())).containsExactly("n1", "n1=3 n2=2*");
+    }
 
-@Test
+    @Test
     void aReleaseGivesUpTheGeneration() throws Exception {
         cluster.moveTo("n2").runUntil(Phase.COMPLETED).web.observe(1, TaskState.TASK_STATE_FAILED);
         cluster.decide(new ReleaseVolume("data"));

@@ -1,35 +1,36 @@
 package dev.mure.manager.planning.explain;
 
-import java.util.ArrayList;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.mure.manager.operations.object.CancelVolumeMove;
-import dev.mure.manager.state.store.ClusterState;
-import java.util.stream.Collectors;
-import dev.mure.v1.Explanation;
-import java.util.List;
-import org.junit.jupiter.params.provider.MethodSource;
 import dev.mure.manager.operations.object.MoveScenario;
+import dev.mure.manager.planning.Scenario;
+import dev.mure.manager.replication.leader.RejectedException;
+import dev.mure.manager.state.events.TransactionWithEvents;
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.Explanation;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.Node;
 import dev.mure.v1.ObserveTask;
-import org.junit.jupiter.params.ParameterizedTest;
-import dev.mure.manager.replication.leader.RejectedException;
-import dev.mure.manager.planning.Scenario;
-import java.util.stream.Stream;
 import dev.mure.v1.TaskState;
 import dev.mure.v1.TaskStatus;
-import org.junit.jupiter.api.Test;
 import dev.mure.v1.Transaction;
-import dev.mure.manager.state.events.TransactionWithEvents;
-import dev.mure.v1.VolumeResult;
-import static org.assertj.core.api.Assertions.assertThat;
-import dev.mure.v1.VolumeMove.Phase;
 import dev.mure.v1.Urgency;
+import dev.mure.v1.VolumeMove.Phase;
+import dev.mure.v1.VolumeResult;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Tests the explanations and events of moves. */
 class MoveCausesTest {
 
-    private interface SetUp {
+    interface SetUp {
         void apply(MoveScenario cluster) throws RejectedException;
     }
 
@@ -39,30 +40,43 @@ class MoveCausesTest {
 
     static Stream<Arguments> problems() {
         return Stream.of(
-                problem(ProblemKind.VOLUME_MOVING, Urgency.URGENCY_NOTE, "volume data is being moved to n2: copying the last changes to n2", "",
+                problem(ProblemKind.VOLUME_MOVING, Urgency.URGENCY_NOTE,
+                        "volume data is being moved to n2: copying the last changes to n2", "",
                         cluster -> cluster.moveTo("n2").runUntil(Phase.FINISHING)),
-                problem(ProblemKind.VOLUME_MOVING, Urgency.URGENCY_NOTE, "volume data is being moved to n2: copying to n2, pass 1 (will retry: no route)", "",
-                        cluster -> cluster.moveTo("n2").report(VolumeResult.newBuilder().setError("no route").setRetryable(true))),
-                problem(ProblemKind.VOLUME_MOVING, Urgency.URGENCY_BROKEN, "volume data is being moved to n2: switching to the data on n2 (will retry: n2 is down",
-                        "mure volume move --use-outdated data n1", cluster -> cluster.moveTo("n2").runUntil(Phase.SWITCHED).web.nodeDown("n2")),
-                problem(ProblemKind.MOVE_CANCELLED, Urgency.URGENCY_WAITS, "the move of volume data to n2 was cancelled: disk full",
-                        "mure volume move data n2", cluster -> cluster.moveTo("n2").report(VolumeResult.newBuilder().setError("disk full"))),
-                problem(ProblemKind.DATA_ELSEWHERE, Urgency.URGENCY_BROKEN, "its data (data) is on n1, which is drained", "mure volume move data n2",
+                problem(ProblemKind.VOLUME_MOVING, Urgency.URGENCY_NOTE,
+                        "volume data is being moved to n2: copying to n2, pass 1 (will retry: no route)", "",
+                        cluster -> cluster.moveTo("n2")
+                                .report(VolumeResult.newBuilder().setError("no route").setRetryable(true))),
+                problem(ProblemKind.VOLUME_MOVING, Urgency.URGENCY_BROKEN,
+                        "volume data is being moved to n2: switching to the data on n2 (will retry: n2 is down",
+                        "mure volume move --use-outdated data n1",
+                        cluster -> cluster.moveTo("n2").runUntil(Phase.SWITCHED).web.nodeDown("n2")),
+                problem(ProblemKind.MOVE_CANCELLED, Urgency.URGENCY_WAITS,
+                        "the move of volume data to n2 was cancelled: disk full",
+                        "mure volume move data n2",
+                        cluster -> cluster.moveTo("n2").report(VolumeResult.newBuilder().setError("disk full"))),
+                problem(ProblemKind.DATA_ELSEWHERE, Urgency.URGENCY_BROKEN,
+                        "its data (data) is on n1, which is drained", "mure volume move data n2",
                         cluster -> cluster.web.availability("n1", Node.Availability.DRAIN).settle()),
-                problem(ProblemKind.DATA_ELSEWHERE, Urgency.URGENCY_BROKEN, "its data (data) is on n2, which was removed", "mure volume move --use-outdated data n1",
-                        cluster -> cluster.moveTo("n2").runUntil(Phase.COMPLETED).web.settle().nodeDown("n2").removeNode("n2")),
-                problem(ProblemKind.VOLUME_OUTDATED, Urgency.URGENCY_BROKEN, "no suitable node", "mure volume rm --outdated data",
-                        cluster -> cluster.moveTo("n2").runUntil(Phase.COMPLETED).web.settle().availability("n2", Node.Availability.PAUSE)
+                problem(ProblemKind.DATA_ELSEWHERE, Urgency.URGENCY_BROKEN,
+                        "its data (data) is on n2, which was removed", "mure volume move --use-outdated data n1",
+                        cluster -> cluster.moveTo("n2").runUntil(Phase.COMPLETED).web.settle().nodeDown("n2")
+                                .removeNode("n2")),
+                problem(ProblemKind.VOLUME_OUTDATED, Urgency.URGENCY_BROKEN, "no suitable node",
+                        "mure volume rm --outdated data",
+                        cluster -> cluster.moveTo("n2").runUntil(Phase.COMPLETED).web.settle()
+                                .availability("n2", Node.Availability.PAUSE)
                                 .availability("n3", Node.Availability.PAUSE).scale(2)),
                 problem(ProblemKind.VOLUME_REFUSED, Urgency.URGENCY_BROKEN, "", "mure volume release data",
                         cluster -> refuseStart(cluster.moveTo("n2").runUntil(Phase.COMPLETED).web)));
     }
 
     private static void refuseStart(Scenario web) {
-        web.commit(Mutation.newBuilder().setObserveTask(ObserveTask.newBuilder().setTaskId(web.newest(1).getId()).setNodeId("n2")
-                .setSessionId(web.state().node("n2").orElseThrow().getSession().getId())
-                .setStatus(TaskStatus.newBuilder().setState(TaskState.TASK_STATE_FAILED)
-                        .setError("volume data has lost its data on this node: it was deleted or recreated"))));
+        web.commit(Mutation.newBuilder()
+                .setObserveTask(ObserveTask.newBuilder().setTaskId(web.newest(1).getId()).setNodeId("n2")
+                        .setSessionId(web.state().node("n2").orElseThrow().getSession().getId())
+                        .setStatus(TaskStatus.newBuilder().setState(TaskState.TASK_STATE_FAILED)
+                                .setError("volume data has lost its data on this node: it was deleted or recreated"))));
     }
 
     @ParameterizedTest(name = "{0}: {2}")
@@ -91,9 +105,12 @@ class MoveCausesTest {
         for (Transaction transaction : cluster.web.history()) {
             state = TransactionWithEvents.of(state, transaction, "").applied().state();
         }
-        state.eventsAfter(earlier).values().stream().flatMap(List::stream).filter(event -> event.getType().equals("volume"))
-                .forEach(event -> events.add(event.getAttributesList().stream().map(label -> label.getKey() + '=' + label.getValue()).collect(Collectors.joining(" "))));
-        assertThat(events).containsExactly("from=n1 move=started name=data to=n2", "from=n1 message=a user cancelled it move=cancelled name=data to=n2",
+        state.eventsAfter(earlier).values().stream().flatMap(List::stream)
+                .filter(event -> event.getType().equals("volume"))
+                .forEach(event -> events.add(event.getAttributesList().stream()
+                        .map(label -> label.getKey() + '=' + label.getValue()).collect(Collectors.joining(" "))));
+        assertThat(events).containsExactly("from=n1 move=started name=data to=n2",
+                "from=n1 message=a user cancelled it move=cancelled name=data to=n2",
                 "from=n1 move=started name=data to=n3", "from=n1 move=completed name=data to=n3");
     }
 

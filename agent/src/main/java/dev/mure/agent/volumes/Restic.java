@@ -162,7 +162,7 @@ final class Restic {
     /** Extracts a snapshot as {@link #DATA} into an existing directory. */
     void restore(VolumeSnapshot snapshot, Path target, ToolProcess.Check check)
             throws IOException, InterruptedException {
-        Result result = run(target, List.of("restore", "--no-lock", "--quiet", "--target=.", snapshot.getId()),
+        Result result = run(target, List.of("restore", "--no-lock", "--quiet", "--target=" + target, snapshot.getId()),
                 OutputReader.DISCARD, check);
         check.run();
         // Some versions exit with 0 although files are missing.

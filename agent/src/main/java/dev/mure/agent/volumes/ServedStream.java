@@ -16,6 +16,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -109,7 +110,7 @@ final class ServedStream {
     }
 
     /** Returns the time of a mark. For a mark of other data, or of a clock that was set back, all files have changed. */
-    static Instant since(String mark, String identity, Instant now) {
+    private static Instant since(String mark, String identity, Instant now) {
         String millis = mark.startsWith(identity + " ") ? mark.substring(identity.length() + 1) : "";
         Instant time = Instant.ofEpochMilli(millis.matches("[0-9]{1,15}") ? Long.parseLong(millis) : 0);
         return time.isAfter(now) ? Instant.EPOCH : time;
@@ -147,11 +148,11 @@ final class ServedStream {
     private void transfer(Path data, VolumePassStarted.Builder started, Optional<Instant> since,
             ToolProcess.Check check) throws IOException, InterruptedException {
         channel.send(VolumeFrame.newBuilder().setStarted(started.setTime(ProtoTime.toTimestamp(Instant.now()))));
-        if (since.isPresent()) {
-            try (ToolProcess find = ToolProcess.start(data, List.of("find", ".", "-xdev", "-ignore_readdir_race",
-                    "-type", "f", "-newerct", since.get().toString(), "-print0"))) {
-                int _ = ToolProcess.await(channel.sendOutput(find), check);
-            }
+        List<String> command = new ArrayList<>(List.of("find", ".", "-xdev", "-ignore_readdir_race", "-mindepth", "1",
+                "-type", "d", "-printf", "%i %p\\0"));
+        since.ifPresent(time -> command.addAll(List.of("-o", "-type", "f", "-newerct", time.toString(), "-print0")));
+        try (ToolProcess find = ToolProcess.start(data, command)) {
+            int _ = ToolProcess.await(channel.sendOutput(find), check);
         }
         Path config = volumes.stateDirectory().resolve("rsyncd.conf");
         synchronized (volumes) {

@@ -14,7 +14,6 @@ import dev.mure.v1.VolumeStreamRequest;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -41,10 +40,30 @@ final class VolumeReader {
     private static final String REMOTE_SHELL = "--rsh=sh -c 'exec 5<&0 2>&-; cat <&5 >&4 & exec cat <&3 4>&- 5<&-' sh";
     private static final List<String> COMMON_OPTIONS = List.of("-aHAXx", "--numeric-ids", "--modify-window=-1", "-z",
             "--zc=lz4", "--blocking-io", "--info=progress2", "--no-human-readable", "--no-motd", REMOTE_SHELL);
-    private static final String CHANGED_FILES = "mure-changed";
-    private static final String LINKED_FILES = "mure-linked";
-    private static final List<String> UPDATE_OPTIONS = List.of("--files-from=../" + CHANGED_FILES, "--from0",
-            "--existing", "--ignore-missing-args", "--ignore-times", "--inplace", "--force", "-B8192");
+    private static final List<String> UPDATE_OPTIONS = List.of("--files-from=../mure-changed", "--from0", "--existing",
+            "--ignore-missing-args", "--ignore-times", "--inplace", "--force", "-B8192");
+    /** Lists what an update in place cannot correct. The paths lead through no symbolic link. */
+    private static final List<String> FIND_DELETABLE = List.of("find", ".", "-xdev", "-mindepth", "1", "(", "-type", "d",
+            "-o", "-type", "f", "-links", "+1", ")", "-fprint0", "../mure-deletable");
+    /**
+     * Splits the source's list into changed files and directories with their inodes. Then deletes what must be copied
+     * again: changed files with several names, whose link the source may have broken, and directories that others have
+     * replaced, because a rename changes no time of the files within.
+     */
+    private static final String DELETE_SUSPECTS = """
+            cd ..
+            sort -zu -o mure-listed mure-listed
+            sed -z '/^[.]/!d' mure-listed >mure-changed
+            sed -z '/^[.]/d' mure-listed >mure-directories.new
+            : >>mure-directories
+            comm -z13 mure-directories mure-directories.new >mure-listed
+            sed -z 's/^[0-9]* //' mure-changed mure-listed >mure-suspects
+            sort -zu -o mure-suspects mure-suspects
+            sort -zu -o mure-deletable mure-deletable
+            comm -z12 mure-suspects mure-deletable >mure-listed
+            (cd "$OLDPWD" && xargs -0r rm -rf --one-file-system -- <../mure-listed)
+            mv mure-directories.new mure-directories
+            """;
     private static final Pattern PROGRESS = Pattern.compile(" *([0-9]{1,18}) +[0-9]+% .*");
     private static final int FILES_VANISHED = 24;
 
@@ -102,12 +121,10 @@ final class VolumeReader {
                 settings.requireSpace(mirror.data(), missing);
                 expectedBytes = first ? missing : 0;
             }
-            boolean listComplete = true;
             if (first) {
                 mirror.setMark(started.getMark()); // Lets another pass continue an interrupted first copy.
-            } else {
-                listComplete = updateChangedFiles(channel, started.getChanging());
             }
+            boolean listComplete = updateChangedFiles(channel, started.getChanging());
             rsync(channel,
                     live ? List.of("--delete", "--sparse", "--ignore-existing") : List.of("--delete", "--sparse"),
                     started.getChanging());
@@ -125,29 +142,19 @@ final class VolumeReader {
     /** Returns false if the source could not list all changed files, because directories vanished meanwhile. */
     private boolean updateChangedFiles(VolumeChannel channel, boolean changing)
             throws IOException, InterruptedException {
-        Path changed = mirror.data().resolveSibling(CHANGED_FILES);
-        Path linked = mirror.data().resolveSibling(LINKED_FILES);
         int exitCode;
-        try (ToolProcess findLinked = ToolProcess.start(mirror.data(),
-                List.of("find", ".", "-xdev", "-type", "f", "-links", "+1", "-fprint0", linked.toString()));
-                OutputStream list = Files.newOutputStream(changed)) {
+        try (ToolProcess findDeletable = ToolProcess.start(mirror.data(), FIND_DELETABLE);
+                OutputStream list = Files.newOutputStream(mirror.data().resolveSibling("mure-listed"))) {
             exitCode = channel.receiveOutput(list);
             if (exitCode != 0 && !changing) {
                 throw VolumeException.retryable("node " + source.getNodeName() + " cannot list the changed files");
             }
-            if (Files.size(changed) == 0) {
-                return exitCode == 0;
-            }
-            findLinked.requireSuccess();
+            findDeletable.requireSuccess();
         }
-        if (Files.size(linked) > 0) {
-            // An update in place would also change the other names of a file, whose link the source may have broken.
-            // Each list is made unique first, so that only names that were found in the mirror are deleted.
-            ToolProcess.run(mirror.data(), "sh", "-c", "sort -zu -o \"$1\" \"$1\" && sort -zu -o \"$2\" \"$2\""
-                    + " && comm -z12 \"$1\" \"$2\" >\"$2.both\" && xargs -0r rm -f -- <\"$2.both\"", "sh",
-                    changed.toString(), linked.toString());
+        ToolProcess.run(mirror.data(), "sh", "-ec", DELETE_SUSPECTS);
+        if (Files.size(mirror.data().resolveSibling("mure-changed")) > 0) {
+            rsync(channel, UPDATE_OPTIONS, changing);
         }
-        rsync(channel, UPDATE_OPTIONS, changing);
         return exitCode == 0;
     }
 
@@ -177,7 +184,7 @@ final class VolumeReader {
         }
     }
 
-    static boolean isSuccess(int exitCode, boolean changing) {
+    private static boolean isSuccess(int exitCode, boolean changing) {
         return exitCode == 0 || (changing && exitCode == FILES_VANISHED);
     }
 

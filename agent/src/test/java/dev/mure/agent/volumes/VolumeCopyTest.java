@@ -96,6 +96,18 @@ class VolumeCopyTest extends VolumeTestBase {
     }
 
     @Test
+    void copiesADirectoryAgainIfAnotherHasTakenItsPlace() throws Exception {
+        Path data = source.fill("for d in current next kept; do mkdir -p $d/sub; echo $d | md5sum > $d/sub/file;"
+                + " touch -d @1 $d/sub/file; done");
+        awaitOlderThanAnyMark(data.resolve("kept/sub/file"));
+        target.succeed(pull(source, false));
+        sh(data, "mv current previous; mv next current");
+
+        assertThat(target.succeed(pull(source, true)).getChangedBytes()).isEqualTo(2 * Files.size(data.resolve("kept/sub/file")));
+        assertThat(describe(target.mirror())).isEqualTo(describe(data));
+    }
+
+    @Test
     void followsChangesOfTypeWithoutWritingThroughALink() throws Exception {
         Path outside = Files.createDirectory(directory.resolve("outside"));
         sh(outside, "echo secret > file; ln file other");

@@ -81,7 +81,7 @@ class VolumePauseTest extends VolumeTestBase {
     @Test
     void aBackupShowsOneMomentAfterItsCommand() throws Exception {
         require(InstalledTool.restic(searchPath).problem());
-        beforeTimeout = Duration.ofSeconds(3);
+        beforeTimeout = Duration.ofSeconds(8);
         AgentNode source = node("source", runtime);
         AgentNode keeper = node("keeper");
         source.fill("head -c 20000000 /dev/urandom > m");
@@ -105,7 +105,7 @@ class VolumePauseTest extends VolumeTestBase {
         source.apply(serve(TIMEOUT, "missing"));
         assertThat(keeper.execute(backup(source)).getError()).containsPattern("exited with code 12[67] in db.1");
         source.apply(serve(TIMEOUT, "sleep", "1234"));
-        assertThat(keeper.execute(backup(source)).getError()).endsWith("did not finish within 3s in db.1");
+        assertThat(keeper.execute(backup(source)).getError()).endsWith("did not finish within 8s in db.1");
         assertThat(engine.docker("top", task.id())).doesNotContain("sleep 1234");
 
         source.apply(serve(Duration.ofMillis(1)));

@@ -113,6 +113,7 @@ class VolumeStreamTest extends VolumeTestBase {
                 VolumeFrame.newBuilder()
                         .setPass(VolumePassRequest.newBuilder().setKind(VolumePassRequest.Kind.STOPPED)));
         channel.receive(VolumeFrame.KindCase.STARTED);
+        channel.receiveOutput(OutputStream.nullOutputStream());
         channel.send(VolumeFrame.newBuilder().setRsync(true));
         channel.receive(VolumeFrame.KindCase.DATA);
         assertThat(isDaemonRunning()).isTrue();

@@ -218,7 +218,7 @@ abstract class VolumeTestBase {
             mkdir -p 'dir/empty' '[d]*'; echo owned > dir/owned; chown -R 1234:4321 dir; chmod 4711 dir/owned
             echo acl > acl; setfacl -m u:77:r acl; setfacl -d -m g:78:rx dir
             echo xattr > xattr; setfattr -n user.colour -v blue xattr
-            echo linked > linked; ln linked dir/linked; ln -s /etc/hostname absolute; ln -s ../../up relative
+            echo linked > linked; ln linked dir/linked; ln -s /missing absolute; ln -s ../missing relative
             mkfifo fifo
             for name in "$(printf 'new\\nline')" "$(printf 'bad\\377\\376')" --delete '*' '[d]*/a?' 'back\\slash*' \\
                 '#hash' ';semi' ' $(space) '; do echo one > "./$name"; done

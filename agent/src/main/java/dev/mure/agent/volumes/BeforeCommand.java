@@ -72,8 +72,10 @@ record BeforeCommand(ContainerRuntime runtime, String nodeId, Duration timeout) 
             while (true) {
                 TaskOutput output = running.read();
                 if (output.hasExitCode()) {
-                    String fallback = NOT_EXECUTABLE.contains(output.getExitCode()) ? "not found or not executable" : "";
-                    return new Outcome(output.getExitCode(), errors.strip().lines().reduce(fallback, (_, last) -> last));
+                    String fallback =
+                            NOT_EXECUTABLE.contains(output.getExitCode()) ? "not found or not executable" : "";
+                    return new Outcome(output.getExitCode(),
+                            errors.strip().lines().reduce(fallback, (_, last) -> last));
                 }
                 if (output.hasTrouble()) {
                     return new Outcome(127, output.getTrouble());

@@ -43,8 +43,9 @@ final class VolumeReader {
     private static final List<String> UPDATE_OPTIONS = List.of("--files-from=../mure-changed", "--from0", "--existing",
             "--ignore-missing-args", "--ignore-times", "--inplace", "--force", "-B8192");
     /** Lists what an update in place cannot correct. The paths lead through no symbolic link. */
-    private static final List<String> FIND_DELETABLE = List.of("find", ".", "-xdev", "-mindepth", "1", "(", "-type", "d",
-            "-o", "-type", "f", "-links", "+1", ")", "-fprint0", "../mure-deletable");
+    private static final List<String> FIND_DELETABLE =
+            List.of("find", ".", "-xdev", "-mindepth", "1", "(", "-type", "d",
+                    "-o", "-type", "f", "-links", "+1", ")", "-fprint0", "../mure-deletable");
     /**
      * Splits the source's list into changed files and directories with their inodes. Then deletes what must be copied
      * again: changed files with several names, whose link the source may have broken, and directories that others have

@@ -103,7 +103,8 @@ class VolumeCopyTest extends VolumeTestBase {
         target.succeed(pull(source, false));
         sh(data, "mv current previous; mv next current");
 
-        assertThat(target.succeed(pull(source, true)).getChangedBytes()).isEqualTo(2 * Files.size(data.resolve("kept/sub/file")));
+        assertThat(target.succeed(pull(source, true)).getChangedBytes())
+                .isEqualTo(2 * Files.size(data.resolve("kept/sub/file")));
         assertThat(describe(target.mirror())).isEqualTo(describe(data));
     }
 

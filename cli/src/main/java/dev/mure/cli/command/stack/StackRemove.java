@@ -32,7 +32,7 @@ final class StackRemove implements Command {
                                 .build(), RemoveStackResponse.getDefaultInstance());
                 for (StackChange change : removed.getChangesList()) {
                     invocation.out().append(StackText.describeAction(change))
-                            .append(change.getEffect() == StackChange.Effect.LEFT ? ": still in use\n" : "\n");
+                            .append(change.getEffect() == StackChange.Effect.LEFT ? ": " + reasonToKeep(change) + "\n" : "\n");
                 }
             } catch (ControlApiException e) {
                 if (e.code() != Code.NOT_FOUND) {
@@ -43,5 +43,9 @@ final class StackRemove implements Command {
             }
         }
         return exitCode;
+    }
+
+    private static String reasonToKeep(StackChange change) {
+        return change.getReason().isEmpty() ? "still in use" : change.getReason();
     }
 }

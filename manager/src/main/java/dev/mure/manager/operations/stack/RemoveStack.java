@@ -1,5 +1,6 @@
 package dev.mure.manager.operations.stack;
 
+import dev.mure.manager.planning.storage.BackupRecords;
 import dev.mure.manager.operations.object.RemoveNetwork;
 import dev.mure.manager.operations.service.RemoveService;
 import dev.mure.manager.planning.IdSource;
@@ -36,8 +37,14 @@ public record RemoveStack(String name, IdSource ids) implements Decision<RemoveS
         for (NamedObject object : objects) {
             boolean removed = RemoveNetwork.hasOnlyStoppingTasks(transaction.state(), object.getId())
                     || StackObjects.removeIfUnused(transaction, object);
-            response.addChanges(change(StackObjects.kindName(object.getKindCase()), object.getName(),
-                    removed ? Effect.REMOVED : Effect.LEFT));
+            StackChange.Builder change = change(StackObjects.kindName(object.getKindCase()), object.getName(),
+                    removed ? Effect.REMOVED : Effect.LEFT).toBuilder();
+            List<String> volumes =
+                    object.hasSecret() ? BackupRecords.volumesUsingSecret(pending, object.getName()) : List.of();
+            if (!volumes.isEmpty()) {
+                change.setReason("the backups of " + String.join(", ", volumes) + " need it");
+            }
+            response.addChanges(change);
         }
         // Only now, so that the secrets with which the backups in S3 can be restored are left.
         new StackBackups(transaction).end(name);

@@ -23,7 +23,7 @@ import java.util.TreeMap;
 /** Applies the backup policies of a stack's volumes. They take effect at the start of a deployment or rollback. */
 record StackBackups(TransactionBuilder transaction) {
 
-    private static final String KIND = "backup";
+    private static final String KIND = "backup policy";
 
     /**
      * Sets the stack's policies, and ends those that it no longer has.

@@ -102,8 +102,8 @@ record BackupAttempts(ClusterState state, String volume, VolumeBackups.Builder b
                         .setRun(backups.getStatus().getRunsList().getLast().getNumber());
             }
             if (!saved.getError().isEmpty()) {
-                errors.add(BackupPolicies.describe(BackupRecords.withNodeName(state, location.build())) + ": "
-                        + saved.getError());
+                String place = BackupPolicies.describe(BackupRecords.withNodeName(state, location.build()));
+                errors.add((saved.getError().contains(place) ? "" : place + ": ") + saved.getError());
             }
         }
         if (!run.getSkipped().isEmpty()) {

@@ -1,5 +1,9 @@
 package dev.mure.manager.operations.stack;
 
+import dev.mure.v1.NamedObject.KindCase;
+import dev.mure.v1.NamedObject;
+import dev.mure.v1.StackChange;
+import dev.mure.docker.StackLabel;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -348,6 +352,26 @@ class VolumeBackupTest {
         assertThat(backups().hasPolicy()).isFalse();
         assertThat(backups().hasProblem()).isFalse();
         assertThat(BackupRecords.newest(backups())).isPresent();
+    }
+
+    @Test
+    void removingTheStackLeavesTheSecretsOfItsBackups() throws Exception {
+        NamedObject password = stack.state().objectNamed(KindCase.SECRET, "pw").orElseThrow();
+        cluster.put(password.toBuilder().addAllLabels(StackLabel.withStack(List.of(), "shop")).build());
+        deploy("db:1", policy("@hourly", S3));
+        StackChange secret = stack.decide(new RemoveStack("shop", () -> "removed")).getChangesList().getLast();
+        assertThat(secret.getEffect()).isEqualTo(StackChange.Effect.LEFT);
+        assertThat(secret.getReason()).isEqualTo("the backups of data need it");
+    }
+
+    @Test
+    void aNameThatTwoNodesUseIsNotBackedUp() throws Exception {
+        stack.updateManually("db", StackScenario.replicas(2));
+        cluster.settleFor(6_000);
+        assertThat(set(policy("@hourly"))).singleElement().asString().contains("2 nodes each have their own volume");
+        pass(2);
+        assertThat(explanation("backup-failed").getSummary()).endsWith("such as data-{{.Task.Slot}}");
+        assertThat(orders("n1")).isEmpty();
     }
 
     @Test

@@ -32,7 +32,9 @@ final class StackRemove implements Command {
                                 .build(), RemoveStackResponse.getDefaultInstance());
                 for (StackChange change : removed.getChangesList()) {
                     invocation.out().append(StackText.describeAction(change))
-                            .append(change.getEffect() == StackChange.Effect.LEFT ? ": " + reasonToKeep(change) + "\n" : "\n");
+                            .append(change.getEffect() == StackChange.Effect.LEFT
+                                    ? ": " + reasonToKeep(change) + "\n"
+                                    : "\n");
                 }
             } catch (ControlApiException e) {
                 if (e.code() != Code.NOT_FOUND) {

@@ -154,7 +154,7 @@ public final class MoveStart {
         boolean inPlace = target.getId().equals(move.getSourceNodeId());
         return NodeUnavailability.of(target).map(reason -> reason.of(target.getName()))
                 .or(() -> findTransferProblem(state, target.getId()))
-                .or(() -> MoveUsers.findObstacle(state, move))
+                .or(() -> MoveUsers.findProblem(state, move))
                 .or(() -> findStrayTask(state, move))
                 .or(() -> inPlace ? Optional.empty() : findDataOnTarget(state, move))
                 .or(() -> inPlace

@@ -1,9 +1,9 @@
 package dev.mure.manager.operations.stack;
 
-import dev.mure.manager.planning.storage.BackupRecords;
 import dev.mure.manager.operations.object.RemoveNetwork;
 import dev.mure.manager.operations.service.RemoveService;
 import dev.mure.manager.planning.IdSource;
+import dev.mure.manager.planning.storage.BackupRecords;
 import dev.mure.manager.replication.leader.Decision;
 import dev.mure.manager.replication.leader.DecisionResult;
 import dev.mure.manager.replication.leader.RejectedException;

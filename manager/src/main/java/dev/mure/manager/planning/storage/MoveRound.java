@@ -74,7 +74,7 @@ final class MoveRound {
         }
         // While the fence is closed, waiting for a node would keep tasks from running.
         return findUnreachableNode().filter(_ -> !VolumeMoves.isFirstCopy(move))
-                .or(() -> MoveUsers.findObstacle(state, move));
+                .or(() -> MoveUsers.findProblem(state, move));
     }
 
     private List<String> requiredNodeIds() {

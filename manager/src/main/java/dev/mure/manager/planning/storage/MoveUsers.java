@@ -62,7 +62,7 @@ public final class MoveUsers {
     }
 
     /** Returns the reason why the tasks on the source cannot move to the target, whatever the target offers. */
-    public static Optional<String> findObstacle(ClusterState state, VolumeMoveOrBuilder move) {
+    public static Optional<String> findProblem(ClusterState state, VolumeMoveOrBuilder move) {
         if (move.getSourceNodeId().equals(move.getTargetNodeId())) {
             return Optional.empty();
         }

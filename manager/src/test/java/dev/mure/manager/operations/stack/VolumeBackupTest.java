@@ -1,13 +1,10 @@
 package dev.mure.manager.operations.stack;
 
-import dev.mure.v1.NamedObject.KindCase;
-import dev.mure.v1.NamedObject;
-import dev.mure.v1.StackChange;
-import dev.mure.docker.StackLabel;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import dev.mure.docker.StackLabel;
 import dev.mure.manager.api.common.SpecSamples;
 import dev.mure.manager.api.control.stack.ExportedStack;
 import dev.mure.manager.operations.object.BackUpVolume;
@@ -40,6 +37,8 @@ import dev.mure.v1.FileKind;
 import dev.mure.v1.Mount;
 import dev.mure.v1.MoveVolumeRequest;
 import dev.mure.v1.Mutation;
+import dev.mure.v1.NamedObject;
+import dev.mure.v1.NamedObject.KindCase;
 import dev.mure.v1.Node;
 import dev.mure.v1.RemoveFileRequest;
 import dev.mure.v1.RemoveVolumeBackupsRequest;
@@ -48,6 +47,7 @@ import dev.mure.v1.RolloutState;
 import dev.mure.v1.ServeOrder;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.SnapshotResult;
+import dev.mure.v1.StackChange;
 import dev.mure.v1.StackFile;
 import dev.mure.v1.StackSpec;
 import dev.mure.v1.Task;

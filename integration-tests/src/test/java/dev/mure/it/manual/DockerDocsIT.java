@@ -14,7 +14,6 @@ import dev.mure.lab.ClusterShape;
 import dev.mure.lab.MureCli;
 import java.io.IOException;
 import java.util.List;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -54,9 +53,11 @@ class DockerDocsIT {
     }
 
     @Test
-    void recipesWorkInOrder() throws IOException {
-        runAndAssertCleanedUp(Stream.of(ManualPage.of("tutorial.md").only("With Docker"), ManualPage.of("recipes.md"))
-                .flatMap(page -> page.steps().stream()).toList());
+    void eachRecipeWorksAlone() throws IOException {
+        ManualShell.run(cli, ManualPage.of("tutorial.md").only("With Docker").steps());
+        for (ManualPage recipe : ManualPage.of("recipes.md").sections()) {
+            runAndAssertCleanedUp(recipe.steps());
+        }
     }
 
     private void runAndAssertCleanedUp(List<ManualStep> steps) throws IOException {

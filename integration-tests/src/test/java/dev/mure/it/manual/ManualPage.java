@@ -17,6 +17,7 @@ import java.util.regex.Pattern;
  */
 record ManualPage(String text) {
 
+    private static final Pattern SECTION_START = Pattern.compile("(?m)^(?=##+ )");
     private static final Pattern BLOCK = Pattern.compile("(?ms)^```console\n(.*?)^```$");
     /** Matches a command (a here-document, or a line with its continuation lines), followed by its expected output. */
     private static final Pattern STEP =
@@ -36,8 +37,15 @@ record ManualPage(String text) {
         return filterSections(line -> line.endsWith("# " + heading));
     }
 
+    /** Returns each section, without the page's introduction. */
+    List<ManualPage> sections() {
+        List<ManualPage> sections = SECTION_START.splitAsStream(text).skip(1).map(ManualPage::new).toList();
+        assertThat(sections).as("the page has sections").isNotEmpty();
+        return sections;
+    }
+
     private ManualPage filterSections(Predicate<String> heading) {
-        List<String> sections = List.of(text.split("(?m)^(?=##+ )"));
+        List<String> sections = List.of(SECTION_START.split(text));
         List<String> selected =
                 sections.stream().filter(section -> heading.test(section.lines().findFirst().orElse(""))).toList();
         assertThat(selected).as("the page has this section and at least one other").isNotEmpty()

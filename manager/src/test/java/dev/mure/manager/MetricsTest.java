@@ -33,10 +33,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Checks the metrics of a running manager against docs/metrics.md. */
+/** Checks the metrics of a running manager against docs/reference/details/metric-names.md. */
 class MetricsTest {
 
-    private static final Path DOCUMENT = Path.of("../docs/metrics.md");
+    private static final Path DOCUMENT = Path.of("../docs/reference/details/metric-names.md");
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final Pattern ROW = Pattern.compile("\\| `(mure_\\w+)` \\| (\\w+) \\|[^|]*\\| [^|]+ \\|");
     private static final Pattern SELECTOR = Pattern.compile("\\b((?:mure|process|jvm)_\\w+)(\\{[^}]*})?");

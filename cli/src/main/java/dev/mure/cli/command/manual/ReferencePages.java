@@ -80,9 +80,9 @@ final class ReferencePages {
 
                 The commands below; [exit codes](exit-codes.md); [environment variables](variables.md); [files, sockets and ports](files.md); [keys of `x-mure`](x-mure.md).
 
-                Exact rules, limits and corner cases: [rolling updates](details/rollout-details.md), [stacks](details/stack-details.md), [compose keys](details/compose-keys.md),
+                Exact rules, limits and corner cases: [services](details/service-details.md), [rolling updates](details/rollout-details.md), [stacks](details/stack-details.md), [compose keys](details/compose-keys.md),
                 [pushed images](details/image-details.md), [domains](details/domain-details.md), [ports and networks](details/network-details.md),
-                [Docker's API](details/docker-differences.md), [Mure's API](details/api-details.md), [the lab](details/lab-details.md), [upgrades](details/upgrade-notes.md).
+                [Docker's API](details/docker-differences.md), [Mure's API](details/api-details.md), [metrics](details/metric-names.md), [the lab](details/lab-details.md), [upgrades](details/upgrade-notes.md).
 
                 Every command takes `--help`, and `man mure` has them all. A flag without a value is off unless it is given, and can be given as
                 `--flag=false`. Defaults are those of a new object: an `update` changes only the settings that you specify.

@@ -46,6 +46,10 @@ final class ReceiverWorker {
     private final NotificationSender.QuorumCheck quorum;
     private final WebhookClient client;
     private String url = "";
+    /** True if the receiver's record had a failure when it was last read. */
+    private boolean failureRecorded;
+    /** The id of the last accepted notification, which is not sent again if its delivery cannot be recorded. */
+    private Optional<String> accepted = Optional.empty();
     private long notBeforeMillis;
     private int failures;
     private int rejections;
@@ -67,12 +71,14 @@ final class ReceiverWorker {
             return false;
         }
         // A new URL or a successful test ends the delay.
-        if (!receiver.getUrl().equals(url) || (failures > 0 && !receiver.hasFailure())) {
+        if (!receiver.getUrl().equals(url) || (failures > 0 && failureRecorded && !receiver.hasFailure())) {
             url = receiver.getUrl();
             notBeforeMillis = 0;
             failures = 0;
             rejections = 0;
+            accepted = Optional.empty();
         }
+        failureRecorded = receiver.hasFailure();
         return stateClock.getAsLong() >= notBeforeMillis
                 && (NotificationQueue.isHeartbeat(receiver) || NotificationQueue.length(snapshot, receiver) > 0);
     }
@@ -115,9 +121,12 @@ final class ReceiverWorker {
     private void send(ClusterState snapshot, Receiver receiver, Notification notification)
             throws RejectedException, NotLeadingException, OutcomeUnknownException, InterruptedException {
         long dropped = NotificationQueue.droppedBefore(receiver, notification);
-        Optional<WebhookClient.Failure> failure = client.send(receiver, WebhookRequest.of(receiver, notification,
-                snapshot.cluster().map(Cluster::getId).orElse(""), dropped));
+        Optional<WebhookClient.Failure> failure = accepted.equals(Optional.of(notification.getId()))
+                ? Optional.empty()
+                : client.send(receiver, WebhookRequest.of(receiver, notification,
+                        snapshot.cluster().map(Cluster::getId).orElse(""), dropped));
         if (failure.isEmpty()) {
+            accepted = Optional.of(notification.getId());
             onSuccess(receiver,
                     (current, now) -> current.setSequence(notification.getSequence()).clearDropped()
                             .setDeliveredAt(now));

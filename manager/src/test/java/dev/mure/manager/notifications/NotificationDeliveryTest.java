@@ -155,6 +155,22 @@ class NotificationDeliveryTest {
     }
 
     @Test
+    void aLeaderThatCannotRecordItsRequestsDoesNotFloodTheReceiver() throws Exception {
+        add("ops", "/");
+        enqueue("a", "b");
+        commitsFail = true;
+        server.status = 503;
+        run(60);
+        assertThat(takeIds()).hasSize(5);
+
+        server.status = 200;
+        run(120);
+        commitsFail = false;
+        run(5);
+        assertThat(takeIds()).containsExactly("a", "b");
+    }
+
+    @Test
     void honoursRetryAfter() throws Exception {
         add("ops", "/");
         enqueue("a");

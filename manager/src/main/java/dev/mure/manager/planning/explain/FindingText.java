@@ -66,6 +66,7 @@ final class FindingText {
                 .setId(finding.id())
                 .setName(finding.name())
                 .addAllOthers(finding.others())
+                .setKey(ProblemKeys.of(state, finding))
                 .setCause(cause.problem().code())
                 .setSummary(summary(cause))
                 .addAllDetails(truncate(details(cause)))

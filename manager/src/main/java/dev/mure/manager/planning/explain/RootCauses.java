@@ -1,5 +1,8 @@
 package dev.mure.manager.planning.explain;
 
+import dev.mure.v1.NodeState;
+import dev.mure.v1.VolumeHolder;
+import dev.mure.manager.planning.storage.BackupRecords;
 import com.google.protobuf.Timestamp;
 import com.google.protobuf.util.Timestamps;
 import dev.mure.features.ProtoTime;
@@ -111,6 +114,7 @@ final class RootCauses {
             case Cause.NoEligibleNodes(ProblemKind problem, var _, var _) when problem == ProblemKind.NODES_NOT_IN_USE ->
                     unavailableNodes(ClusterCapacity.candidates(state).stream());
             case Cause.ImageUnreachable(var _, var _, var holders) -> unavailableNodes(holders.stream());
+            case Cause.NotBackedUp(String volume, var _) -> unavailableNodes(downBackupNodes(volume));
             case Cause.RemovalPending(var _, var tasks) -> unavailableNodes(tasks.stream()
                     .filter(task -> EffectiveTaskState.isLost(state, task))
                     .flatMap(task -> state.node(task.getNodeId()).stream()));
@@ -120,6 +124,13 @@ final class RootCauses {
             default -> Stream.empty();
         };
         return origins.distinct().sorted(Comparator.comparing(Origin::getName)).limit(MAX_ORIGINS).toList();
+    }
+
+    /** Returns the volume's node and its backup node, if they are down. A drain does not prevent backups. */
+    private Stream<Node> downBackupNodes(String volume) {
+        return Stream.concat(BackupRecords.currentHolders(state, volume).stream().map(VolumeHolder::getNodeId),
+                BackupRecords.find(state, volume).map(record -> record.getVolumeBackups().getNodeId()).stream())
+                .flatMap(id -> state.node(id).stream()).filter(node -> node.getState() == NodeState.NODE_STATE_DOWN);
     }
 
     private static Stream<Origin> unavailableNodes(Stream<Node> nodes) {

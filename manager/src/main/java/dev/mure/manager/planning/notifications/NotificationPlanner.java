@@ -1,5 +1,6 @@
 package dev.mure.manager.planning.notifications;
 
+import dev.mure.manager.planning.explain.ProblemKeys;
 import dev.mure.manager.planning.IdSource;
 import dev.mure.manager.planning.StateTime;
 import dev.mure.manager.planning.explain.Explanations;
@@ -9,7 +10,6 @@ import dev.mure.manager.planning.storage.BackupRecords;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Event;
 import dev.mure.v1.Explanation;
-import dev.mure.v1.Explanation.Subject;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.Notification;
@@ -21,7 +21,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Decides which notifications are due. Unlike the other planners it runs outside the leader's thread, on the applied
@@ -83,12 +82,12 @@ public final class NotificationPlanner {
 
     private List<Mutation> evaluate(List<Explanation> findings, long leaderSinceMillis) {
         NotificationLedger before = ledger.build();
-        CurrentProblems current = new CurrentProblems(state, findings);
-        ProblemTracker tracker = new ProblemTracker(before.getProblemsList(), nowMillis);
+        CurrentProblems current = new CurrentProblems(state, nowMillis, findings);
+        ProblemTracker tracker = new ProblemTracker(before.getProblemsList(), current, nowMillis);
         handleStacks(before.getRolledBackDeploymentsList());
         handleEvents(findings, current, tracker);
         handleBackups(current, tracker);
-        tracker.update(current, leaderSinceMillis);
+        tracker.update(leaderSinceMillis);
         ledger.clearProblems().addAllProblems(tracker.problems());
 
         enqueue(Notification.Kind.ROLLBACK, rollbacks, "rollbacks");
@@ -115,12 +114,11 @@ public final class NotificationPlanner {
     /** A backup's problem lasts until a backup succeeds, and further failures produce no events. */
     private void handleBackups(CurrentProblems current, ProblemTracker tracker) {
         for (NamedObject record : BackupRecords.all(state)) {
-            String key = CurrentProblems.backupKey(record.getName());
-            Explanation content = current.announceable().get(key);
+            Explanation content = current.announceable().get(ProblemKeys.backup(record.getName()));
             Optional<ScheduledRun> failed = ScheduledRuns.lastResult(record.getVolumeBackups().getStatus())
                     .filter(run -> run.getState() == ScheduledRun.State.FAILED);
             if (content != null && failed.isPresent()) {
-                tracker.onLatestFailure(key, content, StateTime.clockMillis(state, failed.get().getEndedAt()));
+                tracker.onLatestFailure(content, StateTime.clockMillis(state, failed.get().getEndedAt()));
             }
         }
     }
@@ -141,22 +139,11 @@ public final class NotificationPlanner {
                     }
                 } else if ("failed".equals(attributes.get("run.result"))) {
                     ledger.setEventIndex(event.getIndex());
-                    String key = CurrentProblems.tasksKey(event.getId());
-                    tracker.onFailure(key, failedRun(event, attributes, current.announceable().get(key)));
+                    tracker.onFailure(current.failedRun(event.getId(), attributes.getOrDefault("name", ""),
+                            attributes.getOrDefault("run.number", ""), attributes.getOrDefault("run.error", "")));
                 }
             }
         }
-    }
-
-    /** @param finding has the output and specific advice, unless the next run has started */
-    private static Explanation failedRun(Event event, Map<String, String> attributes, @Nullable Explanation finding) {
-        String name = attributes.getOrDefault("name", "");
-        Explanation.Builder content = finding != null
-                ? finding.toBuilder()
-                : Explanation.newBuilder().setSubject(Subject.SERVICE).setId(event.getId()).setName(name)
-                        .setStep("read its log").setCommand("mure service logs " + name);
-        return content.setCause("run-failed").setUrgency(Urgency.URGENCY_BROKEN)
-                .setSummary("run " + attributes.get("run.number") + " failed: " + attributes.get("run.error")).build();
     }
 
     private void enqueue(Notification.Kind kind, List<Explanation> contents, String noun) {
@@ -172,7 +159,7 @@ public final class NotificationPlanner {
         Explanation.Builder digest = Explanation.newBuilder().setName("cluster").setCause("several")
                 .setSummary(contents.size() + " " + noun).setUrgency(Urgency.URGENCY_NOTE);
         for (Explanation content : contents) {
-            digest.addDetails(NotificationText.subject(content) + ": " + content.getSummary())
+            digest.addDetails(NotificationText.headline(content))
                     .setUrgencyValue(Math.min(digest.getUrgencyValue(), content.getUrgencyValue()));
         }
         if (kind != Notification.Kind.RESOLVED) {

@@ -1,5 +1,6 @@
 package dev.mure.manager.planning.notifications;
 
+import java.util.List;
 import dev.mure.v1.Explanation;
 import dev.mure.v1.Explanation.Subject;
 import java.util.Locale;
@@ -9,6 +10,7 @@ import java.util.regex.Pattern;
 public final class NotificationText {
     private static final int MAX_LINE = 400;
     private static final int MAX_DETAILS = 12;
+    private static final int MAX_NAMES = 6;
     private static final int MAX_OUTPUT_LINES = 10;
     private static final Pattern TERMINAL_ESCAPE = Pattern.compile("\\e\\[[0-?]*[ -/]*[@-~]");
     /** Includes the characters that reverse the direction of text. */
@@ -23,6 +25,17 @@ public final class NotificationText {
         return content.getSubject() == Subject.CLUSTER
                 ? content.getName()
                 : content.getSubject().name().toLowerCase(Locale.ROOT) + ' ' + content.getName();
+    }
+
+    /** Returns the line for a problem in a message about several. */
+    static String headline(Explanation content) {
+        return subject(content) + ": " + content.getSummary();
+    }
+
+    static String list(List<String> names) {
+        return names.size() <= MAX_NAMES
+                ? String.join(", ", names)
+                : String.join(", ", names.subList(0, MAX_NAMES)) + " and " + (names.size() - MAX_NAMES) + " more";
     }
 
     /** Returns the part of an explanation that a notification stores, with each text as one short line. */

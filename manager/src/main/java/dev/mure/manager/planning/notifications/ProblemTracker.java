@@ -1,5 +1,10 @@
 package dev.mure.manager.planning.notifications;
 
+import dev.mure.v1.Origin;
+import java.util.Optional;
+import java.util.Objects;
+import java.util.HashMap;
+import dev.mure.manager.planning.explain.ProblemKeys;
 import dev.mure.node.ExponentialBackoff;
 import dev.mure.node.template.GoDuration;
 import dev.mure.v1.Explanation;
@@ -27,14 +32,24 @@ final class ProblemTracker {
     private static final long FLAP_MEMORY_MILLIS = Duration.ofHours(2).toMillis();
     /** A new leader needs time to observe the other managers and to query the agents. */
     private static final long WARM_UP_MILLIS = 60_000;
+    /** Problems that begin this soon after a node's outage are presumed to be its consequences. */
+    private static final long FRESH_OUTAGE_MILLIS = Duration.ofMinutes(5).toMillis();
+    /** The least time between two messages about an outage. Each further message doubles it three times. */
+    private static final ExponentialBackoff FOLLOW_UP_DELAY =
+            new ExponentialBackoff(Duration.ofMillis(FRESH_OUTAGE_MILLIS), Duration.ofHours(12));
+    /** The time that the consequences of an outage get to end after it. */
+    private static final Duration RECOVERY = Duration.ofMinutes(5);
     private static final int MAX_STORED_SUMMARY = 200;
 
     private final Map<String, TrackedProblem.Builder> tracked = new LinkedHashMap<>();
+    private final CurrentProblems current;
+    private final List<String> outages;
     private final long nowMillis;
     private final List<Explanation> announced = new ArrayList<>();
     private final List<Explanation> resolved = new ArrayList<>();
 
-    ProblemTracker(List<TrackedProblem> problems, long nowMillis) {
+    ProblemTracker(List<TrackedProblem> problems, CurrentProblems current, long nowMillis) {
+        this.current = current;
         this.nowMillis = nowMillis;
         for (TrackedProblem problem : problems) {
             if (problem.getPhase() != Phase.RESOLVED
@@ -42,14 +57,21 @@ final class ProblemTracker {
                 tracked.put(problem.getKey(), problem.toBuilder());
             }
         }
+        for (String key : current.announceable().keySet()) {
+            if (tracked.containsKey(key) || makeSpace()) {
+                track(key);
+            }
+        }
+        outages = current.announceable().keySet().stream().filter(ProblemKeys::isOutage).toList();
     }
 
-    /** Announces a failure at once, unless the problem was announced recently. */
-    void onFailure(String key, Explanation content) {
-        TrackedProblem.Builder problem = track(key);
-        problem.clearAbsentSinceClockMillis();
+    /** Announces a failure at once, unless the problem was announced recently or is part of an outage. */
+    void onFailure(Explanation content) {
+        TrackedProblem.Builder problem = track(content.getKey());
         if (problem.getPhase() != Phase.OPEN) {
-            announce(problem, content);
+            if (!isCovered(problem) && outageToList(problem, content).isEmpty()) {
+                announce(problem, content);
+            }
         } else if (!isRepeatDue(problem, nowMillis)) {
             problem.setUnannouncedFailures(problem.getUnannouncedFailures() + 1);
         } else {
@@ -62,8 +84,8 @@ final class ProblemTracker {
     }
 
     /** Announces an open problem again if it has had another failure, long enough after its last announcement. */
-    void onLatestFailure(String key, Explanation content, long failedMillis) {
-        TrackedProblem.Builder problem = tracked.get(key);
+    void onLatestFailure(Explanation content, long failedMillis) {
+        TrackedProblem.Builder problem = tracked.get(content.getKey());
         // The time is derived from the wall clock, and so may be in the future.
         if (problem != null && problem.getPhase() == Phase.OPEN && failedMillis <= nowMillis
                 && isRepeatDue(problem, failedMillis)) {
@@ -76,18 +98,14 @@ final class ProblemTracker {
     }
 
     /** @param leaderSinceMillis the state time since which this leader observes the cluster */
-    void update(CurrentProblems current, long leaderSinceMillis) {
-        current.announceable().forEach((key, content) -> {
-            if (tracked.containsKey(key) || makeSpace()) {
-                onPresent(track(key), content);
-            }
-        });
+    void update(long leaderSinceMillis) {
+        announceDue();
         boolean warm = nowMillis - leaderSinceMillis >= WARM_UP_MILLIS;
         for (TrackedProblem.Builder problem : List.copyOf(tracked.values())) {
             if (problem.getPhase() == Phase.RESOLVED || current.announceable().containsKey(problem.getKey())) {
                 continue;
             }
-            if (problem.getPhase() == Phase.OPEN && current.isPresent(problem.getKey())) {
+            if ((problem.getPhase() == Phase.OPEN || isCovered(problem)) && current.isPresent(problem)) {
                 problem.clearAbsentSinceClockMillis();
             } else if (problem.getAbsentSinceClockMillis() == 0) {
                 problem.setAbsentSinceClockMillis(nowMillis);
@@ -105,33 +123,115 @@ final class ProblemTracker {
         return tracked.size() < MAX_PROBLEMS;
     }
 
+    /** Records that a problem is present. */
     private TrackedProblem.Builder track(String key) {
         TrackedProblem.Builder problem = tracked.computeIfAbsent(key,
                 _ -> TrackedProblem.newBuilder().setKey(key).setSinceClockMillis(nowMillis));
         if (problem.getPhase() == Phase.RESOLVED) {
             problem.setPhase(Phase.PENDING).setSinceClockMillis(nowMillis);
         }
-        return problem;
+        return problem.clearAbsentSinceClockMillis();
     }
 
-    private void onPresent(TrackedProblem.Builder problem, Explanation content) {
-        problem.clearAbsentSinceClockMillis();
-        boolean due =
-                problem.getPhase() == Phase.PENDING
-                        && nowMillis - problem.getSinceClockMillis() >= ANNOUNCE_AFTER_MILLIS;
-        // For example, the certificate that was about to expire has expired.
-        boolean worse = problem.getPhase() == Phase.OPEN && content.getUrgency() == Urgency.URGENCY_BROKEN
-                && problem.getAnnounced().getUrgency() != Urgency.URGENCY_BROKEN;
-        if (due || worse) {
-            announce(problem, content);
+    private void announceDue() {
+        List<Explanation> separate = new ArrayList<>();
+        Map<String, List<Explanation>> byOutage = new HashMap<>();
+        for (Explanation content : current.announceable().values()) {
+            TrackedProblem.Builder problem = tracked.get(content.getKey());
+            if (problem != null && !isCovered(problem)) {
+                outageToList(problem, content).map(key -> byOutage.computeIfAbsent(key, _ -> new ArrayList<>()))
+                        .orElse(separate).add(content);
+            }
         }
+        for (Explanation content : separate) {
+            TrackedProblem.Builder problem = problemOf(content);
+            List<Explanation> consequences = byOutage.getOrDefault(content.getKey(), List.of());
+            if (isDue(problem) || hasBecomeBroken(problem, content)) {
+                announce(problem, listIn(content, consequences));
+            } else if (isFollowUpDue(problem, consequences)) {
+                announce(problem.setRepeats(problem.getRepeats() + 1), listIn(content, consequences));
+            }
+        }
+    }
+
+    private TrackedProblem.Builder problemOf(Explanation content) {
+        return Objects.requireNonNull(tracked.get(content.getKey()));
+    }
+
+    private boolean isDue(TrackedProblem.Builder problem) {
+        return problem.getPhase() == Phase.PENDING
+                && nowMillis - problem.getSinceClockMillis() >= ANNOUNCE_AFTER_MILLIS;
+    }
+
+    /** For example, the certificate that was about to expire has expired. */
+    private static boolean hasBecomeBroken(TrackedProblem.Builder problem, Explanation content) {
+        return problem.getPhase() == Phase.OPEN && content.getUrgency() == Urgency.URGENCY_BROKEN
+                && problem.getAnnounced().getUrgency() != Urgency.URGENCY_BROKEN;
+    }
+
+    private boolean isFollowUpDue(TrackedProblem.Builder outage, List<Explanation> consequences) {
+        return outage.getPhase() == Phase.OPEN && consequences.stream().map(this::problemOf).anyMatch(this::isDue)
+                && nowMillis - outage.getAnnouncedClockMillis() >= FOLLOW_UP_DELAY.delay(3 * outage.getRepeats())
+                        .toMillis();
+    }
+
+    /**
+     * Returns the key of the outage whose next message lists a new problem. The state does not say which services need
+     * each other, so whatever breaks together with a node is listed too.
+     */
+    private Optional<String> outageToList(TrackedProblem.Builder problem, Explanation content) {
+        if (problem.getPhase() != Phase.PENDING || !problem.getListedIn().isEmpty()
+                || ProblemKeys.isOutage(problem.getKey())) {
+            return Optional.empty();
+        }
+        // A backup fails only when it is due, which may be a day later.
+        boolean backup = ProblemKeys.isBackup(problem.getKey());
+        for (Origin origin : content.getFollowsFromList()) {
+            String key = ProblemKeys.outage(origin.getId());
+            if (outages.contains(key) && tracked.containsKey(key) && (backup || beganWith(problem, key))) {
+                return Optional.of(key);
+            }
+        }
+        return content.getUrgency() == Urgency.URGENCY_BROKEN
+                ? outages.stream().filter(key -> beganWith(problem, key)).findFirst()
+                : Optional.empty();
+    }
+
+    private boolean beganWith(TrackedProblem.Builder problem, String outageKey) {
+        TrackedProblem.Builder outage = tracked.get(outageKey);
+        return outage != null && problem.getSinceClockMillis() - outage.getSinceClockMillis() < FRESH_OUTAGE_MILLIS;
+    }
+
+    /** Adds problems to the message of an outage, and records that they need none of their own. */
+    private Explanation listIn(Explanation outage, List<Explanation> consequences) {
+        if (consequences.isEmpty()) {
+            return outage;
+        }
+        Explanation.Builder message = outage.toBuilder().clearDetails().addDetails("affected: " + names(consequences))
+                .addAllDetails(outage.getDetailsList());
+        for (Explanation consequence : consequences) {
+            problemOf(consequence).setListedIn(outage.getKey());
+            message.addDetails(NotificationText.headline(consequence));
+        }
+        return message.build();
+    }
+
+    private static String names(List<Explanation> problems) {
+        return NotificationText.list(problems.stream().map(Explanation::getName).distinct().toList());
+    }
+
+    /** True if the problem was listed in the message of an outage that lasts, or has only just ended. */
+    private boolean isCovered(TrackedProblem.Builder problem) {
+        TrackedProblem.Builder outage = tracked.get(problem.getListedIn());
+        return outage != null && (outage.getAbsentSinceClockMillis() == 0
+                || nowMillis - outage.getAbsentSinceClockMillis() < RECOVERY.toMillis());
     }
 
     private void announce(TrackedProblem.Builder problem, Explanation content) {
         if (problem.getPhase() == Phase.PENDING && problem.hasAnnounced()) {
             problem.setFlaps(problem.getFlaps() + 1);
         }
-        problem.setPhase(Phase.OPEN).setAnnouncedClockMillis(nowMillis).clearUnannouncedFailures()
+        problem.setPhase(Phase.OPEN).setAnnouncedClockMillis(nowMillis).clearUnannouncedFailures().clearListedIn()
                 .setAnnounced(Explanation.newBuilder().setSubject(content.getSubject()).setId(content.getId())
                         .setName(content.getName()).setCause(content.getCause()).setUrgency(content.getUrgency())
                         .setSummary(NotificationText.shorten(content.getSummary(), MAX_STORED_SUMMARY)));
@@ -142,20 +242,34 @@ final class ProblemTracker {
     }
 
     private void onStillAbsent(TrackedProblem.Builder problem) {
-        Duration delay = problem.getPhase() == Phase.OPEN ? clearDelay(problem) : CLEAR_DELAY.initial();
+        Duration delay = isCovered(problem) ? RECOVERY : CLEAR_DELAY.initial();
+        if (problem.getPhase() == Phase.OPEN) {
+            delay = clearDelay(problem);
+        }
         if (nowMillis - problem.getAbsentSinceClockMillis() < delay.toMillis()) {
             return;
         }
         if (problem.getPhase() == Phase.OPEN) {
-            resolved.add(problem.getAnnounced().toBuilder().addDetails("it lasted "
-                    + GoDuration.formatRemaining(problem.getAbsentSinceClockMillis() - problem.getSinceClockMillis()))
-                    .build());
+            resolved.add(describeEnd(problem));
         }
         if (problem.hasAnnounced()) {
-            problem.setPhase(Phase.RESOLVED).clearRepeats();
+            problem.setPhase(Phase.RESOLVED).clearRepeats().clearListedIn();
         } else {
             tracked.remove(problem.getKey());
         }
+    }
+
+    private Explanation describeEnd(TrackedProblem.Builder problem) {
+        Explanation.Builder end = problem.getAnnounced().toBuilder().addDetails("it lasted "
+                + GoDuration.formatRemaining(problem.getAbsentSinceClockMillis() - problem.getSinceClockMillis()));
+        List<Explanation> remaining = current.announceable().values().stream()
+                .filter(other -> tracked.containsKey(other.getKey())
+                        && problemOf(other).getListedIn().equals(problem.getKey()))
+                .toList();
+        if (!remaining.isEmpty()) {
+            end.addDetails("still affected: " + names(remaining));
+        }
+        return end.build();
     }
 
     private static Duration clearDelay(TrackedProblem.Builder problem) {

@@ -8,7 +8,6 @@ import dev.mure.v1.Explanation;
 import dev.mure.v1.Explanation.Subject;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.NamedObject.KindCase;
-import dev.mure.v1.RolloutState;
 import dev.mure.v1.Service;
 import dev.mure.v1.StackRollout;
 import dev.mure.v1.Urgency;
@@ -67,7 +66,7 @@ final class RollbackNotices {
     static boolean isPartOfStackRollback(ClusterState state, Event event) {
         return state.service(event.getId()).flatMap(service -> deploymentOf(state, service))
                 .filter(deployment -> event.getIndex() >= deployment.getIndex()
-                        && (deployment.getState() != RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED
+                        && (!deployment.hasEndedAt()
                                 || event.getClockMillis() <= deployment.getEndedClockMillis()))
                 .isPresent();
     }

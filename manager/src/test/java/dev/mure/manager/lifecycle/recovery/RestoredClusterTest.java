@@ -5,6 +5,11 @@ import static dev.mure.manager.NodeMutations.node;
 import static dev.mure.manager.NodeMutations.session;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mure.manager.planning.notifications.NotifiedScenario;
+import dev.mure.manager.planning.explain.ManagerObservations;
+import dev.mure.manager.planning.notifications.NotificationPlanner;
+import dev.mure.manager.planning.notifications.NotificationQueue;
+import dev.mure.v1.Receiver;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Timestamp;
 import dev.mure.manager.api.common.InMemoryManager;
@@ -94,6 +99,24 @@ class RestoredClusterTest {
         ClusterState restored = RestoredCluster.of(backup, FOUNDER, "host", NOW, Duration.ZERO);
 
         assertThat(restored.service("j").orElseThrow().getScheduleStatus()).isEqualTo(runs);
+    }
+
+    @Test
+    void notificationsContinueWithTheQueueAndTheOpenProblemsOfTheBackup() {
+        Scenario cluster = Scenario.nodes(2);
+        NotifiedScenario notified = new NotifiedScenario(cluster, seconds -> cluster.advance(seconds * 1000L));
+        cluster.nodeDown("n1");
+        assertThat(notified.run(70)).containsExactly("PROBLEM n1 node-down");
+        Receiver receiver = NotificationQueue.receiver(cluster.state(), "ops").orElseThrow().getReceiver();
+
+        ClusterState restored = RestoredCluster.of(cluster.state(), FOUNDER, "host", NOW, Duration.ZERO);
+
+        assertThat(NotificationQueue.next(restored, receiver)).isPresent()
+                .isEqualTo(NotificationQueue.next(cluster.state(), receiver));
+        long later = restored.clockMillis() + 120_000;
+        assertThat(NotificationPlanner.plan(restored, later,
+                NotificationPlanner.findings(restored, later, ManagerObservations.HEALTHY), restored.clockMillis(),
+                () -> "new")).as("neither resolved nor announced again").isEmpty();
     }
 
     /** Since the backup, the image may have moved from its keepers to n4, which must not delete the last copy. */

@@ -1,8 +1,10 @@
 package dev.mure.manager.operations.stack;
 
 import static dev.mure.manager.operations.stack.StackScenario.job;
+import static dev.mure.manager.operations.stack.StackScenario.port;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mure.v1.UpdateConfig;
 import dev.mure.manager.planning.notifications.NotifiedScenario;
 import dev.mure.v1.RestartPolicy;
 import dev.mure.v1.ServiceSpec;
@@ -58,6 +60,36 @@ class StackNotificationsTest {
         shop.runToEnd();
 
         assertThat(addReceiver().run(120)).isEmpty();
+    }
+
+    @Test
+    void aBlockedRollbackOfAStackDoesNotHideLaterOnesOfItsServices() throws Exception {
+        shop.service("web", "web:1", port(80)).deploySuccessfully().service("web", "web:2").deploySuccessfully();
+        shop.createStandalone("other", "other:1", port(80));
+        NotifiedScenario notified = addReceiver();
+        shop.rollBack();
+        assertThat(notified.run(300)).containsExactly("ROLLBACK shop deployment-rolled-back",
+                "PROBLEM shop deployment-rollback-failed");
+
+        shop.updateManually("db", spec -> {
+            spec.getTaskBuilder().getContainerBuilder().setImage("crash:2");
+            spec.getUpdateBuilder().setFailureAction(UpdateConfig.FailureAction.ROLLBACK);
+            return spec;
+        });
+        assertThat(notified.run(300)).containsExactly("ROLLBACK shop_db rolled-back");
+    }
+
+    @Test
+    void aJobThatFailsWithANodeIsListedInItsMessage() throws Exception {
+        NotifiedScenario notified = addReceiver();
+        shop.cluster.nodeDown("n1");
+        shop.createStandalone("report", "crash:1", spec -> {
+            spec.getScheduleBuilder().setCron("* * * * *");
+            return withoutRetries(spec);
+        });
+
+        assertThat(notified.run(900)).containsOnly("PROBLEM n1 node-down").hasSizeBetween(1, 2);
+        assertThat(notified.last().getDetailsList()).contains("affected: shop_report");
     }
 
     @Test

@@ -3,6 +3,8 @@ package dev.mure.manager.operations.stack;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.ParameterizedTest;
 import com.google.protobuf.ByteString;
 import dev.mure.docker.StackLabel;
 import dev.mure.manager.api.common.SpecSamples;
@@ -219,6 +221,21 @@ class VolumeBackupTest {
         backUp();
         save("n2", "");
         assertThat(notified.run(60)).containsExactly("RESOLVED shop_db backup-failed");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"n1", "n2"})
+    void backupsThatADeadNodePreventsAreOneFollowUpOfItsNotification(String node) throws Exception {
+        backUp();
+        save("n2", "");
+        set(policy("30 * * * *"));
+        NotifiedScenario notified = new NotifiedScenario(cluster, stack::advance);
+
+        cluster.nodeDown(node);
+        assertThat(notified.run(600)).containsExactly("PROBLEM " + node + " node-down");
+        assertThat(notified.run(4 * 3600)).containsExactly("PROBLEM " + node + " node-down");
+        assertThat(notified.last().getDetailsList())
+                .anyMatch(line -> line.startsWith("service shop_db: the backup of volume data failed"));
     }
 
     @Test

@@ -61,6 +61,7 @@ class DomainCausesTest {
         assertThat(explain()).singleElement().returns(cause, Explanation::getCause)
                 .returns("shop.example.com has no certificate: the reason", Explanation::getSummary)
                 .returns(Urgency.URGENCY_BROKEN, Explanation::getUrgency)
+                .returns("certificate/" + NAME, Explanation::getKey)
                 .returns(300L, problem -> problem.getNextTry().getSeconds())
                 .returns(command, Explanation::getCommand);
     }

@@ -2,6 +2,8 @@ package dev.mure.manager.planning.notifications;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.mure.manager.state.store.TaskStates;
+import dev.mure.v1.TaskState;
 import dev.mure.manager.planning.Scenario;
 import dev.mure.manager.planning.explain.ManagerObservations;
 import dev.mure.v1.Explanation;
@@ -29,7 +31,11 @@ class NotificationPlannerTest {
 
     private static Explanation finding(String name, String cause, Urgency urgency, String summary) {
         return Explanation.newBuilder().setSubject(Subject.SERVICE).setId(name).setName(name).setCause(cause)
-                .setUrgency(urgency).setSummary(summary).build();
+                .setKey(cause + '/' + name).setUrgency(urgency).setSummary(summary).build();
+    }
+
+    private static Explanation certificate(String domain, String cause, Urgency urgency) {
+        return finding("web", cause, urgency, "text").toBuilder().setKey("certificate/" + domain).build();
     }
 
     private static List<Explanation> failingDomain() {
@@ -85,6 +91,106 @@ class NotificationPlannerTest {
     }
 
     @Test
+    void whatBreaksWithANodeIsListedInItsMessageAndEndsWithIt() {
+        notified.injected = failingDomain();
+        assertThat(notified.run(20)).isEmpty();
+        cluster.nodeDown("n1");
+
+        assertThat(notified.run(7200)).containsExactly("PROBLEM n1 node-down");
+        assertThat(notified.last().getDetailsList()).containsExactly("affected: web", "service web: is failing");
+
+        notified.changeLeader();
+        cluster.nodeUp("n1");
+        assertThat(notified.run(120)).containsExactly("RESOLVED n1 node-down");
+        assertThat(notified.last().getDetailsList()).contains("still affected: web");
+        notified.injected = List.of();
+        assertThat(notified.run(900)).isEmpty();
+    }
+
+    @Test
+    void laterConsequencesShareOneFollowUpAndAreAnnouncedIfTheyOutlastTheOutage() {
+        cluster.nodeDown("n1");
+        assertThat(notified.run(120)).containsExactly("PROBLEM n1 node-down");
+        notified.injected = failingDomain();
+        assertThat(notified.run(120)).isEmpty();
+        notified.injected = List.of(failingDomain().getFirst(),
+                finding("api", "domain-failing", Urgency.URGENCY_BROKEN, "is failing"));
+
+        assertThat(notified.run(130)).containsExactly("PROBLEM n1 node-down");
+        assertThat(notified.last().getDetailsList()).startsWith("affected: web, api");
+
+        cluster.nodeUp("n1");
+        notified.injected = failingDomain();
+        assertThat(notified.run(310)).containsExactly("RESOLVED n1 node-down", "PROBLEM web domain-failing");
+        notified.injected = List.of();
+        assertThat(notified.run(60)).containsExactly("RESOLVED web domain-failing");
+    }
+
+    @Test
+    void aBriefOutageHidesNothing() {
+        notified.injected = failingDomain();
+        assertThat(notified.run(30)).isEmpty();
+        cluster.nodeDown("n1");
+        assertThat(notified.run(40)).isEmpty();
+
+        cluster.nodeUp("n1");
+        assertThat(notified.run(5)).containsExactly("PROBLEM web domain-failing");
+    }
+
+    @Test
+    void aServiceThatRecoveredFromAnOutageIsAnnouncedWhenItBreaksAgain() {
+        cluster.nodeDown("n1");
+        notified.injected = failingDomain();
+        assertThat(notified.run(120)).containsExactly("PROBLEM n1 node-down");
+        notified.injected = List.of();
+        assertThat(notified.run(600)).isEmpty();
+
+        notified.injected = failingDomain();
+        assertThat(notified.run(70)).containsExactly("PROBLEM web domain-failing");
+    }
+
+    @Test
+    void aCrashLoopIsNotResolvedByTheDeathOfItsNode() {
+        cluster.availability("n2", Node.Availability.DRAIN).createGlobal("crash:1");
+        assertThat(notified.run(90)).hasSize(1);
+
+        cluster.nodeDown("n1");
+        assertThat(notified.run(300)).containsExactly("PROBLEM n1 node-down");
+    }
+
+    @Test
+    void aTaskWithoutANodeDoesNotHideTheCrashesOfTheOthers() {
+        cluster.create("v1", 1).update(task -> {
+            task.getPlacementBuilder().setMaxReplicas(1);
+            return task;
+        }).settleFor(20_000).scale(3);
+        assertThat(notified.run(600)).containsExactly("PROBLEM web max-replicas-reached");
+
+        List<String> sent = new ArrayList<>();
+        for (int i = 0; i < 12; i++) {
+            cluster.state().tasks().stream().filter(TaskStates::isRunning)
+                    .forEach(task -> cluster.observe(task, TaskState.TASK_STATE_FAILED));
+            sent.addAll(notified.run(10));
+        }
+        assertThat(sent).containsExactly("PROBLEM web task-failed");
+    }
+
+    @Test
+    void aServiceWhoseTasksNeverFinishStartingIsAProblem() {
+        cluster.create("hang:1", 3);
+
+        assertThat(notified.run(600)).isEmpty();
+        assertThat(notified.run(120)).containsExactly("PROBLEM web start-slow");
+    }
+
+    @Test
+    void aPausedFailedUpdateIsOneProblem() {
+        cluster.create("v1", 2).settleFor(10_000).update("crash:2");
+
+        assertThat(notified.run(600)).containsExactly("PROBLEM web update-failed");
+    }
+
+    @Test
     void writesNothingWhileNothingChanges() {
         cluster.create("v1", 2).settle().scale(3);
         assertThat(notified.run(120)).isEmpty();
@@ -118,20 +224,20 @@ class NotificationPlannerTest {
     @Test
     void tracksEachCertificateAndAnnouncesItAgainWhenItBreaks() {
         Explanation unresolved =
-                finding("web", "domain-unresolved", Urgency.URGENCY_BROKEN, "a.test has no certificate");
+                certificate("a.test", "domain-unresolved", Urgency.URGENCY_BROKEN);
         notified.injected = List.of(unresolved);
         assertThat(notified.run(90)).containsExactly("PROBLEM web domain-unresolved");
 
         notified.injected =
-                List.of(unresolved, finding("web", "certificate-expiring", Urgency.URGENCY_WAITS, "b.test: expires"));
+                List.of(unresolved, certificate("b.test", "certificate-expiring", Urgency.URGENCY_WAITS));
         assertThat(notified.run(90)).containsExactly("PROBLEM web certificate-expiring");
 
         notified.injected =
-                List.of(unresolved, finding("web", "certificate-failed", Urgency.URGENCY_WAITS, "b.test gets no new"));
+                List.of(unresolved, certificate("b.test", "certificate-failed", Urgency.URGENCY_WAITS));
         assertThat(notified.run(90)).isEmpty();
 
         notified.injected =
-                List.of(unresolved, finding("web", "certificate-failed", Urgency.URGENCY_BROKEN, "b.test gets no new"));
+                List.of(unresolved, certificate("b.test", "certificate-failed", Urgency.URGENCY_BROKEN));
         assertThat(notified.run(90)).containsExactly("PROBLEM web certificate-failed");
     }
 

@@ -3,6 +3,11 @@ package dev.mure.manager.replication.leader;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.mure.manager.operations.receiver.AddReceiver;
+import dev.mure.v1.AddReceiverRequest;
+import dev.mure.v1.Receiver;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.ParameterizedTest;
 import dev.mure.features.FeatureLevel;
 import dev.mure.manager.operations.object.CreateNetwork;
 import dev.mure.manager.state.store.Applier;
@@ -94,6 +99,22 @@ class FeatureLevelGateTest {
                         + " a feature checks every manager's version: start or remove it");
         assertThat(decisions.state.revision("web", 1)).isEmpty();
         assertThat(decisions.state.featureLevel()).isEqualTo(FeatureLevel.FIRST);
+    }
+
+    /** The leader tasks of notifications rely on this, because they write without the gate. */
+    @ParameterizedTest
+    @EnumSource(names = {"JSON", "HEARTBEAT"})
+    void aReceiverExistsOnlyOnceAllManagersKnowNotifications(Receiver.Format format) throws Exception {
+        AddReceiver add = new AddReceiver(AddReceiverRequest.newBuilder().setName("ops").setFormat(format)
+                .setUrl("https://a.test/secret").build());
+
+        assertThatThrownBy(
+                () -> new FeatureLevelGate(decisions, () -> List.of(ManagerLevel.of("m2", 14))).commit(add, TIMEOUT))
+                .hasMessageContaining("needs a newer version on m2").hasMessageNotContaining("secret");
+        assertThat(decisions.state.objects()).isEmpty();
+
+        var _ = new FeatureLevelGate(decisions, () -> List.of(ManagerLevel.of("m2", 15))).commit(add, TIMEOUT);
+        assertThat(decisions.state.featureLevel()).isEqualTo(15);
     }
 
     private Network createNetwork(String name, ManagerLevel manager) throws Exception {

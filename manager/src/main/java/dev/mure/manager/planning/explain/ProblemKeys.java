@@ -1,0 +1,59 @@
+package dev.mure.manager.planning.explain;
+
+import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.Explanation.Subject;
+import dev.mure.v1.Task;
+
+/**
+ * Gives each finding a key that stays the same while its tasks are replaced and its cause changes. Notifications store
+ * the keys, so a changed key resolves its problem and announces it again.
+ */
+public final class ProblemKeys {
+    private static final String OUTAGE = "outage/";
+    private static final String BACKUP = "backup/";
+
+    private ProblemKeys() {}
+
+    static String of(ClusterState state, Finding finding) {
+        boolean ofTask = finding.subject() == Subject.TASK;
+        String id = ofTask ? state.task(finding.id()).map(Task::getServiceId).orElseThrow() : finding.id();
+        return switch (finding.cause()) {
+            case Cause.UnavailableNode _,Cause.UnreachableManager _,Cause.StalledManager _ -> outage(id);
+            case Cause.Unschedulable _,Cause.DataUnavailable _,Cause.NoEligibleNodes _ -> placement(id);
+            case Cause.RunTimedOut _ -> tasks(id);
+            case Cause.ImageUnreachable image when !image.affectsOnlyRollback() -> tasks(id);
+            // A service may have several names and volumes, and may share them.
+            case Cause.Uncertified domain -> "certificate/" + domain.view().getDomain().getName();
+            case Cause.NotBackedUp failed -> backup(failed.volume());
+            case Cause other ->
+                    ofTask ? tasks(id) : other.problem().code() + '/' + (id.isEmpty() ? finding.name() : id);
+        };
+    }
+
+    /** Returns the key for a node whose agent, engine or manager is unavailable. */
+    public static String outage(String nodeId) {
+        return OUTAGE + nodeId;
+    }
+
+    public static boolean isOutage(String key) {
+        return key.startsWith(OUTAGE);
+    }
+
+    /** Returns the key for a service's tasks that have no node. They must not hide the failures of its other tasks. */
+    public static String placement(String serviceId) {
+        return "placement/" + serviceId;
+    }
+
+    /** Returns the key for a service's tasks that fail. */
+    public static String tasks(String serviceId) {
+        return "tasks/" + serviceId;
+    }
+
+    public static String backup(String volume) {
+        return BACKUP + volume;
+    }
+
+    public static boolean isBackup(String key) {
+        return key.startsWith(BACKUP);
+    }
+}

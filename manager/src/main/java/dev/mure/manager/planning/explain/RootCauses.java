@@ -1,8 +1,5 @@
 package dev.mure.manager.planning.explain;
 
-import dev.mure.v1.NodeState;
-import dev.mure.v1.VolumeHolder;
-import dev.mure.manager.planning.storage.BackupRecords;
 import com.google.protobuf.Timestamp;
 import com.google.protobuf.util.Timestamps;
 import dev.mure.features.ProtoTime;
@@ -12,14 +9,17 @@ import dev.mure.manager.planning.OutageMessage;
 import dev.mure.manager.planning.RolloutStates;
 import dev.mure.manager.planning.scheduler.ClusterCapacity;
 import dev.mure.manager.planning.scheduler.RejectedNode;
+import dev.mure.manager.planning.storage.BackupRecords;
 import dev.mure.manager.state.history.LostHistory;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.DomainProblem;
 import dev.mure.v1.Explanation.Subject;
 import dev.mure.v1.Node;
+import dev.mure.v1.NodeState;
 import dev.mure.v1.Origin;
 import dev.mure.v1.Rollout;
 import dev.mure.v1.Task;
+import dev.mure.v1.VolumeHolder;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
 import java.util.Comparator;
@@ -114,7 +114,8 @@ final class RootCauses {
             case Cause.NoEligibleNodes(ProblemKind problem, var _, var _) when problem == ProblemKind.NODES_NOT_IN_USE ->
                     unavailableNodes(ClusterCapacity.candidates(state).stream());
             case Cause.ImageUnreachable(var _, var _, var holders) -> unavailableNodes(holders.stream());
-            case Cause.NotBackedUp(String volume, var _) -> unavailableNodes(downBackupNodes(volume));
+            case Cause.NotBackedUp(String volume, var _) -> downNodes(backupNodeIds(volume));
+            case Cause.Moving(var move) -> downNodes(Stream.of(move.getSourceNodeId(), move.getTargetNodeId()));
             case Cause.RemovalPending(var _, var tasks) -> unavailableNodes(tasks.stream()
                     .filter(task -> EffectiveTaskState.isLost(state, task))
                     .flatMap(task -> state.node(task.getNodeId()).stream()));
@@ -126,11 +127,16 @@ final class RootCauses {
         return origins.distinct().sorted(Comparator.comparing(Origin::getName)).limit(MAX_ORIGINS).toList();
     }
 
-    /** Returns the volume's node and its backup node, if they are down. A drain does not prevent backups. */
-    private Stream<Node> downBackupNodes(String volume) {
+    /** Returns the ids of the volume's node and of its backup node. */
+    private Stream<String> backupNodeIds(String volume) {
         return Stream.concat(BackupRecords.currentHolders(state, volume).stream().map(VolumeHolder::getNodeId),
-                BackupRecords.find(state, volume).map(record -> record.getVolumeBackups().getNodeId()).stream())
-                .flatMap(id -> state.node(id).stream()).filter(node -> node.getState() == NodeState.NODE_STATE_DOWN);
+                BackupRecords.find(state, volume).map(record -> record.getVolumeBackups().getNodeId()).stream());
+    }
+
+    /** Omits drained and paused nodes, which still transfer data. */
+    private Stream<Origin> downNodes(Stream<String> ids) {
+        return unavailableNodes(ids.flatMap(id -> state.node(id).stream())
+                .filter(node -> node.getState() == NodeState.NODE_STATE_DOWN));
     }
 
     private static Stream<Origin> unavailableNodes(Stream<Node> nodes) {

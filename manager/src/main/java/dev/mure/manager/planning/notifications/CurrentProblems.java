@@ -1,13 +1,10 @@
 package dev.mure.manager.planning.notifications;
 
-import dev.mure.manager.planning.StateTime;
+import com.google.protobuf.util.Timestamps;
 import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.Slot;
-import java.util.Collection;
-import dev.mure.v1.Task;
-import dev.mure.v1.TrackedProblem;
+import dev.mure.manager.planning.StateTime;
 import dev.mure.manager.planning.explain.ProblemKeys;
-import com.google.protobuf.util.Timestamps;
 import dev.mure.manager.planning.explain.ProblemKind;
 import dev.mure.manager.planning.schedule.ScheduledRuns;
 import dev.mure.manager.state.store.ClusterState;
@@ -15,9 +12,12 @@ import dev.mure.v1.Explanation;
 import dev.mure.v1.Explanation.Subject;
 import dev.mure.v1.ScheduledRun;
 import dev.mure.v1.Service;
+import dev.mure.v1.Task;
+import dev.mure.v1.TrackedProblem;
 import dev.mure.v1.Urgency;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;

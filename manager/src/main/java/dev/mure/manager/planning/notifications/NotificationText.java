@@ -1,8 +1,8 @@
 package dev.mure.manager.planning.notifications;
 
-import java.util.List;
 import dev.mure.v1.Explanation;
 import dev.mure.v1.Explanation.Subject;
+import java.util.List;
 import java.util.Locale;
 import java.util.regex.Pattern;
 

@@ -1,21 +1,21 @@
 package dev.mure.manager.planning.notifications;
 
-import dev.mure.v1.Origin;
-import java.util.Optional;
-import java.util.Objects;
-import java.util.HashMap;
 import dev.mure.manager.planning.explain.ProblemKeys;
 import dev.mure.node.ExponentialBackoff;
 import dev.mure.node.template.GoDuration;
 import dev.mure.v1.Explanation;
+import dev.mure.v1.Origin;
 import dev.mure.v1.TrackedProblem;
 import dev.mure.v1.TrackedProblem.Phase;
 import dev.mure.v1.Urgency;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 
 /** Advances the tracked problems by one evaluation, and collects those to announce as new or as resolved. */
 final class ProblemTracker {

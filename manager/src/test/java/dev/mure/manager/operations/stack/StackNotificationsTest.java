@@ -4,10 +4,10 @@ import static dev.mure.manager.operations.stack.StackScenario.job;
 import static dev.mure.manager.operations.stack.StackScenario.port;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mure.v1.UpdateConfig;
 import dev.mure.manager.planning.notifications.NotifiedScenario;
 import dev.mure.v1.RestartPolicy;
 import dev.mure.v1.ServiceSpec;
+import dev.mure.v1.UpdateConfig;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

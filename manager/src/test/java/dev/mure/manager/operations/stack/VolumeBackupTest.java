@@ -3,8 +3,6 @@ package dev.mure.manager.operations.stack;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import org.junit.jupiter.params.provider.ValueSource;
-import org.junit.jupiter.params.ParameterizedTest;
 import com.google.protobuf.ByteString;
 import dev.mure.docker.StackLabel;
 import dev.mure.manager.api.common.SpecSamples;
@@ -67,6 +65,8 @@ import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the backups of a stack's volume, from the decisions through the planner to orders, results and problems. */
 class VolumeBackupTest {

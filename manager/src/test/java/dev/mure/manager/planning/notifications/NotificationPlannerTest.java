@@ -2,18 +2,20 @@ package dev.mure.manager.planning.notifications;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.mure.manager.state.store.TaskStates;
-import dev.mure.v1.TaskState;
+import dev.mure.manager.operations.object.MoveScenario;
 import dev.mure.manager.planning.Scenario;
 import dev.mure.manager.planning.explain.ManagerObservations;
+import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Explanation;
 import dev.mure.v1.Explanation.Subject;
 import dev.mure.v1.NamedObject.KindCase;
 import dev.mure.v1.Node;
 import dev.mure.v1.Receiver;
 import dev.mure.v1.RestartPolicy;
+import dev.mure.v1.TaskState;
 import dev.mure.v1.UpdateConfig;
 import dev.mure.v1.Urgency;
+import dev.mure.v1.VolumeResult;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -188,6 +190,25 @@ class NotificationPlannerTest {
         cluster.create("v1", 2).settleFor(10_000).update("crash:2");
 
         assertThat(notified.run(600)).containsExactly("PROBLEM web update-failed");
+    }
+
+    @Test
+    void aCancelledMoveIsAProblem() throws Exception {
+        MoveScenario volume = new MoveScenario();
+        NotifiedScenario moved = new NotifiedScenario(volume.web);
+        volume.moveTo("n2").report(VolumeResult.newBuilder().setError("disk full"));
+
+        assertThat(moved.run(120)).containsExactly("PROBLEM web move-cancelled");
+    }
+
+    @Test
+    void aMoveThatADeadNodeInterruptsIsPartOfItsMessage() throws Exception {
+        MoveScenario volume = new MoveScenario();
+        NotifiedScenario moved = new NotifiedScenario(volume.web);
+        volume.moveTo("n2").web.nodeDown("n2");
+
+        assertThat(moved.run(1800)).containsOnly("PROBLEM n2 node-down");
+        assertThat(moved.last().getDetailsList()).contains("affected: web");
     }
 
     @Test

@@ -3,21 +3,19 @@ package dev.mure.manager.replication.leader;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.mure.manager.operations.receiver.AddReceiver;
-import dev.mure.v1.AddReceiverRequest;
-import dev.mure.v1.Receiver;
-import org.junit.jupiter.params.provider.EnumSource;
-import org.junit.jupiter.params.ParameterizedTest;
 import dev.mure.features.FeatureLevel;
 import dev.mure.manager.operations.object.CreateNetwork;
+import dev.mure.manager.operations.receiver.AddReceiver;
 import dev.mure.manager.state.store.Applier;
 import dev.mure.manager.state.store.ApplyResult;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.AddReceiverRequest;
 import dev.mure.v1.Cluster;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.CreateNetworkRequest;
 import dev.mure.v1.Mutation;
 import dev.mure.v1.Network;
+import dev.mure.v1.Receiver;
 import dev.mure.v1.Revision;
 import dev.mure.v1.TaskSpec;
 import dev.mure.v1.Transaction;
@@ -25,6 +23,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 class FeatureLevelGateTest {
 

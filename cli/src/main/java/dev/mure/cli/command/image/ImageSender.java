@@ -55,7 +55,11 @@ record ImageSender(Invocation invocation, LocalDocker docker) {
         progress.step(ReleaseText.shortDigest(image.description().getContent().getDigest()) + " is stored on "
                 + nodeIds.size()
                 + (nodeIds.size() == 1 ? " node" : " nodes"));
-        return describe(image).toBuilder().addAllNodeIds(nodeIds).build();
+        PutImageRequest.Builder push = describe(image).toBuilder().addAllNodeIds(nodeIds);
+        if (invocation.usesDeployCertificate()) {
+            push.setConfig(image.config());
+        }
+        return push.build();
     }
 
     /** Returns the request that would commit the image, without the nodes that an upload adds. */

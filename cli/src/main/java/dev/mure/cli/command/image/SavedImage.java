@@ -1,5 +1,6 @@
 package dev.mure.cli.command.image;
 
+import com.google.protobuf.ByteString;
 import dev.mure.cli.process.CommandException;
 import dev.mure.cli.process.ExitCode;
 import dev.mure.docker.text.ByteSize;
@@ -77,6 +78,10 @@ final class SavedImage implements AutoCloseable {
     /** Returns the name, the content and the blobs: first the config, then each layer once. */
     UploadStart description() {
         return description;
+    }
+
+    ByteString config() {
+        return image.config();
     }
 
     /** Returns the number of bytes that sending these blobs takes. */

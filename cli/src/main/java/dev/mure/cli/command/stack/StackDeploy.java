@@ -123,8 +123,17 @@ final class StackDeploy implements Command {
                             PlanStackRequest.newBuilder().setDeployment(request).addAllPushes(built.pushes()).build())
                     : deploy(invocation, application, request);
         } catch (ControlApiException e) {
-            throw new CommandException(e.exitCode(), application.withLocation(e.getMessage()));
+            throw new CommandException(e.exitCode(), application.withLocation(e.getMessage())
+                    + (restricted ? relativeMountHint(application, e.getMessage()) : ""));
         }
+    }
+
+    /** Unchanged files give other mounts in CI's directory than in the admin's. */
+    private static String relativeMountHint(Application application, String rejection) {
+        return rejection.contains("task.container.mounts")
+                && !application.project().relativeMounts(application.stack()).isEmpty()
+                        ? "; a relative path changes with the project's directory: use a config or an absolute path"
+                        : "";
     }
 
     private static BuiltStack buildImages(Invocation invocation, List<ImageBuild> builds, DeployStackRequest request) {

@@ -138,7 +138,9 @@ final class StackFollower {
     private ExitCode reportOutcome(StackView stack, boolean isRollback) {
         return switch (stack.getState()) {
             case ROLLOUT_STATE_PAUSED -> reportFailure(stack,
-                    "waits for " + stack.getMessage() + "; continue with 'mure rollout promote "
+                    "waits for " + stack.getMessage() + "; "
+                            + (invocation.usesDeployCertificate() ? "ask an admin to " : "")
+                            + "continue with 'mure rollout promote "
                             + stack.getMessage().split(":", 2)[0] + "', or roll back with 'mure stack rollback " + name
                             + "'",
                     ExitCode.PAUSED);

@@ -222,6 +222,19 @@ class SwarmClientCertificateTest extends TestWithManager {
                 .getId()).isEqualTo("0123");
     }
 
+    @Test
+    void listsTheLimitsOfDeployCertificatesOnlyIfThereAreAny() {
+        Cluster.Builder cluster = Cluster.newBuilder().addClientCertificates(certificate("0123456789ab", "ann", 3_600));
+        manager.respond("GetCluster", GetClusterResponse.newBuilder().setCluster(cluster).build());
+        assertThat(mure("swarm", "client-certificate", "--list").out()).contains("ann").doesNotContain("STACK");
+
+        cluster.addClientCertificates(certificate("fedcba987654", "ci", 3_600).setRole(OperatorRole.OPERATOR_ROLE_DEPLOY)
+                .setDeployScope(DeployScope.newBuilder().setStack("shop").setMaxReplicas(3)));
+        manager.respond("GetCluster", GetClusterResponse.newBuilder().setCluster(cluster).build());
+        assertThat(mure("swarm", "client-certificate", "--list").out()).containsPattern("STACK +MAX REPLICAS\n")
+                .containsPattern("ci +deploy .* shop +3\n");
+    }
+
     private static ClientCertificate.Builder certificate(String digest, String name, long seconds) {
         return ClientCertificate.newBuilder()
                 .setKeyDigest(ByteString.fromHex(digest + "ff"))

@@ -133,12 +133,17 @@ public record DeployPolicy(ClusterState state, DeployScope scope) {
     public void checkUpdate(Service service, ServiceSpec requested) throws RejectedException {
         ServiceSpec before = currentSpec(service);
         ServiceSpec after = storedForm(service, before, requested);
+        if (after.hasReplicated() && before.hasReplicated() && !requested.getReplicated().hasReplicas()
+                && !deployedSettings(service).getNamesReplicas()) {
+            // Files that never had a number of replicas keep the current one.
+            after = after.toBuilder().setReplicated(before.getReplicated()).build();
+        }
         if (labelsItsImage(after)) {
             checkFields(withoutImageLabel(before), withoutImageLabel(after));
         } else {
             checkFields(before, after);
         }
-        checkValues(before, after);
+        checkValues(withStoppedRun(service, before), after);
         checkFallback(service, before);
     }
 
@@ -153,13 +158,35 @@ public record DeployPolicy(ClusterState state, DeployScope scope) {
             throw needsAdmin("its removal");
         }
         ServiceSpec before = currentSpec(service);
-        ServiceSpec after = storedForm(service, before, targetSpec(step.getBefore(), service));
+        ServiceSpec after = storedForm(service, before, restoredSpec(step.getBefore(), service, before));
         checkFields(withoutImageLabel(before), withoutImageLabel(after));
         boolean updatedSince =
                 service.getRevision() != step.getRevision() && service.getRevision() != step.getBefore().getRevision();
         if (!wasChecked || updatedSince) {
             checkValues(before, after);
         }
+    }
+
+    /** A rollback gives a job without a schedule only its container and labels back, so that it does not run again. */
+    private static ServiceSpec restoredSpec(ServiceVersion earlier, Service service, ServiceSpec current) {
+        ServiceSpec spec = targetSpec(earlier, service);
+        if (!service.hasJob() || service.hasScheduleStatus() || spec.hasSchedule()
+                || spec.getModeCase() != current.getModeCase()) {
+            return spec;
+        }
+        ServiceSpec.Builder restored = current.toBuilder().clearLabels().addAllLabels(spec.getLabelsList());
+        restored.getTaskBuilder().setContainer(spec.getTask().getContainer());
+        return restored.build();
+    }
+
+    /** A rollback leaves a job that never started without completions, which must not lower the deployer's limits. */
+    private ServiceSpec withStoppedRun(Service service, ServiceSpec current) {
+        if (!isAbandonedJob(service) || !current.hasReplicatedJob()
+                || current.getReplicatedJob().getTotalCompletions() > 0) {
+            return current;
+        }
+        return current.toBuilder().setReplicatedJob(current.getReplicatedJob().toBuilder().setTotalCompletions(1))
+                .build();
     }
 
     private static void checkFields(ServiceSpec before, ServiceSpec after) throws RejectedException {
@@ -245,9 +272,12 @@ public record DeployPolicy(ClusterState state, DeployScope scope) {
     }
 
     private boolean isAbandonedJob(Service service) {
-        DeployedSettings deployed = state.objectNamed(KindCase.STACK, scope.getStack())
+        return service.hasJob() && deployedSettings(service).getUnfinishedRevision() == service.getRevision();
+    }
+
+    private DeployedSettings deployedSettings(Service service) {
+        return state.objectNamed(KindCase.STACK, scope.getStack())
                 .map(stack -> StackStates.deployed(stack.getStack()).get(service.getName()))
                 .orElse(DeployedSettings.getDefaultInstance());
-        return service.hasJob() && deployed.getUnfinishedRevision() == service.getRevision();
     }
 }

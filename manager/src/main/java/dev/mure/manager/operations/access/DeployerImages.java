@@ -1,5 +1,7 @@
 package dev.mure.manager.operations.access;
 
+import java.util.Comparator;
+import com.google.common.hash.Hashing;
 import dev.mure.docker.StackLabel;
 import dev.mure.manager.operations.service.PinnedImage;
 import dev.mure.manager.planning.images.PushedImages;
@@ -29,7 +31,7 @@ public record DeployerImages(ClusterState state, String stack) {
     public void requirePushable(String name) throws RejectedException {
         if (!isBuiltForStack(name)) {
             throw DeployPolicy.denied("image " + SpecValidation.quoteIfNeeded(name) + ": was not built for stack "
-                    + stack + ": an admin must deploy this once, with --build");
+                    + stack + ": " + adviceOnTag(name) + "an admin must deploy this once, with --build");
         }
         if (isUsedElsewhere(name)) {
             throw DeployPolicy.denied("image " + SpecValidation.quoteIfNeeded(name) + ": is also used outside stack "
@@ -37,10 +39,29 @@ public record DeployerImages(ClusterState state, String stack) {
         }
     }
 
+    /**
+     * A tag per commit cannot be allowed: a pushed name hides the registry's image from whoever deploys it later, and
+     * is not pruned by the next push.
+     */
+    private String adviceOnTag(String name) {
+        ImageName requested = ImageName.parse(name);
+        return PushedImages.all(state).stream().filter(version -> stacksOf(version).contains(stack))
+                .map(NamedObject::getName).filter(built -> ImageName.parse(built).hasSameRepository(requested))
+                .max(Comparator.naturalOrder())
+                .map(built -> "a deploy certificate cannot push a new tag: keep the name " + built
+                        + ", whose builds Mure tells apart by digest and commit; for another name, ")
+                .orElse("");
+    }
+
     /** Returns the push with the stack as its origin, so that the name stays the stack's when old versions go. */
     public PutImageRequest checkPush(PutImageRequest push) throws RejectedException {
-        AllowedFields.requireOnly("image: ", push, "request", "name", "content", "node_ids", "origin");
+        AllowedFields.requireOnly("image: ", push, "request", "name", "content", "node_ids", "origin", "config");
         requirePushable(push.getName());
+        // Nodes share blobs, so a digest alone would give the caller the image of another stack.
+        if (!push.getContent().getDigest().equals("sha256:" + Hashing.sha256().hashBytes(push.getConfig().toByteArray()))) {
+            throw DeployPolicy.denied("image " + SpecValidation.quoteIfNeeded(push.getName())
+                    + ": config: a deploy certificate must send the config that has the image's digest");
+        }
         return push.toBuilder().setOrigin(push.getOrigin().toBuilder().clearStacks().addStacks(stack)).build();
     }
 

@@ -1,5 +1,6 @@
 package dev.mure.manager.planning.access;
 
+import dev.mure.v1.Node;
 import dev.mure.docker.StackLabel;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.spec.BuiltInNetworks;
@@ -42,6 +43,9 @@ public final class HostExposure {
         if (services.isEmpty()) {
             warnings.add("stack " + stack + " has no services: an admin must deploy it before this certificate can");
         }
+        state.nodes().stream().filter(node -> node.getDescription().getRuntime().equals("process")).map(Node::getName)
+                .min(Comparator.naturalOrder()).ifPresent(node -> warnings.add("node " + node + " runs tasks without"
+                        + " isolation: the holder of this certificate has access to each such node that the stack uses"));
         settings.forEach((service, found) -> warnings.add("service " + service + " has access to its hosts ("
                 + String.join(", ", found) + "), and so has the holder of this certificate"));
         return warnings;

@@ -4,6 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
+import org.junit.jupiter.api.Timeout;
+import dev.mure.v1.NodeDescription;
+import dev.mure.v1.OpenSession;
+import dev.mure.v1.PutNode;
+import dev.mure.v1.TaskState;
+import dev.mure.v1.Task;
+import dev.mure.v1.Mutation;
 import dev.mure.features.MethodRules;
 import dev.mure.features.NewFields;
 import dev.mure.manager.api.common.InMemoryManager;
@@ -109,6 +116,49 @@ class DeployerAccessTest extends HttpServerFixture {
                         envelope(request.toByteArray())).text()).contains("not_found");
             }
         }
+    }
+
+    @Test
+    @Timeout(30)
+    void aFollowedLogEndsAfterARevocation() throws IOException {
+        startTask("before");
+        ReadLogsRequest.Builder request = ReadLogsRequest.newBuilder().setStack("shop");
+        request.getRangeBuilder().setFollow(true);
+        try (RawHttp client = connectAs(CI)) {
+            client.send("POST", "/mure.v1.Control/ReadLogs", "application/connect+proto",
+                    envelope(request.build().toByteArray()));
+            RawHttp.ChunkedBody body = client.streamBody(client.readHead());
+            assertThat(client.readFrame(body).text()).contains("before");
+
+            Cluster.Builder cluster = manager.state.current().cluster().orElseThrow().toBuilder();
+            cluster.getClientCertificatesBuilder(0).setRevoked(true);
+            manager.state.apply(Mutation.newBuilder().setPutCluster(cluster).build());
+            startTask("afterwards");
+
+            RawHttp.Frame frame;
+            do {
+                frame = client.readFrame(body);
+                assertThat(frame.text()).doesNotContain("afterwards");
+            } while (frame.flags() != StreamFrame.END_OF_STREAM);
+            assertThat(frame.text()).contains("permission_denied", "was revoked");
+        }
+    }
+
+    private void startTask(String id) {
+        Task.Builder task = Task.newBuilder().setId(id).setSlot(1).setRevision(1).setNodeId("m1")
+                .setServiceId(manager.state.current().serviceByName("shop_web").orElseThrow().getId());
+        task.getStatusBuilder().setState(TaskState.TASK_STATE_RUNNING).getContainerBuilder();
+        manager.state.apply(Mutation.newBuilder().setCreateTask(task).build());
+    }
+
+    @Test
+    void issuingWarnsOfANodeWithoutIsolation() throws IOException {
+        assertThat(call(ADMIN, issue(CI, "ci")).text()).doesNotContain("without isolation");
+        manager.state.apply(Mutation.newBuilder().setPutNode(PutNode.newBuilder().setId("n1").setName("bare")).build(),
+                Mutation.newBuilder().setOpenSession(OpenSession.newBuilder().setNodeId("n1")
+                        .setDescription(NodeDescription.newBuilder().setRuntime("process"))).build());
+
+        assertThat(call(ADMIN, issue(CI, "ci")).text()).contains("node bare runs tasks without isolation");
     }
 
     @Test

@@ -9,13 +9,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnknownFieldSet;
 import com.google.protobuf.util.Durations;
-import com.google.protobuf.util.Timestamps;
 import dev.mure.docker.StackLabel;
-import dev.mure.manager.api.common.SpecSamples;
+import com.google.common.hash.Hashing;
 import dev.mure.manager.api.control.stack.StackViews;
-import dev.mure.manager.operations.access.DeployPolicy;
 import dev.mure.manager.operations.access.DeployerImages;
-import dev.mure.manager.operations.object.PutImage;
 import dev.mure.manager.planning.access.HostExposure;
 import dev.mure.manager.planning.access.StackIsolation;
 import dev.mure.manager.planning.explain.Explanations;
@@ -24,20 +21,14 @@ import dev.mure.manager.planning.storage.BackupRecords;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
-import dev.mure.v1.ClientCertificate;
-import dev.mure.v1.Cluster;
 import dev.mure.v1.ContainerSpec;
-import dev.mure.v1.DeployScope;
 import dev.mure.v1.DeployStackRequest;
-import dev.mure.v1.DeployStackResponse;
 import dev.mure.v1.Explanation;
 import dev.mure.v1.GlobalMode;
 import dev.mure.v1.ImageContent;
 import dev.mure.v1.ImageOrigin;
 import dev.mure.v1.Label;
 import dev.mure.v1.Mount;
-import dev.mure.v1.Mutation;
-import dev.mure.v1.OperatorRole;
 import dev.mure.v1.PortConfig;
 import dev.mure.v1.PutImageRequest;
 import dev.mure.v1.ReplicatedJobMode;
@@ -45,9 +36,6 @@ import dev.mure.v1.RestartPolicy;
 import dev.mure.v1.RolloutState;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.Share;
-import dev.mure.v1.StackFile;
-import dev.mure.v1.StackService;
-import dev.mure.v1.StackSpec;
 import dev.mure.v1.StackVolume;
 import dev.mure.v1.TaskState;
 import dev.mure.v1.UpdateConfig;
@@ -55,106 +43,11 @@ import dev.mure.v1.Urgency;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
-import java.util.stream.Stream;
-import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Tests what the holder of a deploy certificate can and cannot do to the stack {@code shop}. */
-class RestrictedDeploymentTest {
-
-    private static final ByteString KEY = ByteString.copyFromUtf8("digest of the key");
-    private static final DeployScope SCOPE = DeployScope.newBuilder().setStack("shop").setMaxReplicas(4).build();
-    private static final String ONCE = "an admin must deploy this once";
-
-    private final StackScenario shop = new StackScenario().service("web", "web:1");
-
-    @BeforeEach
-    void issueCertificate() {
-        setCertificates(certificate(Duration.ofDays(30)));
-    }
-
-    private ClientCertificate.Builder certificate(Duration validity) {
-        return ClientCertificate.newBuilder().setKeyDigest(KEY).setName("ci").setDeployScope(SCOPE)
-                .setRole(OperatorRole.OPERATOR_ROLE_DEPLOY).setForgetClockMillis(validity.toMillis())
-                .setNotAfter(Timestamps.add(shop.state().wallTime(), Durations.fromMillis(validity.toMillis())));
-    }
-
-    private void setCertificates(ClientCertificate.Builder... certificates) {
-        Cluster.Builder cluster = shop.state().cluster().orElseThrow().toBuilder().clearClientCertificates();
-        Stream.of(certificates).forEach(cluster::addClientCertificates);
-        shop.cluster.commit(Mutation.newBuilder().setPutCluster(cluster));
-    }
-
-    private DeployStackRequest.Builder request() {
-        StackSpec.Builder stack = shop.stackSpec().toBuilder();
-        stack.getConfigsBuilderList().forEach(StackFile.Builder::clearData);
-        return DeployStackRequest.newBuilder().setStack(stack);
-    }
-
-    private DeployStackResponse deployFromCi(DeployStackRequest.Builder request) throws RejectedException {
-        return shop.decide(new RestrictedDeployment(request.build(), KEY, shop::nextId, "deployer ci").with(Map.of()));
-    }
-
-    private RolloutState deployFromCi() throws RejectedException {
-        deployFromCi(request());
-        return shop.runToEnd();
-    }
-
-    private RolloutState rollBackFromCi() throws RejectedException {
-        DeployPolicy.ofCertificate(shop.state(), KEY).checkRollback("shop");
-        shop.decide(new RollBackStack("shop", shop::nextId, "deployer ci", Optional.of(SCOPE)));
-        return shop.runToEnd();
-    }
-
-    private void assertDenied(ThrowingCallable call, String... parts) {
-        long index = shop.state().index();
-        assertThatThrownBy(call).isInstanceOfSatisfying(RejectedException.class,
-                rejection -> assertThat(rejection.kind()).as(rejection.getMessage())
-                        .isEqualTo(RejectedException.Kind.DENIED))
-                .hasMessageContainingAll(parts).hasMessageNotContaining("billing");
-        assertThat(shop.state().index()).isEqualTo(index);
-    }
-
-    private void assertDenied(String image, UnaryOperator<ServiceSpec.Builder> change, String field) {
-        shop.service("web", image, change);
-        assertDenied(this::deployFromCi, "service shop_web: " + field, ONCE);
-    }
-
-    private static UnaryOperator<ServiceSpec.Builder> container(Consumer<ContainerSpec.Builder> change) {
-        return spec -> {
-            change.accept(spec.getTaskBuilder().getContainerBuilder());
-            return spec;
-        };
-    }
-
-    private static UnaryOperator<ServiceSpec.Builder> mount(Mount.Type type, String source, int replicas) {
-        return spec -> container(c -> c.addMountsBuilder().setType(type).setSource(source).setTarget("/data"))
-                .apply(replicas(replicas).apply(spec));
-    }
-
-    private static UnaryOperator<ServiceSpec.Builder> pushed(char version) {
-        return container(container -> container.setPushedImage(digest(version)));
-    }
-
-    private static String digest(char version) {
-        return "sha256:" + String.valueOf(version).repeat(64);
-    }
-
-    private void push(String name, char version, String... builtFor) throws RejectedException {
-        shop.decide(new PutImage(PutImageRequest.newBuilder().setName(name).addNodeIds("n1")
-                .setContent(ImageContent.newBuilder().setDigest(digest(version)))
-                .setOrigin(ImageOrigin.newBuilder().addAllStacks(List.of(builtFor))).build()));
-    }
-
-    private void deployOtherStack(String image, UnaryOperator<ServiceSpec.Builder> change) throws RejectedException {
-        shop.deploy(false, StackSpec.newBuilder().setName("billing").addServices(StackService.newBuilder()
-                .setSpec(change.apply(SpecSamples.redis("billing_api", image).toBuilder()))).build());
-        shop.advance(30);
-    }
+class RestrictedDeploymentTest extends DeployerFixture {
 
     @Test
     void changesAndRollsBackEverythingOnTheList() throws RejectedException {
@@ -322,9 +215,15 @@ class RestrictedDeploymentTest {
         deployOtherStack("shared", spec -> spec);
         DeployerImages images = new DeployerImages(shop.state(), "shop");
 
-        assertThat(images.checkPush(PutImageRequest.newBuilder().setName("docker.io/library/own:latest")
-                .setOrigin(ImageOrigin.newBuilder().addStacks("billing")).build()).getOrigin().getStacksList())
-                .containsExactly("shop");
+        ByteString config = ByteString.copyFromUtf8("{}");
+        PutImageRequest.Builder push = PutImageRequest.newBuilder().setName("docker.io/library/own:latest")
+                .setContent(ImageContent.newBuilder().setDigest("sha256:" + Hashing.sha256().hashBytes(config.toByteArray())))
+                .setOrigin(ImageOrigin.newBuilder().addStacks("billing")).setConfig(config);
+        assertThat(images.checkPush(push.build()).getOrigin().getStacksList()).containsExactly("shop");
+        push.getContentBuilder().setDigest(digest('c'));
+        assertDenied(() -> images.checkPush(push.build()), "must send the config that has the image's digest");
+        assertDenied(() -> images.checkPush(push.clearConfig().build()), "must send the config");
+        assertDenied(() -> images.requirePushable("own:4f2a9c1"), "cannot push a new tag: keep the name own:latest");
         for (String name : List.of("own:2", "shared", "web:theirs", "web:manual", "web:1")) {
             assertDenied(() -> images.requirePushable(name), "image " + name, ONCE);
         }

@@ -1,0 +1,111 @@
+package dev.mure.cli.command.stack;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.mure.cli.process.ExitCode;
+import dev.mure.cli.testing.CliRun;
+import dev.mure.cli.testing.FakeTime;
+import dev.mure.cli.testing.StubHttpManager;
+import dev.mure.v1.DeployStackResponse;
+import dev.mure.v1.GetSwarmStatusResponse;
+import dev.mure.v1.ListStacksResponse;
+import dev.mure.v1.RolloutFailure;
+import dev.mure.v1.RolloutState;
+import dev.mure.v1.StackView;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests what commands do differently when they recognize a deploy certificate. */
+class CommandsWithDeployCertificateTest {
+
+    /** Has the subject {@code OU=mure-deploy, CN=ci}. */
+    private static final String CERTIFICATE = """
+            -----BEGIN CERTIFICATE-----
+            MIIBnjCCAUOgAwIBAgIUdNDx/6TBws8iU3+bIwXT6SNJaXEwCgYIKoZIzj0EAwIw
+            IzEUMBIGA1UECwwLbXVyZS1kZXBsb3kxCzAJBgNVBAMMAmNpMCAXDTI2MTIyOTE5
+            NDkyM1oYDzIxMjYxMjA1MTk0OTIzWjAjMRQwEgYDVQQLDAttdXJlLWRlcGxveTEL
+            MAkGA1UEAwwCY2kwWTATBgcqhkjOPQIBBggqhkjOPQMBBwNCAAReIBij61wSzYFa
+            yDOCibTsB4tQt6NlziqTh4GCQMYjt1WH+byna5jLSaVFISlGE8BR0s4u3bYJW3Ki
+            6uXVqNTWo1MwUTAdBgNVHQ4EFgQUmLV6cJlQxSh2FbwFleHpjMtZrNowHwYDVR0j
+            BBgwFoAUmLV6cJlQxSh2FbwFleHpjMtZrNowDwYDVR0TAQH/BAUwAwEB/zAKBggq
+            hkjOPQQDAgNJADBGAiEA18wei4prCJt117LjuZzaFHYF405+DsY7srfKTV+36KsC
+            IQDZJNpN11Jd2kZMkLeW5n87CKFVW80+EdYwMGGU2nFvyg==
+            -----END CERTIFICATE-----
+            """;
+    private static final String KEY = "-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----\n";
+
+    @TempDir
+    Path directory;
+    private StubHttpManager manager;
+
+    @BeforeEach
+    void startManager() throws IOException {
+        manager = StubHttpManager.onTcp().respond("GetSwarmStatus", GetSwarmStatusResponse.getDefaultInstance())
+                .respond("DeployStack", DeployStackResponse.newBuilder().setRolloutIndex(7).build());
+    }
+
+    @AfterEach
+    void stopManager() throws IOException {
+        manager.close();
+    }
+
+    /** The stub has no TLS, so the first address answers, and the second only brings in the certificate. */
+    private CliRun mure(String... arguments) throws IOException {
+        Path certificate = Files.writeString(directory.resolve("ci.pem"), CERTIFICATE + CERTIFICATE + KEY);
+        return CliRun.of(Map.of("MURE_HOST", manager.address() + "," + manager.address().replace("http", "tcp"),
+                "MURE_CERT", certificate.toString()), new FakeTime(), arguments);
+    }
+
+    private CliRun deploy(String volume) throws IOException {
+        Path file = Files.writeString(directory.resolve("compose.yml"),
+                "services: {web: {image: 'web:1', volumes: ['" + volume + "']}}");
+        return mure("stack", "deploy", "-c", file.toString(), "shop");
+    }
+
+    private void stubStack(StackView.Builder stack) {
+        manager.respond("ListStacks",
+                ListStacksResponse.newBuilder().addStacks(stack.setName("shop").setRolloutIndex(7)).build());
+    }
+
+    @Test
+    void theWebUiIsRefusedWithoutARequest() throws IOException {
+        CliRun run = mure("ui");
+
+        assertThat(run.exitCode()).isEqualTo(ExitCode.FAILURE);
+        assertThat(run.err()).contains("use an admin or read-only certificate").hasLineCount(1);
+        assertThat(manager.requests()).isEmpty();
+    }
+
+    @Test
+    void aRefusedRelativeMountIsExplained() throws IOException {
+        manager.reject("DeployStack", 403, "permission_denied", "service shop_web: task.container.mounts: denied");
+
+        assertThat(deploy("./site:/site").err()).contains("a relative path changes with the project's directory");
+        assertThat(deploy("/srv:/site").err()).contains("task.container.mounts").doesNotContain("relative");
+    }
+
+    @Test
+    void aFailedDeploymentShowsItsCause() throws IOException {
+        stubStack(StackView.newBuilder().setState(RolloutState.ROLLOUT_STATE_ROLLBACK_COMPLETED)
+                .setMessage("shop_web.1 on n1: exit code 3").setFailedService("shop_web")
+                .setFailure(RolloutFailure.newBuilder().setSlot(1).addLastOutput("no such table")));
+
+        CliRun run = deploy("/srv:/site");
+
+        assertThat(run.exitCode()).isEqualTo(ExitCode.ROLLED_BACK);
+        assertThat(run.err()).contains("shop_web.1 on n1: exit code 3", "| no such table");
+    }
+
+    @Test
+    void aPausedDeploymentIsLeftToAnAdmin() throws IOException {
+        stubStack(StackView.newBuilder().setState(RolloutState.ROLLOUT_STATE_PAUSED).setMessage("shop_web: a canary"));
+
+        assertThat(deploy("/srv:/site").err()).contains("ask an admin to continue with 'mure rollout promote shop_web'");
+    }
+}

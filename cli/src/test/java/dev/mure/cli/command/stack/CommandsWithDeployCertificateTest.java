@@ -46,8 +46,7 @@ class CommandsWithDeployCertificateTest {
 
     @BeforeEach
     void startManager() throws IOException {
-        manager = StubHttpManager.onTcp().respond("GetSwarmStatus", GetSwarmStatusResponse.getDefaultInstance())
-                .respond("DeployStack", DeployStackResponse.newBuilder().setRolloutIndex(7).build());
+        manager = StubHttpManager.onTcp().respond("GetSwarmStatus", GetSwarmStatusResponse.getDefaultInstance());
     }
 
     @AfterEach
@@ -69,6 +68,7 @@ class CommandsWithDeployCertificateTest {
     }
 
     private void stubStack(StackView.Builder stack) {
+        manager.respond("DeployStack", DeployStackResponse.newBuilder().setRolloutIndex(7).build());
         manager.respond("ListStacks",
                 ListStacksResponse.newBuilder().addStacks(stack.setName("shop").setRolloutIndex(7)).build());
     }
@@ -106,6 +106,7 @@ class CommandsWithDeployCertificateTest {
     void aPausedDeploymentIsLeftToAnAdmin() throws IOException {
         stubStack(StackView.newBuilder().setState(RolloutState.ROLLOUT_STATE_PAUSED).setMessage("shop_web: a canary"));
 
-        assertThat(deploy("/srv:/site").err()).contains("ask an admin to continue with 'mure rollout promote shop_web'");
+        assertThat(deploy("/srv:/site").err())
+                .contains("ask an admin to continue with 'mure rollout promote shop_web'");
     }
 }

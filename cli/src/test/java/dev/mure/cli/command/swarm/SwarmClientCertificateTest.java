@@ -226,11 +226,12 @@ class SwarmClientCertificateTest extends TestWithManager {
     void listsTheLimitsOfDeployCertificatesOnlyIfThereAreAny() {
         Cluster.Builder cluster = Cluster.newBuilder().addClientCertificates(certificate("0123456789ab", "ann", 3_600));
         manager.respond("GetCluster", GetClusterResponse.newBuilder().setCluster(cluster).build());
-        assertThat(mure("swarm", "client-certificate", "--list").out()).contains("ann").doesNotContain("STACK");
-
-        cluster.addClientCertificates(certificate("fedcba987654", "ci", 3_600).setRole(OperatorRole.OPERATOR_ROLE_DEPLOY)
-                .setDeployScope(DeployScope.newBuilder().setStack("shop").setMaxReplicas(3)));
+        cluster.addClientCertificates(
+                certificate("fedcba987654", "ci", 3_600).setRole(OperatorRole.OPERATOR_ROLE_DEPLOY)
+                        .setDeployScope(DeployScope.newBuilder().setStack("shop").setMaxReplicas(3)));
         manager.respond("GetCluster", GetClusterResponse.newBuilder().setCluster(cluster).build());
+
+        assertThat(mure("swarm", "client-certificate", "--list").out()).contains("ann").doesNotContain("STACK");
         assertThat(mure("swarm", "client-certificate", "--list").out()).containsPattern("STACK +MAX REPLICAS\n")
                 .containsPattern("ci +deploy .* shop +3\n");
     }

@@ -1,6 +1,5 @@
 package dev.mure.manager.operations.access;
 
-import java.util.Comparator;
 import com.google.common.hash.Hashing;
 import dev.mure.docker.StackLabel;
 import dev.mure.manager.operations.service.PinnedImage;
@@ -17,6 +16,7 @@ import dev.mure.v1.StackService;
 import dev.mure.v1.StackSpec;
 import dev.mure.v1.StackStep;
 import dev.mure.v1.TaskSpec;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -58,7 +58,8 @@ public record DeployerImages(ClusterState state, String stack) {
         AllowedFields.requireOnly("image: ", push, "request", "name", "content", "node_ids", "origin", "config");
         requirePushable(push.getName());
         // Nodes share blobs, so a digest alone would give the caller the image of another stack.
-        if (!push.getContent().getDigest().equals("sha256:" + Hashing.sha256().hashBytes(push.getConfig().toByteArray()))) {
+        if (!push.getContent().getDigest()
+                .equals("sha256:" + Hashing.sha256().hashBytes(push.getConfig().toByteArray()))) {
             throw DeployPolicy.denied("image " + SpecValidation.quoteIfNeeded(push.getName())
                     + ": config: a deploy certificate must send the config that has the image's digest");
         }

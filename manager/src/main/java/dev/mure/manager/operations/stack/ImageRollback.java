@@ -78,7 +78,11 @@ record ImageRollback(TransactionBuilder transaction) {
         }
         Service restored = transaction.state().service(job.get().getId()).orElseThrow();
         if (restored.getRevision() != job.get().getRevision()) {
-            step.setDeployed(ManualChanges.record(new ServiceViews(transaction.state()).spec(restored), false));
+            // The mark tells a job that the rollback left without completions from one that an admin scaled to 0.
+            boolean neverStarted = step.getDeployed().getUnfinishedRevision() > 0 && restored.hasReplicated()
+                    && restored.getReplicated().getReplicas() == 0;
+            step.setDeployed(ManualChanges.record(new ServiceViews(transaction.state()).spec(restored), false)
+                    .toBuilder().setUnfinishedRevision(neverStarted ? restored.getRevision() : 0));
         }
     }
 

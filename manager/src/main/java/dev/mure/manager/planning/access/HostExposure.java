@@ -1,6 +1,5 @@
 package dev.mure.manager.planning.access;
 
-import dev.mure.v1.Node;
 import dev.mure.docker.StackLabel;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.spec.BuiltInNetworks;
@@ -9,6 +8,7 @@ import dev.mure.v1.ClientCertificate;
 import dev.mure.v1.Label;
 import dev.mure.v1.Mount;
 import dev.mure.v1.NamedObject.KindCase;
+import dev.mure.v1.Node;
 import dev.mure.v1.Service;
 import dev.mure.v1.ServiceSpec;
 import dev.mure.v1.TaskSpec;

@@ -4,13 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
-import org.junit.jupiter.api.Timeout;
-import dev.mure.v1.NodeDescription;
-import dev.mure.v1.OpenSession;
-import dev.mure.v1.PutNode;
-import dev.mure.v1.TaskState;
-import dev.mure.v1.Task;
-import dev.mure.v1.Mutation;
 import dev.mure.features.MethodRules;
 import dev.mure.features.NewFields;
 import dev.mure.manager.api.common.InMemoryManager;
@@ -27,19 +20,26 @@ import dev.mure.v1.ListRevisionsRequest;
 import dev.mure.v1.ListServicesRequest;
 import dev.mure.v1.ListStacksRequest;
 import dev.mure.v1.ListTasksRequest;
+import dev.mure.v1.Mutation;
+import dev.mure.v1.NodeDescription;
+import dev.mure.v1.OpenSession;
 import dev.mure.v1.PlanStackRequest;
 import dev.mure.v1.PutImageRequest;
+import dev.mure.v1.PutNode;
 import dev.mure.v1.ReadLogsRequest;
 import dev.mure.v1.RenewClientCertificateRequest;
 import dev.mure.v1.RollBackStackRequest;
 import dev.mure.v1.StackService;
 import dev.mure.v1.StackSpec;
+import dev.mure.v1.Task;
+import dev.mure.v1.TaskState;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 /** Tests a deploy certificate over TLS against the real handlers, in a cluster that has a second stack. */
 class DeployerAccessTest extends HttpServerFixture {

@@ -6,11 +6,11 @@ import static dev.mure.manager.operations.stack.StackScenario.replicas;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.common.hash.Hashing;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnknownFieldSet;
 import com.google.protobuf.util.Durations;
 import dev.mure.docker.StackLabel;
-import com.google.common.hash.Hashing;
 import dev.mure.manager.api.control.stack.StackViews;
 import dev.mure.manager.operations.access.DeployerImages;
 import dev.mure.manager.planning.access.HostExposure;
@@ -217,7 +217,8 @@ class RestrictedDeploymentTest extends DeployerFixture {
 
         ByteString config = ByteString.copyFromUtf8("{}");
         PutImageRequest.Builder push = PutImageRequest.newBuilder().setName("docker.io/library/own:latest")
-                .setContent(ImageContent.newBuilder().setDigest("sha256:" + Hashing.sha256().hashBytes(config.toByteArray())))
+                .setContent(ImageContent.newBuilder()
+                        .setDigest("sha256:" + Hashing.sha256().hashBytes(config.toByteArray())))
                 .setOrigin(ImageOrigin.newBuilder().addStacks("billing")).setConfig(config);
         assertThat(images.checkPush(push.build()).getOrigin().getStacksList()).containsExactly("shop");
         push.getContentBuilder().setDigest(digest('c'));

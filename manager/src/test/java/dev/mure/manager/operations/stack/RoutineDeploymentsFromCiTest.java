@@ -5,10 +5,6 @@ import static dev.mure.manager.operations.stack.StackScenario.replicas;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import dev.mure.v1.Node;
-import dev.mure.v1.StackView;
-import dev.mure.v1.FileVersion;
-import dev.mure.v1.NamedObject;
 import dev.mure.manager.api.control.stack.StackViews;
 import dev.mure.manager.operations.access.DeployPolicy;
 import dev.mure.manager.operations.access.DeployerImages;
@@ -16,10 +12,14 @@ import dev.mure.manager.planning.access.StackIsolation;
 import dev.mure.manager.replication.leader.RejectedException;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.Domain;
-import dev.mure.v1.Schedule;
+import dev.mure.v1.FileVersion;
 import dev.mure.v1.Mount;
+import dev.mure.v1.NamedObject;
+import dev.mure.v1.Node;
 import dev.mure.v1.RolloutState;
+import dev.mure.v1.Schedule;
 import dev.mure.v1.ServiceSpec;
+import dev.mure.v1.StackView;
 import dev.mure.v1.TaskState;
 import java.util.List;
 import java.util.Optional;
@@ -67,8 +67,11 @@ class RoutineDeploymentsFromCiTest extends DeployerFixture {
 
         shop.cluster.availability("n1", Node.Availability.ACTIVE).availability("n2", Node.Availability.ACTIVE);
         deployFromCi(request());
-
         assertThat(shop.advance(10).completeJob("migrate").runToEnd()).isEqualTo(RolloutState.ROLLOUT_STATE_COMPLETED);
+
+        shop.updateManually("migrate",
+                spec -> spec.setReplicatedJob(spec.getReplicatedJob().toBuilder().setTotalCompletions(0)));
+        assertDenied(this::deployFromCi, "more tasks would write to data");
     }
 
     @Test
@@ -93,8 +96,9 @@ class RoutineDeploymentsFromCiTest extends DeployerFixture {
                     .setTls(Domain.Tls.INTERNAL).setBasicAuth("users"));
             return spec;
         };
-        UnaryOperator<ServiceSpec.Builder> nightly = spec -> container(c -> c.addSecretsBuilder().setSecretName("users"))
-                .apply(job().apply(spec)).setSchedule(Schedule.newBuilder().setCron("17 3 * * *"));
+        UnaryOperator<ServiceSpec.Builder> nightly =
+                spec -> container(c -> c.addSecretsBuilder().setSecretName("users"))
+                        .apply(job().apply(spec)).setSchedule(Schedule.newBuilder().setCron("17 3 * * *"));
         shop.service("web", "web:1", site).service("report", "report:1", nightly).deploy();
         assertThat(shop.runToEndListening()).isEqualTo(RolloutState.ROLLOUT_STATE_COMPLETED);
         assertThat(deployFromCi(request()).getRolloutIndex()).as("unchanged").isZero();

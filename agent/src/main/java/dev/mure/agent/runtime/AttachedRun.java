@@ -21,8 +21,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class AttachedRun implements RunningCommand {
     private static final Logger log = LoggerFactory.getLogger(AttachedRun.class);
-    /** More than a client that awaits acknowledgements sends, so that its stream never blocks behind its input. */
-    private static final int MAX_UNWRITTEN = 64;
     private static final Duration EXIT_POLL_INTERVAL = Duration.ofMillis(100);
 
     private final RunCommand request;
@@ -32,8 +30,6 @@ public final class AttachedRun implements RunningCommand {
     private final List<TaskOutput> unread = new ArrayList<>();
     private Optional<RunningCommand> process = Optional.empty();
     private Optional<TaskOutput> result = Optional.empty();
-    private final List<TaskInput> unwritten = new ArrayList<>();
-    private int dueAcknowledgements;
     private boolean outputOpen;
     private boolean closed;
 
@@ -100,7 +96,6 @@ public final class AttachedRun implements RunningCommand {
             notifyAll();
         }
         Thread.ofVirtual().name("run-output").start(() -> forwardOutput(connection, hasExited));
-        Thread.ofVirtual().name("run-input").start(() -> forwardInput(connection));
     }
 
     /** Ends the stream after the remaining output, unless it has a result already. */
@@ -158,47 +153,14 @@ public final class AttachedRun implements RunningCommand {
         }
     }
 
-    private void forwardInput(RunningCommand connection) {
-        try {
-            for (Optional<TaskInput> input = nextInput(); input.isPresent(); input = nextInput()) {
-                try {
-                    connection.write(input.get());
-                } catch (IOException | ContainerRuntimeException e) {
-                    log.debug("The command no longer accepts input", e);
-                }
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
-    }
-
-    /** Returns empty once the stream has ended. */
-    private synchronized Optional<TaskInput> nextInput() throws InterruptedException {
-        while (unwritten.isEmpty() && !closed) {
-            wait();
-        }
-        if (closed) {
-            return Optional.empty();
-        }
-        if (unwritten.getFirst().hasData()) {
-            dueAcknowledgements++;
-        }
-        notifyAll();
-        return Optional.of(unwritten.removeFirst());
-    }
-
-    /** Returns the next output, the result, or an empty output that acknowledges one chunk of input. */
+    /** Returns the next output, or the result. The first output is empty if the process has started. */
     @Override
     public synchronized TaskOutput read() throws InterruptedException {
-        while (unread.isEmpty() && dueAcknowledgements == 0 && (result.isEmpty() || outputOpen)) {
+        while (unread.isEmpty() && (result.isEmpty() || outputOpen)) {
             wait();
         }
-        if (unread.isEmpty() && result.isPresent() && !outputOpen) {
-            return result.get();
-        }
-        if (dueAcknowledgements > 0) {
-            dueAcknowledgements--;
-            return TaskOutput.getDefaultInstance();
+        if (unread.isEmpty()) {
+            return result.orElseThrow();
         }
         notifyAll();
         return unread.removeFirst();
@@ -209,16 +171,6 @@ public final class AttachedRun implements RunningCommand {
         RunningCommand connection;
         synchronized (this) {
             connection = process.orElseThrow(() -> new IOException("the command has not started"));
-            if (!input.hasSize()) {
-                while (unwritten.size() >= MAX_UNWRITTEN && !closed) {
-                    wait();
-                }
-                if (!closed) {
-                    unwritten.add(input);
-                    notifyAll();
-                }
-                return;
-            }
         }
         connection.write(input);
     }

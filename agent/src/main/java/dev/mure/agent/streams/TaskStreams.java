@@ -42,7 +42,7 @@ public final class TaskStreams implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(TaskStreams.class);
     /** The maximum input that one stream buffers until its task reads it. By default the window grows to 8 MB. */
     public static final int FLOW_CONTROL_WINDOW_BYTES = 64 << 10;
-    /** Each stream uses two threads and some buffers. */
+    /** Each stream uses up to three threads and some buffers. */
     private static final int MAX_STREAMS = 1_000;
 
     private final ContainerRuntime runtime;
@@ -89,7 +89,7 @@ public final class TaskStreams implements AutoCloseable {
     /** Opens the stream of a one-off task's main process, which is closed when the stream ends or cannot be opened. */
     public void openRun(OpenStream request, RunningCommand run) throws ContainerRuntimeException, InterruptedException {
         try {
-            open(request, () -> relay(request.getStreamId(), run, run::close));
+            open(request, () -> relay(run, request.getRun().getCommand(), run::close, false));
         } catch (ContainerRuntimeException | RuntimeException e) {
             run.close();
             throw e;
@@ -220,7 +220,7 @@ public final class TaskStreams implements AutoCloseable {
         send(call, TaskOutput.newBuilder().setTrouble(String.valueOf(cause.getMessage())).build());
     }
 
-    private static void send(BlockingClientCall<AgentStreamMessage, TaskInput> call, TaskOutput output)
+    static void send(BlockingClientCall<AgentStreamMessage, TaskInput> call, TaskOutput output)
             throws StatusException, InterruptedException {
         if (!call.write(AgentStreamMessage.newBuilder().setOutput(output).build())) {
             throw Status.CANCELLED.withDescription("the manager closed the stream").asException();
@@ -233,24 +233,22 @@ public final class TaskStreams implements AutoCloseable {
         CommandProcesses processes = CommandProcesses.of(scope.get().nodeId(), id);
         RunningCommand command =
                 runtime.access().exec(container, request.toBuilder().addEnv(processes.variable()).build());
-        return relay(id, command, () -> {
+        return relay(command, request, () -> {
             command.close();
             processes.terminate();
-        });
+        }, request.getAcknowledgeInput());
     }
 
-    private static StreamHandler relay(String id, RunningCommand command, StreamResource resource) {
+    /** @param announces true to send the empty first output; a one-off task sends its own once it has started */
+    private static StreamHandler relay(RunningCommand command, TaskCommand request, StreamResource resource,
+            boolean announces) {
         return new StreamHandler(resource, call -> {
-            Thread output =
-                    Thread.ofVirtual().name("exec-output-" + id).start(() -> forwardCommandOutput(command, call));
             try {
-                for (Optional<TaskInput> input = Optional.ofNullable(call.read()); input.isPresent(); input =
-                        Optional.ofNullable(call.read())) {
-                    write(command, input.get());
+                if (announces) {
+                    send(call, TaskOutput.getDefaultInstance());
                 }
-                output.join();
+                new CommandRelay(command, call, request.getAcknowledgeInput()).run();
             } finally {
-                output.interrupt();
                 resource.release();
             }
         });
@@ -308,33 +306,6 @@ public final class TaskStreams implements AutoCloseable {
             call.cancel("the connection to the task broke", e);
         } catch (StatusException | InterruptedException e) {
             log.debug("Connection to the task cancelled", e);
-        }
-    }
-
-    /** Keeps the stream open if the command has closed its input, because its output still matters. */
-    private static void write(RunningCommand command, TaskInput input)
-            throws ContainerRuntimeException, InterruptedException {
-        try {
-            command.write(input);
-        } catch (IOException e) {
-            log.debug("The command no longer accepts input", e);
-        }
-    }
-
-    private static void forwardCommandOutput(RunningCommand command,
-            BlockingClientCall<AgentStreamMessage, TaskInput> call) {
-        try {
-            try {
-                TaskOutput output = command.read();
-                for (; !output.hasExitCode() && !output.hasTrouble(); output = command.read()) {
-                    send(call, output);
-                }
-                send(call, output);
-            } catch (IOException | ContainerRuntimeException e) {
-                sendError(call, e);
-            }
-        } catch (StatusException | InterruptedException e) {
-            log.debug("Output stream cancelled", e);
         }
     }
 

@@ -139,6 +139,13 @@ class TaskStreamsIT {
         client.kill();
         awaitProcessesGone("100001");
 
+        // The end of this client's call is behind input that nothing reads.
+        RunningCli blocked = mure.startTyping("exec setsid sh -c \"mure exec -i web.1 sh -c 'head -c 2000000 >/dev/null;"
+                + " sleep 1; sleep 100007; true' </dev/zero\"");
+        await().atMost(TIMEOUT).until(() -> countProcesses("100007") == 1);
+        blocked.kill();
+        awaitProcessesGone("100007");
+
         RunningCli throughKilledManager = startLongCommand(mure, "100002");
         ManagerNode manager = cluster.managers().getFirst();
         manager.process().kill();

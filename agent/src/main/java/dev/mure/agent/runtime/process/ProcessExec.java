@@ -241,6 +241,7 @@ final class ProcessExec implements RunningCommand {
     @Override
     public void close() {
         threads.forEach(Thread::interrupt);
-        process.destroy();
+        // It also closes the input, which waits for a write that the command or one of its children does not read.
+        Thread.ofVirtual().name("exec-close").start(process::destroy);
     }
 }

@@ -1,5 +1,7 @@
 package dev.mure.cli.command.access;
 
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import dev.mure.cli.command.FlagSpecs;
@@ -27,12 +29,16 @@ final class CommandSession {
     private static final int CHUNK_BYTES = 1 << 14;
     /** Input that the command does not read must not fill the connection: pings and the end of the call are behind it. */
     private static final int MAX_UNACKNOWLEDGED_CHUNKS = 32;
+    /** An older agent sends nothing until the command has output. */
+    private static final int FIRST_RESPONSE_SECONDS = 3;
 
     private final Invocation invocation;
     private final TaskCommand.Builder command;
     private final Function<TaskInput, Message> inputRequest;
     /** The first response adds the last permit. */
     private final Semaphore inputWindow = new Semaphore(MAX_UNACKNOWLEDGED_CHUNKS - 1);
+    /** True if the first response is empty, by which the agent announces acknowledgements. */
+    private final CompletableFuture<Boolean> acknowledges = new CompletableFuture<>();
 
     /** @param inputRequest wraps input in the call's request type */
     CommandSession(Invocation invocation, List<String> commandLine, Function<TaskInput, Message> inputRequest) {
@@ -42,6 +48,7 @@ final class CommandSession {
         command = TaskCommand.newBuilder()
                 .addAllCommand(commandLine)
                 .setInput(flags.isSet("--interactive"))
+                .setAcknowledgeInput(flags.isSet("--interactive"))
                 .setUser(Objects.requireNonNullElse(flags.value("--user"), ""))
                 .setDir(Objects.requireNonNullElse(flags.value("--workdir"), ""));
         for (String variable : flags.values("--env")) {
@@ -68,8 +75,7 @@ final class CommandSession {
      * Runs the command, and returns its exit code.
      *
      * @param start builds the call's first request
-     * @param oneOff true if input is sent only after the first response, and is acknowledged. Until that response,
-     *     Ctrl-C ends this process
+     * @param oneOff true if input is sent only after the first response. Until then, Ctrl-C ends this process
      */
     ExitCode run(Function<TaskCommand, Message> start, boolean oneOff) {
         boolean tty = invocation.flags().isSet("--tty");
@@ -95,14 +101,15 @@ final class CommandSession {
         try (DuplexStream<TaskOutput> stream =
                 invocation.client().streams().duplex(start, TaskOutput.getDefaultInstance())) {
             if (!oneOff) {
-                startInput(stream, oneOff);
+                startInput(stream);
             }
             TaskOutput output = stream.next();
+            acknowledges.complete(output != null && output.getKindCase() == TaskOutput.KindCase.KIND_NOT_SET);
             if (oneOff) {
                 if (terminal != null) {
                     terminal.setSignalKeys(false);
                 }
-                startInput(stream, oneOff);
+                startInput(stream);
             }
             for (; output != null; output = stream.next()) {
                 switch (output.getKindCase()) {
@@ -124,9 +131,9 @@ final class CommandSession {
         }
     }
 
-    private void startInput(DuplexStream<TaskOutput> stream, boolean acknowledged) {
+    private void startInput(DuplexStream<TaskOutput> stream) {
         if (command.getInput()) {
-            Thread input = new Thread(() -> forwardInput(invocation.in(), stream, acknowledged), "mure-input");
+            Thread input = new Thread(() -> forwardInput(invocation.in(), stream), "mure-input");
             input.setDaemon(true);
             input.start();
         }
@@ -140,11 +147,12 @@ final class CommandSession {
         out.flush();
     }
 
-    private void forwardInput(InputStream in, DuplexStream<TaskOutput> stream, boolean acknowledged) {
+    private void forwardInput(InputStream in, DuplexStream<TaskOutput> stream) {
         byte[] chunk = new byte[CHUNK_BYTES];
         try {
             for (int count = in.read(chunk); count >= 0; count = in.read(chunk)) {
-                if (acknowledged) {
+                if (!inputWindow.tryAcquire()
+                        && acknowledges.completeOnTimeout(false, FIRST_RESPONSE_SECONDS, TimeUnit.SECONDS).join()) {
                     inputWindow.acquireUninterruptibly();
                 }
                 send(stream, TaskInput.newBuilder().setData(ByteString.copyFrom(chunk, 0, count)).build());

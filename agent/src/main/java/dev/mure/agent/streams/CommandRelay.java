@@ -1,0 +1,110 @@
+package dev.mure.agent.streams;
+
+import dev.mure.agent.runtime.ContainerRuntimeException;
+import dev.mure.agent.runtime.RunningCommand;
+import dev.mure.v1.AgentStreamMessage;
+import dev.mure.v1.TaskInput;
+import dev.mure.v1.TaskOutput;
+import io.grpc.StatusException;
+import io.grpc.stub.BlockingClientCall;
+import java.io.IOException;
+import java.util.Optional;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Connects a command to its stream. The end of a call arrives behind its input, so input that the command does not read
+ * is queued, and the client limits it by awaiting acknowledgements.
+ */
+final class CommandRelay {
+    private static final Logger log = LoggerFactory.getLogger(CommandRelay.class);
+    /** More than a client that awaits acknowledgements sends. */
+    private static final int MAX_UNWRITTEN = 64;
+
+    private final RunningCommand command;
+    private final BlockingClientCall<AgentStreamMessage, TaskInput> call;
+    private final boolean acknowledges;
+    private final BlockingQueue<TaskInput> unwritten = new ArrayBlockingQueue<>(MAX_UNWRITTEN);
+    /** Fair, so that endless output does not hold up the input that would stop it. */
+    private final Lock sending = new ReentrantLock(true);
+
+    CommandRelay(RunningCommand command, BlockingClientCall<AgentStreamMessage, TaskInput> call, boolean acknowledges) {
+        this.command = command;
+        this.call = call;
+        this.acknowledges = acknowledges;
+    }
+
+    /** Returns when the manager has ended the call. */
+    void run() throws StatusException, InterruptedException {
+        Thread output = Thread.ofVirtual().name("command-output").start(this::forwardOutput);
+        Thread input = Thread.ofVirtual().name("command-input").start(this::forwardInput);
+        try {
+            for (Optional<TaskInput> next = read(); next.isPresent(); next = read()) {
+                if (next.get().hasSize()) {
+                    write(next.get());
+                } else {
+                    unwritten.put(next.get());
+                }
+            }
+        } finally {
+            output.interrupt();
+            input.interrupt();
+        }
+    }
+
+    private Optional<TaskInput> read() throws StatusException, InterruptedException {
+        return Optional.ofNullable(call.read());
+    }
+
+    private void forwardInput() {
+        try {
+            while (true) {
+                TaskInput input = unwritten.take();
+                write(input);
+                if (acknowledges && input.hasData()) {
+                    send(TaskOutput.getDefaultInstance());
+                }
+            }
+        } catch (StatusException | InterruptedException e) {
+            log.debug("Input stream ended", e);
+        }
+    }
+
+    /** Keeps the stream open if the command has closed its input, because its output still matters. */
+    private void write(TaskInput input) throws InterruptedException {
+        try {
+            command.write(input);
+        } catch (IOException | ContainerRuntimeException e) {
+            log.debug("The command no longer accepts input", e);
+        }
+    }
+
+    private void forwardOutput() {
+        try {
+            try {
+                TaskOutput output = command.read();
+                for (; !output.hasExitCode() && !output.hasTrouble(); output = command.read()) {
+                    send(output);
+                }
+                send(output);
+            } catch (IOException | ContainerRuntimeException e) {
+                send(TaskOutput.newBuilder().setTrouble(String.valueOf(e.getMessage())).build());
+            }
+        } catch (StatusException | InterruptedException e) {
+            log.debug("Output stream cancelled", e);
+        }
+    }
+
+    private void send(TaskOutput output) throws StatusException, InterruptedException {
+        sending.lockInterruptibly();
+        try {
+            TaskStreams.send(call, output);
+        } finally {
+            sending.unlock();
+        }
+    }
+}

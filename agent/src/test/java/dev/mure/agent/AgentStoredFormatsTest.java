@@ -6,15 +6,20 @@ import dev.mure.agent.images.pushed.FakeImageLoader;
 import dev.mure.agent.images.pushed.PushedImageStore;
 import dev.mure.agent.runtime.ContainerState;
 import dev.mure.agent.runtime.ExistingContainer;
+import dev.mure.agent.runtime.FailedTaskLogs;
 import dev.mure.agent.runtime.NodeScope;
 import dev.mure.agent.runtime.process.ProcessRuntime;
 import dev.mure.agent.storage.ClusterFile;
 import dev.mure.agent.storage.ClusterRecord;
+import dev.mure.v1.LogLine;
+import dev.mure.v1.LogPart;
 import io.grpc.inprocess.InProcessChannelBuilder;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -73,6 +78,21 @@ class AgentStoredFormatsTest {
         }
         assertThat(StateDirectory.meshKeyFile(state, "jm8m4uvbmdkbjma10pr1m9is0")).exists();
         assertThat(StateDirectory.meshKeyFile(state, NODE)).doesNotExist();
+    }
+
+    @Test
+    void opensTheLogsOfFailedTasksOfFormat1() throws Exception {
+        unpack("failed-task-logs-1.zip");
+        List<LogLine> lines = new ArrayList<>();
+        try (ProcessRuntime runtime = new ProcessRuntime(directory, directory.resolve("process"), "test");
+                FailedTaskLogs logs = FailedTaskLogs.open(directory.resolve("failed-task-logs"), runtime.access(),
+                        InstantSource.system())) {
+            logs.read("p7r1f4j8s2u6e0g3l9o5i1dxc", LogPart.getDefaultInstance(),
+                    batch -> lines.addAll(batch.getLinesList()));
+        }
+        assertThat(lines).extracting(line -> line.getAt().getSeconds() + "." + line.getNumber() + " "
+                + line.getErrorOutput() + " " + line.getText().toStringUtf8())
+                .containsExactly("1798572000.1 false started\n", "1798572000.2 true out of cheese\n");
     }
 
     private void unpack(String name) throws IOException {

@@ -290,7 +290,8 @@ final class TaskController {
             report = TaskStateMachine.probesChanged(snapshot(), ports.closed());
         }
         if (report.isPresent()) {
-            reporter.report(report.get(), container, existing, ports, probeWarning, hasVolume());
+            reporter.report(report.get(), container, existing, ports, probeWarning, hasVolume(),
+                    assignment.getTimedOut());
             observed = report.get().state();
         }
         terminated = TaskStateOrder.isTerminal(observed) && !mayBeRunning(container);
@@ -380,7 +381,7 @@ final class TaskController {
         if (changed && observed == TaskState.TASK_STATE_PREPARING) {
             reporter.report(
                     new TaskAction.Report(observed, step, reason, FailureKind.FAILURE_KIND_NONE, !reason.isEmpty()),
-                    container, existing, ports, probeWarning, hasVolume());
+                    container, existing, ports, probeWarning, hasVolume(), assignment.getTimedOut());
         }
     }
 

@@ -10,6 +10,7 @@ import dev.mure.agent.runtime.TimedCall;
 import dev.mure.agent.task.TaskAction.Report;
 import dev.mure.agent.task.probe.PortProber;
 import dev.mure.node.Architecture;
+import dev.mure.node.Deadline;
 import dev.mure.node.Platform;
 import dev.mure.v1.ContainerStatus;
 import dev.mure.v1.ImageDetails;
@@ -19,6 +20,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -59,9 +61,11 @@ final class TaskStatusReporter {
     /**
      * Reports the task's current status. The failure of a container that ran is deferred until
      * {@link #flushPendingFailure}.
+     *
+     * @param timedOut true if the task's shutdown counts as a failure
      */
     void report(Report report, ContainerState state, Optional<ExistingContainer> container, PortProber.Result ports,
-            String probeWarning, boolean hasVolume) {
+            String probeWarning, boolean hasVolume, boolean timedOut) {
         TaskStatus.Builder status = TaskStatus.newBuilder()
                 .setState(report.state())
                 .setMessage(report.message())
@@ -71,7 +75,9 @@ final class TaskStatusReporter {
         container.ifPresent(existing -> status.setContainer(describe(existing, state, ports, probeWarning)));
         TaskStatus current = status.build();
         lastStatus = Optional.of(current);
-        if (report.state() == TaskState.TASK_STATE_FAILED && hasRun(state) && container.isPresent()) {
+        boolean failed = report.state() == TaskState.TASK_STATE_FAILED
+                || (timedOut && report.state() == TaskState.TASK_STATE_SHUTDOWN);
+        if (failed && hasRun(state) && container.isPresent()) {
             pendingFailure = Optional.of(new PendingFailure(current, container.get().container()));
         } else {
             statuses.report(taskId, current, ReportPriority.of(report.state(), hasSuccessor.test(taskId), hasVolume));
@@ -93,21 +99,27 @@ final class TaskStatusReporter {
      * Reports a pending failure with the container's last output lines. Call it on the task's thread, without the lock,
      * and after the termination was announced, because a successor that waits to start does not need the output.
      *
-     * @return the container whose failure was reported; empty if no failure was pending
+     * @param saveLog retains the container's log. A restarted agent does not see a reported failure again, so the report
+     *     waits for it, but no longer than for the last lines. It has finished when this method returns
      */
-    Optional<ContainerRef> flushPendingFailure() throws InterruptedException {
-        if (pendingFailure.isPresent()) {
-            PendingFailure failure = pendingFailure.get();
-            TaskStatus.Builder status = failure.status.toBuilder().addAllLastOutput(lastOutput(failure.container));
-            if (ExecFormatError.isIn(status.getLastOutputList())) {
-                status.setError(
-                        truncate(status.getError() + ": " + ExecFormatError.describe(runtime, failure.container)));
-            }
-            statuses.report(taskId, status.build(), ReportPriority.IMMEDIATE);
-            pendingFailure = Optional.empty();
-            return Optional.of(failure.container);
+    void flushPendingFailure(Consumer<ContainerRef> saveLog) throws InterruptedException {
+        if (pendingFailure.isEmpty()) {
+            return;
         }
-        return Optional.empty();
+        PendingFailure failure = pendingFailure.get();
+        Deadline deadline = Deadline.after(outputTimeout);
+        Thread saving = Thread.ofVirtual().name("save-log-" + taskId).start(() -> saveLog.accept(failure.container));
+        TaskStatus.Builder status = failure.status.toBuilder();
+        if (status.getState() == TaskState.TASK_STATE_FAILED) {
+            status.addAllLastOutput(lastOutput(failure.container));
+        }
+        if (ExecFormatError.isIn(status.getLastOutputList())) {
+            status.setError(truncate(status.getError() + ": " + ExecFormatError.describe(runtime, failure.container)));
+        }
+        boolean _ = saving.join(deadline.remaining());
+        statuses.report(taskId, status.build(), ReportPriority.IMMEDIATE);
+        pendingFailure = Optional.empty();
+        saving.join();
     }
 
     private List<String> lastOutput(ContainerRef exited) throws InterruptedException {

@@ -99,11 +99,7 @@ final class TaskSupervisor implements Runnable {
             terminationAnnounced = true;
             onEnd.accept(task);
         }
-        Optional<ContainerRef> failed = reporter.flushPendingFailure();
-        if (failed.isPresent() && failedLogs.isPresent()) {
-            // After the report, which starts the replacement, and before this thread can remove the container.
-            failedLogs.get().save(task.assignment().getServiceId(), failed.get());
-        }
+        reporter.flushPendingFailure(this::saveLog);
         if (task.isDone()) {
             onEnd.accept(task);
         } else if (action == Action.WAIT) {
@@ -113,6 +109,16 @@ final class TaskSupervisor implements Runnable {
             boolean _ = task.awaitEvent(backoff.retryAt().remaining());
         } else {
             perform(action, desired);
+        }
+    }
+
+    private void saveLog(ContainerRef failed) {
+        try {
+            if (failedLogs.isPresent()) {
+                failedLogs.get().save(task.assignment().getServiceId(), failed);
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
         }
     }
 

@@ -2,6 +2,7 @@ package dev.mure.agent.task;
 
 import static org.awaitility.Awaitility.await;
 
+import dev.mure.agent.runtime.FailedTaskLogs;
 import dev.mure.agent.runtime.FakeRuntime;
 import dev.mure.agent.runtime.NetworkAccess;
 import dev.mure.agent.runtime.NetworkAttachments;
@@ -91,7 +92,11 @@ abstract class SupervisionTestBase {
             public void report(VolumeDeletion volume) {
                 volumeReports.add(volume.getName() + ": " + volume.getError());
             }
-        }, settings, cleanedUp, onCleanedUp, Optional.empty());
+        }, settings, cleanedUp, onCleanedUp, failedLogs());
+    }
+
+    Optional<FailedTaskLogs> failedLogs() {
+        return Optional.empty();
     }
 
     void run(String taskId) {

@@ -140,8 +140,9 @@ class TaskStreamsIT {
         awaitProcessesGone("100001");
 
         // The end of this client's call is behind input that nothing reads.
-        RunningCli blocked = mure.startTyping("exec setsid sh -c \"mure exec -i web.1 sh -c 'head -c 2000000 >/dev/null;"
-                + " sleep 1; sleep 100007; true' </dev/zero\"");
+        RunningCli blocked =
+                mure.startTyping("exec setsid sh -c \"mure exec -i web.1 sh -c 'head -c 2000000 >/dev/null;"
+                        + " sleep 1; sleep 100007; true' </dev/zero\"");
         await().atMost(TIMEOUT).until(() -> countProcesses("100007") == 1);
         blocked.kill();
         awaitProcessesGone("100007");

@@ -4,6 +4,8 @@ import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.TaskStates;
 import dev.mure.v1.RunTimer;
 import dev.mure.v1.Service;
+import dev.mure.v1.Task;
+import dev.mure.v1.TaskState;
 import java.util.Optional;
 
 /** Reads the {@link RunTimer} of a job. */
@@ -28,6 +30,17 @@ public final class RunTimers {
 
     public static boolean hasTimedOut(ClusterState state, Service job) {
         return error(state, job).isPresent();
+    }
+
+    /** Returns the error of the job's timeout if that stops the task, or has stopped it. */
+    public static Optional<String> stopReason(ClusterState state, Task task) {
+        if (task.getDesired().getState() != TaskState.TASK_STATE_SHUTDOWN
+                || (TaskStates.isTerminal(task) && task.getStatus().getState() != TaskState.TASK_STATE_SHUTDOWN)) {
+            return Optional.empty();
+        }
+        return state.service(task.getServiceId())
+                .filter(job -> job.hasRunTimer() && new CurrentSpec(state, job).isInCurrentRun(task))
+                .flatMap(job -> error(state, job));
     }
 
     /** Returns the error once the run's tasks have stopped. Until then, they may still report that they completed. */

@@ -5,6 +5,7 @@ import dev.mure.manager.api.common.KnownLeader;
 import dev.mure.manager.api.enrolment.DesiredMembership;
 import dev.mure.manager.planning.ServiceLogins;
 import dev.mure.manager.planning.storage.NodeVolumeOrders;
+import dev.mure.manager.state.events.TaskFailures;
 import dev.mure.manager.state.limits.Limits;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.manager.state.store.StateDelta;
@@ -61,8 +62,8 @@ final class SessionRegistry {
     /** The leader at the last tick. */
     private volatile Optional<String> leader = Optional.empty();
     private long leaderSeenNanos;
-    /** State index of the last change. Confined to the thread that follows the state. */
-    private long seenIndex;
+    /** The state after the last change. Confined to the thread that follows the state. */
+    private ClusterState seen = ClusterState.empty();
 
     SessionRegistry(String managerId, AppliedState applied, KnownLeader leadership, ReportQueue reports,
             Consumer<DivergenceReport> refusals,
@@ -176,6 +177,7 @@ final class SessionRegistry {
     void onStateChanged(ClusterState state, StateDelta delta) {
         if (delta.restored()) {
             all.forEach(AgentSession::onAnyChange);
+            seen = state;
             reportLosses(state);
             return;
         }
@@ -191,7 +193,7 @@ final class SessionRegistry {
             }
             changedTasks(state, delta).forEach((session, ids) -> session.onTasksChanged(state, ids));
         }
-        seenIndex = state.index();
+        seen = state;
         for (String id : delta.nodes()) {
             state.node(id).ifPresentOrElse(this::reportLoss, () -> endedByAgent.remove(id));
         }
@@ -230,8 +232,9 @@ final class SessionRegistry {
         Stream<String> withServices = delta.services()
                 .stream()
                 .flatMap(id -> state.service(id).stream())
-                .filter(service -> service.getMeta().getVersion() > seenIndex || state.revisionsOf(service.getId())
-                        .stream().anyMatch(revision -> revision.getMeta().getVersion() > seenIndex))
+                .filter(service -> service.getMeta().getVersion() > seen.index() || state.revisionsOf(service.getId())
+                        .stream().anyMatch(revision -> revision.getMeta().getVersion() > seen.index()
+                                && TaskFailures.hasOtherChanges(seen, revision)))
                 .flatMap(service -> state.tasksOfService(service.getId()).stream())
                 .map(Task::getNodeId);
         Stream<String> withOrders = delta.objects().stream().flatMap(id -> state.object(id).stream())

@@ -4,6 +4,7 @@ import dev.mure.manager.planning.Changes;
 import dev.mure.manager.planning.EffectiveTaskState;
 import dev.mure.manager.planning.Plan;
 import dev.mure.manager.planning.Planner;
+import dev.mure.manager.planning.RunTimers;
 import dev.mure.manager.planning.TimerKey;
 import dev.mure.manager.state.events.TaskFailures;
 import dev.mure.manager.state.store.ClusterState;
@@ -14,6 +15,7 @@ import dev.mure.v1.Revision;
 import dev.mure.v1.Service;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
+import dev.mure.v1.TaskStatus;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -34,12 +36,15 @@ final class FailurePlanner implements Planner {
     private static final long MAX_BACKOFF_MILLIS = Duration.ofHours(1).toMillis();
     /** An older failure that is not in the record happened under a leader that records none, and is no news. */
     private static final long MAX_AGE_MILLIS = Duration.ofMinutes(10).toMillis();
+    private static final long BATCH_MILLIS = Duration.ofSeconds(10).toMillis();
+    /** A shorter task history may lose a failed task within a batch. */
+    private static final int MIN_HISTORY_FOR_BATCHES = 4;
 
     @Override
     public Plan plan(ClusterState state, Changes changed, long nowMillis) {
         Set<String> withFailures = new HashSet<>();
         for (Task task : changed.tasksIn(state)) {
-            if (isRecentFailure(task, nowMillis)) {
+            if (isRecentFailure(state, task, nowMillis)) {
                 withFailures.add(task.getServiceId());
             }
         }
@@ -47,7 +52,12 @@ final class FailurePlanner implements Planner {
         long failingServices = 0; // Counted when the first event is due.
         for (Service service : changed.affectedServicesIn(state)) {
             FailureHistory history = TaskFailures.of(state, service.getId());
-            if (withFailures.contains(service.getId())) {
+            boolean batching = isBatching(state, history);
+            if (batching && nowMillis < batchEndMillis(history)) {
+                plan.wakeAt(TimerKey.service(service.getId()), batchEndMillis(history));
+                continue;
+            }
+            if (withFailures.contains(service.getId()) || (batching && changed.services().contains(service.getId()))) {
                 history = withNewFailures(state, service, history, nowMillis);
             }
             if (service.getRemoved() || history.getFailedCount() == 0) {
@@ -69,11 +79,29 @@ final class FailurePlanner implements Planner {
         return plan.build();
     }
 
-    private static boolean isRecentFailure(Task task, long nowMillis) {
-        TaskState observed = task.getStatus().getState();
-        return (observed == TaskState.TASK_STATE_FAILED || observed == TaskState.TASK_STATE_REJECTED)
-                && !EffectiveTaskState.timedOutOnRegistry(task)
-                && nowMillis - task.getStatus().getClockMillis() < MAX_AGE_MILLIS;
+    /**
+     * True while a crash loop's further failures can wait in the task history, so that they share one write of the
+     * revision.
+     */
+    private static boolean isBatching(ClusterState state, FailureHistory history) {
+        int historyLimit = ReaperPlanner.historyLimit(state);
+        return history.getFailedCount() - history.getReportedCount() >= RETAINED_FAILURES
+                && (historyLimit < 0 || historyLimit >= MIN_HISTORY_FOR_BATCHES);
+    }
+
+    private static long batchEndMillis(FailureHistory history) {
+        return Math.min(history.getNewest().getTask().getStatus().getClockMillis() + BATCH_MILLIS,
+                nextEventMillis(history));
+    }
+
+    private static boolean isRecentFailure(ClusterState state, Task task, long nowMillis) {
+        boolean failed = switch (task.getStatus().getState()) {
+            case TASK_STATE_FAILED, TASK_STATE_REJECTED -> !EffectiveTaskState.timedOutOnRegistry(task);
+            case TASK_STATE_SHUTDOWN ->
+                    task.getStatus().getContainer().getStarted() && RunTimers.stopReason(state, task).isPresent();
+            default -> false;
+        };
+        return failed && nowMillis - task.getStatus().getClockMillis() < MAX_AGE_MILLIS;
     }
 
     /** Looks at all of the service's tasks, because the newest failure marks all earlier ones as recorded. */
@@ -81,7 +109,8 @@ final class FailurePlanner implements Planner {
             long nowMillis) {
         long recordedVersion = history.getNewest().getTask().getStatus().getVersion();
         List<Task> failures = state.tasksOfService(service.getId()).stream()
-                .filter(task -> task.getStatus().getVersion() > recordedVersion && isRecentFailure(task, nowMillis))
+                .filter(task -> task.getStatus().getVersion() > recordedVersion
+                        && isRecentFailure(state, task, nowMillis))
                 .sorted(Comparator.comparingLong(task -> task.getStatus().getVersion()))
                 .toList();
         FailureHistory.Builder next = history.toBuilder().setFailedCount(history.getFailedCount() + failures.size());
@@ -98,6 +127,8 @@ final class FailurePlanner implements Planner {
     }
 
     private static FailedTask copyOf(ClusterState state, Task task) {
+        TaskStatus.Builder status = task.getStatus().toBuilder().clearLastOutput();
+        RunTimers.stopReason(state, task).ifPresent(status::setError);
         return FailedTask.newBuilder()
                 .setTask(Task.newBuilder()
                         .setMeta(task.getMeta())
@@ -109,7 +140,7 @@ final class FailurePlanner implements Planner {
                         .setOnlyNodeId(task.getOnlyNodeId())
                         .setScheduledRun(task.getScheduledRun())
                         .setDesired(DesiredState.newBuilder().setState(TaskState.TASK_STATE_SHUTDOWN))
-                        .setStatus(task.getStatus().toBuilder().clearLastOutput()))
+                        .setStatus(status))
                 .setImage(state.revision(task.getServiceId(), task.getRevision())
                         .map(revision -> revision.getTask().getContainer().getImage())
                         .orElse(""))

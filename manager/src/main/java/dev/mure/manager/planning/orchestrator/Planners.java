@@ -36,7 +36,7 @@ public final class Planners {
      * the restart policy handles them, so that a failure is counted exactly once, while the failed task is still
      * desired. A task that is prepared away from its data must be replaced before any planner can start it, also after a
      * cancelled move. A job's timer must see the job's next tasks, or it would start over between two of them. A failure
-     * must be recorded before its task is pruned. The rest of the order
+     * must be recorded before its task is pruned, and before the next scheduled run hides a timeout. The rest of the order
      * saves passes: tasks are first removed, then created, started, scheduled and finally pruned.
      *
      * @param ids the source of ids for new tasks
@@ -84,9 +84,9 @@ public final class Planners {
                 new StartPlanner(),
                 new VirtualIpPlanner(),
                 new Scheduler(batchSize),
+                new FailurePlanner(),
                 new SchedulePlanner(),
                 new BackupPlanner(ids),
-                new FailurePlanner(),
                 new ReaperPlanner(),
                 new NetworkRemovalPlanner(),
                 new FilePlanner(),

@@ -143,7 +143,7 @@ final class ReaperPlanner implements Planner {
         return task.getDesired().getState() == TaskState.TASK_STATE_REMOVE;
     }
 
-    private static int historyLimit(ClusterState state) {
+    static int historyLimit(ClusterState state) {
         return state.cluster().map(Cluster::getTaskHistoryLimit).orElse(DEFAULT_HISTORY_LIMIT);
     }
 }

@@ -21,6 +21,7 @@ import dev.mure.v1.NamedObject;
 import dev.mure.v1.Node;
 import dev.mure.v1.PortConfig;
 import dev.mure.v1.ReplicatedMode;
+import dev.mure.v1.RestartPolicy;
 import dev.mure.v1.Revision;
 import dev.mure.v1.RunOptions;
 import dev.mure.v1.Service;
@@ -162,6 +163,48 @@ class CreateRunTest {
         }
         assertThat(cluster.settle().state().service("r1")).isEmpty();
         assertThat(problems()).isEmpty();
+    }
+
+    private Task runOfScenariosService() throws RejectedException {
+        commit(new CreateRun("r1", "r1",
+                CreateRunRequest.newBuilder().setService(cluster.service().getId()).setRun(EXCLUSIVE).build()));
+        return task("r1");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"running", "completed", "global"})
+    void runsBesideAJobWithoutAffectingIt(String kind) throws RejectedException {
+        if (kind.equals("global")) {
+            cluster.createGlobalJob("v1");
+        } else {
+            cluster.createJob("v1", 1, 1, RestartPolicy.Condition.ON_FAILURE);
+        }
+        cluster.runAgentSteps(10);
+        if (kind.equals("completed")) {
+            cluster.observe(1, TaskState.TASK_STATE_COMPLETE);
+        }
+        Service job = cluster.service();
+        List<Task> tasks = cluster.state().tasksOfService(job.getId());
+
+        Task task = runOfScenariosService();
+        assertThat(EffectiveTaskState.mayBeRunning(cluster.state(), task)).isTrue();
+        assertThat(cluster.state().tasksOfService("r1")).hasSize(1);
+        cluster.observe(task, TaskState.TASK_STATE_SHUTDOWN);
+        assertThat(cluster.state().service("r1")).isEmpty();
+        assertThat(cluster.service()).isEqualTo(job);
+        assertThat(cluster.state().tasksOfService(job.getId())).isEqualTo(tasks);
+    }
+
+    @Test
+    void hasTheServicesPushedImage() throws RejectedException {
+        cluster.create("v1", 0).update(spec -> {
+            spec.getContainerBuilder().setPushedImage("sha256:abc");
+            return spec;
+        }).settle();
+        Task task = runOfScenariosService();
+
+        assertThat(EffectiveTaskState.mayBeRunning(cluster.state(), task)).isTrue();
+        assertThat(ExpandedSpec.of(cluster.state(), task).getContainer().getPushedImage()).isEqualTo("sha256:abc");
     }
 
     @Test

@@ -2,7 +2,9 @@ package dev.mure.manager.planning.orchestrator;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.util.Durations;
 import dev.mure.manager.planning.Changes;
+import dev.mure.manager.planning.RunTimers;
 import dev.mure.manager.planning.Scenario;
 import dev.mure.manager.state.events.TaskFailures;
 import dev.mure.manager.state.events.TransactionWithEvents;
@@ -10,6 +12,7 @@ import dev.mure.manager.state.store.Applier;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.ContainerStatus;
 import dev.mure.v1.Event;
+import dev.mure.v1.FailureHistory;
 import dev.mure.v1.FailureKind;
 import dev.mure.v1.Label;
 import dev.mure.v1.Mutation;
@@ -203,6 +206,64 @@ class FailurePlannerTest {
         Scenario job = Scenario.nodes(1).createJob("v1", 1, 1, RestartPolicy.Condition.NONE).runAgentSteps(10);
         job.failWith(1, STARTED);
         assertThat(events(job)).hasSize(1);
+    }
+
+    @Test
+    void recordsATaskThatItsJobsTimeoutStopped() {
+        Scenario job = Scenario.nodes(1).createJob("v1", 1, 1, RestartPolicy.Condition.NONE).runAgentSteps(10);
+        Service.Builder limited = job.service().toBuilder();
+        limited.getJobBuilder().setTimeout(Durations.fromMinutes(1));
+        job.commit(Mutation.newBuilder().setPutService(limited));
+        assertThat(RunTimers.stopReason(job.state(), job.newest(1))).isEmpty();
+
+        Task task = job.advance(MINUTE).tasks(1).getLast();
+        assertThat(RunTimers.stopReason(job.state(), task)).contains("timed out after 1m0s");
+        job.shutDownWith(task, STARTED);
+        assertThat(events(job)).singleElement().satisfies(event -> assertThat(event)
+                .containsEntry("task.id", task.getId()).containsEntry("task.error", "timed out after 1m0s")
+                .containsKey("logs"));
+    }
+
+    @Test
+    void aTaskThatAnUpdateStoppedIsNoFailure() {
+        Scenario web = web(1, 5);
+        Task old = web.newest(1);
+        web.update("v2").runAgentSteps(2).shutDownWith(old, STARTED).settle();
+        assertThat(events(web)).isEmpty();
+    }
+
+    @Test
+    void aCrashLoopSharesItsWritesAndChangesNothingElse() {
+        Scenario web = web(100, 5);
+        ClusterState before = web.state();
+        Service service = web.service();
+        int start = web.history().size();
+        String last = "";
+        for (int slot = 1; slot <= 100; slot++) {
+            last = web.newest(slot).getId();
+            web.failWith(slot, STARTED).advance(200);
+        }
+        web.leaderChange().advance(10_000);
+
+        FailureHistory history = TaskFailures.of(web.state(), service.getId());
+        assertThat(history.getFailedCount()).isEqualTo(100);
+        assertThat(history.getRetainedList().getLast().getTask().getId()).isEqualTo(last);
+        assertThat(web.history().stream().skip(start).flatMap(written -> written.getMutationsList().stream()))
+                .filteredOn(Mutation::hasPutRevision).hasSizeLessThan(10);
+        assertThat(web.service()).isEqualTo(service);
+        Revision revision = web.state().currentRevision(service).orElseThrow();
+        assertThat(TaskFailures.hasOtherChanges(before, revision)).isFalse();
+        assertThat(TaskFailures.hasOtherChanges(before, revision.toBuilder().clearTask().build())).isTrue();
+    }
+
+    @Test
+    void theRecordOutlivesARollback() {
+        Scenario web = web(1, 0).settleFor(MINUTE).update("v2").settleFor(MINUTE);
+        String crashed = crash(web, 1);
+        web.rollback().settleFor(MINUTE);
+        String second = crash(web, 1);
+        assertThat(retained(web)).containsExactly(crashed, second);
+        assertThat(accountedFor(events(web.advance(HOUR)))).isEqualTo(2);
     }
 
     @Test

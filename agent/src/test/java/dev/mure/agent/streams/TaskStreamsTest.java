@@ -2,16 +2,32 @@ package dev.mure.agent.streams;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import dev.mure.agent.runtime.ContainerState;
 import dev.mure.agent.runtime.FakeRuntime;
 import dev.mure.agent.runtime.NodeScope;
+import dev.mure.agent.runtime.RunningCommand;
+import dev.mure.v1.AgentStreamMessage;
+import dev.mure.v1.DispatchGrpc;
 import dev.mure.v1.OpenStream;
+import dev.mure.v1.TaskInput;
+import dev.mure.v1.TaskOutput;
+import io.grpc.Server;
+import io.grpc.Status;
 import io.grpc.inprocess.InProcessChannelBuilder;
+import io.grpc.inprocess.InProcessServerBuilder;
+import io.grpc.stub.StreamObserver;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.Semaphore;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 class TaskStreamsTest {
 
@@ -31,6 +47,86 @@ class TaskStreamsTest {
                 connection.setSoTimeout(60_000);
                 assertThat(connection.getInputStream().read()).isEqualTo(-1);
             }
+        }
+    }
+
+    @Test
+    @Timeout(60)
+    void acknowledgesInputAndEndsACommandThatHasStoppedReadingIt() throws Exception {
+        Manager manager = new Manager();
+        String address = InProcessServerBuilder.generateName();
+        Server server = InProcessServerBuilder.forName(address).addService(manager).build().start();
+        ReadsTwoChunks command = new ReadsTwoChunks();
+        try (TaskStreams streams = new TaskStreams(new FakeRuntime(), () -> new NodeScope("cluster", "node"),
+                name -> InProcessChannelBuilder.forName(name).build())) {
+            OpenStream.Builder request = OpenStream.newBuilder().setStreamId("s").setManagerAddress(address);
+            request.getRunBuilder().getCommandBuilder().setAcknowledgeInput(true);
+            streams.openRun(request.build(), command);
+            assertThat(manager.received.take().getStreamId()).isEqualTo("s");
+
+            StreamObserver<TaskInput> input = manager.input.get();
+            for (int i = 0; i < 34; i++) {
+                input.onNext(TaskInput.newBuilder().setData(ByteString.copyFromUtf8("x")).build());
+            }
+            AgentStreamMessage acknowledgement =
+                    AgentStreamMessage.newBuilder().setOutput(TaskOutput.getDefaultInstance()).build();
+            assertThat(manager.received.take()).isEqualTo(acknowledgement);
+            assertThat(manager.received.take()).isEqualTo(acknowledgement);
+
+            input.onError(Status.CANCELLED.asException());
+            command.closed.await();
+            assertThat(manager.received).isEmpty();
+        } finally {
+            server.shutdownNow();
+        }
+    }
+
+    private static final class ReadsTwoChunks implements RunningCommand {
+        private final Semaphore chunks = new Semaphore(2);
+        private final CountDownLatch closed = new CountDownLatch(1);
+
+        @Override
+        public TaskOutput read() throws InterruptedException {
+            closed.await();
+            return TaskOutput.newBuilder().setExitCode(143).build();
+        }
+
+        @Override
+        public void write(TaskInput input) throws InterruptedException {
+            chunks.acquire();
+        }
+
+        @Override
+        public void close() {
+            closed.countDown();
+        }
+    }
+
+    private static final class Manager extends DispatchGrpc.DispatchImplBase
+            implements
+                StreamObserver<AgentStreamMessage> {
+        private final CompletableFuture<StreamObserver<TaskInput>> input = new CompletableFuture<>();
+        private final BlockingQueue<AgentStreamMessage> received = new LinkedBlockingQueue<>();
+
+        @Override
+        public StreamObserver<AgentStreamMessage> serveStream(StreamObserver<TaskInput> responses) {
+            input.complete(responses);
+            return this;
+        }
+
+        @Override
+        public void onNext(AgentStreamMessage message) {
+            received.add(message);
+        }
+
+        @Override
+        public void onError(Throwable error) {
+            // The test ends the call.
+        }
+
+        @Override
+        public void onCompleted() {
+            // The test ends the call.
         }
     }
 }

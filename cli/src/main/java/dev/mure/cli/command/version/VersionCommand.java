@@ -9,6 +9,8 @@ import dev.mure.v1.Cluster;
 import dev.mure.v1.Consistency;
 import dev.mure.v1.GetClusterRequest;
 import dev.mure.v1.GetClusterResponse;
+import dev.mure.v1.GetSwarmStatusRequest;
+import dev.mure.v1.GetSwarmStatusResponse;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** {@code mure version}. */
@@ -28,6 +30,14 @@ public final class VersionCommand implements Command {
                         + "\n OS/Arch:       " + System.getProperty("os.name").toLowerCase(java.util.Locale.ROOT) + "/"
                         + System.getProperty("os.arch") + "\n");
         invocation.out().flush();
+        if (invocation.usesDeployCertificate()) {
+            // It may not read the cluster's record.
+            GetSwarmStatusResponse status = invocation.client().call(
+                    GetSwarmStatusRequest.newBuilder().setOwnView(true).build(),
+                    GetSwarmStatusResponse.getDefaultInstance());
+            invocation.out().append("\nCluster:\n Feature level: " + status.getFeatureLevel() + "\n");
+            return ExitCode.OK;
+        }
         GetClusterResponse response = invocation.client()
                 .call(GetClusterRequest.newBuilder().setConsistency(Consistency.CONSISTENCY_STALE).build(),
                         GetClusterResponse.getDefaultInstance());

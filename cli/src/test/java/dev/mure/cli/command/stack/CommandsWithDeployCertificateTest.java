@@ -7,6 +7,7 @@ import dev.mure.cli.testing.CliRun;
 import dev.mure.cli.testing.FakeTime;
 import dev.mure.cli.testing.StubHttpManager;
 import dev.mure.v1.DeployStackResponse;
+import dev.mure.v1.GetServiceResponse;
 import dev.mure.v1.GetSwarmStatusResponse;
 import dev.mure.v1.ListStacksResponse;
 import dev.mure.v1.RolloutFailure;
@@ -46,7 +47,8 @@ class CommandsWithDeployCertificateTest {
 
     @BeforeEach
     void startManager() throws IOException {
-        manager = StubHttpManager.onTcp().respond("GetSwarmStatus", GetSwarmStatusResponse.getDefaultInstance());
+        manager = StubHttpManager.onTcp().respond("GetSwarmStatus",
+                GetSwarmStatusResponse.newBuilder().setFeatureLevel(15).build());
     }
 
     @AfterEach
@@ -80,6 +82,17 @@ class CommandsWithDeployCertificateTest {
         assertThat(run.exitCode()).isEqualTo(ExitCode.FAILURE);
         assertThat(run.err()).contains("use an admin or read-only certificate").hasLineCount(1);
         assertThat(manager.requests()).isEmpty();
+    }
+
+    @Test
+    void versionAndInspectNeedNoClosedMethod() throws IOException {
+        GetServiceResponse.Builder service = GetServiceResponse.newBuilder();
+        service.getServiceBuilder().getSpecBuilder().setName("shop_web").getTaskBuilder().addNetworksBuilder()
+                .setTarget("network1");
+        manager.respond("GetService", service.build());
+
+        assertThat(mure("version").out()).endsWith("Cluster:\n Feature level: 15\n");
+        assertThat(mure("service", "inspect", "--pretty", "shop_web").out()).contains("network1");
     }
 
     @Test

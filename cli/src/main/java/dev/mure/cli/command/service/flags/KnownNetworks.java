@@ -21,9 +21,9 @@ public record KnownNetworks(List<NetworkView> networks) {
 
     private static final String REMOVE_FLAG = "--network-rm";
 
-    /** Fetches the networks if the spec references any. */
+    /** Fetches the networks if the spec references any, and the caller may list them. */
     public static KnownNetworks of(ServiceSpec spec, Invocation invocation, Consistency consistency) {
-        return spec.getTask().getNetworksCount() == 0
+        return spec.getTask().getNetworksCount() == 0 || invocation.usesDeployCertificate()
                 ? NONE
                 : new KnownNetworks(invocation.client()
                         .call(ListNetworksRequest.newBuilder().setConsistency(consistency).build(),

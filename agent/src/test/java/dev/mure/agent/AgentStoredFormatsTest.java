@@ -33,7 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Checks that the on-disk data of released agent versions can be read in full. The samples were created by the
  * {@code store} scripts in the manager's tests.
  */
-class AgentStoredFormatsTest {
+public class AgentStoredFormatsTest {
 
     private static final String CLUSTER = "3165lt8dfk0kzo4o070kikeka";
     private static final String NODE = "z5tev639d1zdwn2fgqm57p850";
@@ -43,7 +43,7 @@ class AgentStoredFormatsTest {
 
     @Test
     void opensAnAgentDirectoryOfFormat1() throws Exception {
-        unpack("format-1.zip");
+        unpack("format-1.zip", directory);
         try (ClusterFile file = ClusterFile.open(directory.resolve("agent"))) {
             assertThat(file.record()).returns(CLUSTER, ClusterRecord::clusterId)
                     .returns(List.of("127.73.7.1:17370"), ClusterRecord::managers);
@@ -59,7 +59,7 @@ class AgentStoredFormatsTest {
 
     @Test
     void opensAnImageStoreOfFormat1() throws Exception {
-        unpack("pushed-images-1.zip");
+        unpack("pushed-images-1.zip", directory);
         try (PushedImageStore images = new PushedImageStore(directory, Optional.of(new FakeImageLoader()))) {
             images.start(address -> InProcessChannelBuilder.forName(address).build(), Set::of);
 
@@ -70,7 +70,7 @@ class AgentStoredFormatsTest {
 
     @Test
     void opensTheHistoryPositionAndTheMeshKeyOfLevel14() throws Exception {
-        unpack("level-14.zip");
+        unpack("level-14.zip", directory);
         Path state = directory.resolve("agent");
 
         try (ClusterFile file = ClusterFile.open(state)) {
@@ -82,7 +82,7 @@ class AgentStoredFormatsTest {
 
     @Test
     void opensTheLogsOfFailedTasksOfFormat1() throws Exception {
-        unpack("failed-task-logs-1.zip");
+        unpack("failed-task-logs-1.zip", directory);
         List<LogLine> lines = new ArrayList<>();
         try (ProcessRuntime runtime = new ProcessRuntime(directory, directory.resolve("process"), "test");
                 FailedTaskLogs logs = FailedTaskLogs.open(directory.resolve("failed-task-logs"), runtime.access(),
@@ -95,8 +95,9 @@ class AgentStoredFormatsTest {
                 .containsExactly("1798572000.1 false started\n", "1798572000.2 true out of cheese\n");
     }
 
-    private void unpack(String name) throws IOException {
-        try (InputStream in = Objects.requireNonNull(getClass().getResourceAsStream("/stored/" + name));
+    public static void unpack(String name, Path directory) throws IOException {
+        try (InputStream in =
+                Objects.requireNonNull(AgentStoredFormatsTest.class.getResourceAsStream("/stored/" + name));
                 ZipInputStream zip = new ZipInputStream(in)) {
             for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
                 Path target = directory.resolve(entry.getName());

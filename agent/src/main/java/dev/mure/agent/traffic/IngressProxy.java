@@ -77,6 +77,7 @@ public final class IngressProxy implements RouteListener, PortLocator, AutoClose
     private final TunnelServer tunnelServer;
     private final TunnelDialer tunnelDialer;
     private final TunnelListeners tunnelListeners;
+    private final String nodeId;
     private final PortListeners listeners;
     private final ConnectionLimiter connectionLimiter;
     private final FlowLimiter flowLimiter;
@@ -106,6 +107,7 @@ public final class IngressProxy implements RouteListener, PortLocator, AutoClose
         this.localDialer = localDialer;
         connectionLimiter = new ConnectionLimiter(budget.maxConnections());
         flowLimiter = new FlowLimiter(budget);
+        this.nodeId = nodeId;
         loadBalancer = new LoadBalancer(nodeId);
         Predicate<String> isRemoved = node -> loadBalancer.table().routes().removedNodes().contains(node);
         tunnelServer =
@@ -193,7 +195,10 @@ public final class IngressProxy implements RouteListener, PortLocator, AutoClose
 
     /** Opens a stream to the node that serves a volume. */
     public CompletableFuture<TunnelStream> connectToVolume(VolumeSource source, VolumeStreamRequest request) {
-        return tunnelDialer.connectToVolume(loops.next(), source, request);
+        String address =
+                source.getNodeId().equals(nodeId) ? tunnelListeners.localAddress() : source.getTrafficAddress();
+        return tunnelDialer.connectToVolume(loops.next(), source.toBuilder().setTrafficAddress(address).build(),
+                request);
     }
 
     /** Returns true if this host supports connecting to tasks from the clients' addresses. */

@@ -122,13 +122,15 @@ public final class AgentVolumes implements TunnelServer.VolumeAcceptor, AutoClos
         return runtime.volumeHost().isPresent() && Files.isDirectory(directory);
     }
 
-    /** Describes what this node can do. Cheap enough for every heartbeat. */
+    /** Describes what this node can do. Cheap enough for every heartbeat: versions count only after the first order. */
     public VolumeSupport support() {
         String problem = engineProblem();
         if (!problem.isEmpty()) {
             return VolumeSupport.newBuilder().setProblem(problem).build();
         }
-        return VolumeSupport.newBuilder().setProblem(rsync.problem()).setRestic(restic.problem().isEmpty()).build();
+        boolean used = components.isPresent();
+        return VolumeSupport.newBuilder().setProblem(rsync.problem(used)).setRestic(restic.problem(used).isEmpty())
+                .build();
     }
 
     private String engineProblem() {
@@ -230,7 +232,7 @@ public final class AgentVolumes implements TunnelServer.VolumeAcceptor, AutoClos
             VolumeDirectories volumes =
                     new VolumeDirectories(runtime.volumeHost().orElseThrow(), scope.nodeId(), directory);
             BackupStore backups = new BackupStore(volumes, scope.clusterId(), settings);
-            BeforeCommand before = new BeforeCommand(runtime, scope.nodeId(), settings.beforeTimeout());
+            BeforeCommand before = new BeforeCommand(runtime, volumes, settings.beforeTimeout());
             components = Optional.of(
                     new Components(volumes, backups, new VolumeServer(volumes, before, settings, this::requireRsync),
                             new VolumeOrderRunner(this, volumes, backups, dialer, settings, results)));

@@ -74,9 +74,11 @@ final class BackupStore {
         if (mirror.mark().isEmpty()) {
             catchUp(reader);
         }
-        reader.runBefore();
+        // Without its command, a backup is consistent only if the tasks stay stopped.
+        VolumePassRequest.Kind last =
+                reader.runBefore() ? VolumePassRequest.Kind.PAUSED : VolumePassRequest.Kind.STOPPED;
         catchUp(reader);
-        VolumeReader.Pass paused = reader.pass(VolumePassRequest.Kind.PAUSED);
+        VolumeReader.Pass paused = reader.pass(last);
         long size = TreeSize.of(mirror.data(), ToolProcess.Check.NONE).getSizeBytes();
         VolumeResult.Builder result = VolumeResult.newBuilder().setPause(ProtoTime.toProto(paused.pause()));
         for (BackupRepository repository : order.getBackup().getRepositoriesList()) {

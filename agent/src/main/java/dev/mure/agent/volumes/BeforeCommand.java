@@ -17,7 +17,7 @@ import java.util.Set;
 import java.util.UUID;
 
 /** Runs the command that precedes a backup in a task, with the task's user, environment and secrets. */
-record BeforeCommand(ContainerRuntime runtime, String nodeId, Duration timeout) {
+record BeforeCommand(ContainerRuntime runtime, VolumeDirectories volumes, Duration timeout) {
 
     private static final int MAX_ERROR_CHARS = 1 << 10;
     private static final Set<Integer> NOT_EXECUTABLE = Set.of(126, 127);
@@ -27,7 +27,7 @@ record BeforeCommand(ContainerRuntime runtime, String nodeId, Duration timeout) 
     /** Runs the command in the first of the tasks that has the program, because a sidecar may mount the volume too. */
     void run(VolumeOrder order, List<VolumeUser> tasks, ToolProcess.Check check)
             throws IOException, ContainerRuntimeException, InterruptedException {
-        String error = "no task runs on volume " + order.getVolume() + ", so the command before the backup cannot run";
+        String error = "";
         for (VolumeUser task : tasks) {
             Outcome outcome = execute(task, order.getServe().getBeforeList(), check);
             if (outcome.exitCode() == 0) {
@@ -44,11 +44,11 @@ record BeforeCommand(ContainerRuntime runtime, String nodeId, Duration timeout) 
 
     private Outcome execute(VolumeUser task, List<String> command, ToolProcess.Check check)
             throws IOException, ContainerRuntimeException, InterruptedException {
-        CommandProcesses processes = CommandProcesses.of(nodeId, "before-" + UUID.randomUUID());
+        CommandProcesses processes = CommandProcesses.of(volumes.nodeId(), "before-" + UUID.randomUUID());
         Deadline deadline = Deadline.after(timeout);
         boolean exited = false;
-        try (RunningCommand running = runtime.access().exec(task.container(),
-                TaskCommand.newBuilder().addAllCommand(command).addEnv(processes.variable()).build())) {
+        try (RunningCommand running =
+                start(task, TaskCommand.newBuilder().addAllCommand(command).addEnv(processes.variable()).build())) {
             Outcome outcome = ToolProcess.await(ToolProcess.background(() -> read(running)), () -> {
                 check.run();
                 if (deadline.isExpired()) {
@@ -62,6 +62,16 @@ record BeforeCommand(ContainerRuntime runtime, String nodeId, Duration timeout) 
             if (!exited) {
                 processes.terminate();
             }
+        }
+    }
+
+    private RunningCommand start(VolumeUser task, TaskCommand command)
+            throws ContainerRuntimeException, InterruptedException {
+        volumes.pauseLock().lockInterruptibly();
+        try {
+            return runtime.access().exec(task.container(), command);
+        } finally {
+            volumes.pauseLock().unlock();
         }
     }
 

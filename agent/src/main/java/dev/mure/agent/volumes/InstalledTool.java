@@ -5,6 +5,9 @@ import java.io.File;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.TimeoutException;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -14,6 +17,9 @@ final class InstalledTool {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
     private static final Pattern VERSION = Pattern.compile("([0-9]{1,4})\\.([0-9]{1,4})\\.([0-9]{1,4})");
+    /** One program from each of the other packages that orders need. */
+    private static final List<Map.Entry<String, String>> HELPERS = List.of(Map.entry("setpriv", "util-linux"),
+            Map.entry("find", "findutils"), Map.entry("sed", "sed"), Map.entry("comm", "coreutils"));
 
     private final String name;
     private final String versionArgument;
@@ -40,18 +46,31 @@ final class InstalledTool {
     }
 
     /** Returns why the program cannot be used, with what to do; empty if it can. */
-    synchronized String problem() {
-        for (String directory : searchPath.split(":", -1)) {
-            File file = new File(directory, name);
-            if (file.isAbsolute() && file.isFile() && file.canExecute()) {
-                String identity = file + " " + file.lastModified() + " " + file.length();
-                if (!identity.equals(checkedFile)) {
-                    check(file, identity);
-                }
-                return problem;
+    String problem() {
+        return problem(true);
+    }
+
+    /** @param checkVersion false to start no process */
+    synchronized String problem(boolean checkVersion) {
+        Optional<File> file = locate(name);
+        if (file.isEmpty()) {
+            return name + " is not installed: install " + name + " " + minimum + " or later";
+        }
+        for (Map.Entry<String, String> helper : HELPERS) {
+            if (locate(helper.getKey()).isEmpty()) {
+                return helper.getKey() + " is not installed: install " + helper.getValue();
             }
         }
-        return name + " is not installed: install " + name + " " + minimum + " or later";
+        String identity = file.get() + " " + file.get().lastModified() + " " + file.get().length();
+        if (checkVersion && !identity.equals(checkedFile)) {
+            check(file.get(), identity);
+        }
+        return problem;
+    }
+
+    private Optional<File> locate(String program) {
+        return Arrays.stream(searchPath.split(":", -1)).map(directory -> new File(directory, program))
+                .filter(file -> file.isAbsolute() && file.isFile() && file.canExecute()).findFirst();
     }
 
     private void check(File file, String identity) {

@@ -14,7 +14,7 @@ import java.nio.file.Path;
  */
 record Mirror(Path data) {
 
-    /** Returns the source's mark; empty if no pass has begun. */
+    /** Returns the source's mark; empty if any file may differ. */
     String mark() throws IOException {
         return read("mure-mark");
     }
@@ -32,6 +32,26 @@ record Mirror(Path data) {
         if (!completedBy().equals(orderId)) {
             DurableFiles.replace(data.resolveSibling("mure-complete"), orderId);
         }
+    }
+
+    /**
+     * Precedes a pass. If the host has restarted during the previous one, files may have the right size and time but
+     * not their content, so the mark is dropped.
+     */
+    void beginWriting() throws IOException {
+        String boot = Files.readString(Path.of("/proc/sys/kernel/random/boot_id"));
+        String unsynced = read("mure-unsynced");
+        if (!unsynced.equals(boot)) {
+            if (!unsynced.isEmpty()) {
+                setMark("");
+            }
+            DurableFiles.replace(data.resolveSibling("mure-unsynced"), boot);
+        }
+    }
+
+    void endWriting() throws IOException, InterruptedException {
+        sync();
+        Files.delete(data.resolveSibling("mure-unsynced"));
     }
 
     /** Writes the copy to the disk. */

@@ -98,14 +98,20 @@ final class Restic {
         space.run();
         StringBuilder id = new StringBuilder();
         // Restic records the owner and mode of a directory only if it is named from its parent.
-        require(run(DurableFiles.directoryOf(data),
+        Result saved = run(DurableFiles.directoryOf(data),
                 List.of("backup", "--json", HOST, "--time=" + TIME.format(time), "--tag=" + SIZE_TAG + sizeBytes, DATA),
                 output -> ToolProcess.readLines(output, line -> {
                     Matcher summary = SNAPSHOT_ID.matcher(line);
                     if (summary.find()) {
                         id.append(summary.group(1));
                     }
-                }), space));
+                }), space);
+        if (saved.exitCode() != 0 && !id.isEmpty()) {
+            // Restic saves a snapshot even if it could not read all files, and a restore would choose that one.
+            var _ = run(directory, List.of("forget", "--quiet", id.toString()), OutputReader.DISCARD,
+                    within(settings.repositoryTimeout()));
+        }
+        require(saved);
         return find(id.toString());
     }
 

@@ -5,6 +5,7 @@ import dev.mure.agent.runtime.ContainerRuntimeException;
 import dev.mure.agent.runtime.VolumeHost.ContainerPause;
 import dev.mure.agent.runtime.VolumeHost.VolumeUser;
 import dev.mure.features.ProtoTime;
+import dev.mure.node.Deadline;
 import dev.mure.node.DurableFiles;
 import dev.mure.node.template.GoDuration;
 import dev.mure.v1.VolumeFrame;
@@ -20,6 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Supplier;
 
 /** The source's side of one admitted volume stream. */
 final class ServedStream {
@@ -61,7 +63,12 @@ final class ServedStream {
         if (request.hasPass()) {
             pause = pass(data, request.getPass());
         } else if (order.getServe().getBeforeCount() > 0) {
-            before.run(order, tasks(), channel::requireOpen);
+            List<VolumeUser> tasks = tasks();
+            if (tasks.isEmpty()) {
+                channel.send(VolumeFrame.newBuilder().setBeforeSkipped(true));
+                return;
+            }
+            before.run(order, tasks, channel::requireOpen);
         }
         channel.send(VolumeFrame.newBuilder().setFinished(ProtoTime.toProto(pause)));
     }
@@ -90,12 +97,18 @@ final class ServedStream {
             case LIVE -> transfer(data, started.setChanging(true), since, ToolProcess.Check.NONE);
             case STOPPED -> {
                 requireUnused();
-                transfer(data, started, since, ToolProcess.Check.NONE);
+                transferUnchanged(data, started, since, ToolProcess.Check.NONE);
                 requireUnused();
             }
             case PAUSED -> {
                 if (limit.isPositive()) {
-                    pause = transferPaused(data, started, since, limit);
+                    volumes.pauseLock().lockInterruptibly();
+                    try {
+                        channel.requireOpen();
+                        pause = transferPaused(data, started, since, limit);
+                    } finally {
+                        volumes.pauseLock().unlock();
+                    }
                 } else {
                     transfer(data, started.setChanging(true), since, ToolProcess.Check.NONE);
                 }
@@ -118,30 +131,55 @@ final class ServedStream {
 
     private Duration transferPaused(Path data, VolumePassStarted.Builder started, Optional<Instant> since,
             Duration limit) throws IOException, ContainerRuntimeException, InterruptedException {
-        List<ContainerRef> running = runningTasks();
+        // Whoever has paused a task already resumes it.
+        List<ContainerRef> running =
+                tasks().stream().filter(task -> !task.paused()).map(VolumeUser::container).toList();
         if (running.isEmpty()) {
-            transfer(data, started, since, ToolProcess.Check.NONE);
-            requireNoRunningTask();
+            transferUnchanged(data, started, since, ToolProcess.Check.NONE);
             return Duration.ZERO;
         }
-        VolumeException exceeded = VolumeException.permanent("the pause ended before volume " + order.getVolume()
-                + " was copied: its limit is " + GoDuration.format(limit) + "; raise --backup-max-pause");
+        // The guard resumes the tasks up to a tenth of the limit early.
+        Deadline nearLimit = Deadline.after(limit.minus(limit.dividedBy(10)));
+        Supplier<VolumeException> ended = () -> nearLimit.isExpired()
+                ? VolumeException.permanent("the pause ended before volume " + order.getVolume()
+                        + " was copied: its limit is " + GoDuration.format(limit) + "; raise --backup-max-pause")
+                : VolumeException.retryable(
+                        "a task on volume " + order.getVolume() + " was stopped or resumed during the pause");
         Path record = volumes.recordPause(running);
         try (ContainerPause pause = volumes.host().pause(running, limit)) {
-            ToolProcess.Check stillPaused = () -> {
-                if (pause.isOver()) {
-                    throw exceeded;
-                }
-            };
-            transfer(data, started, since, stillPaused);
-            List<ContainerRef> others = runningTasks();
-            Duration duration = pause.end().orElseThrow(() -> exceeded);
-            if (!others.isEmpty()) {
-                throw taskStarted();
+            try {
+                transferUnchanged(data, started, since, () -> {
+                    if (pause.isOver()) {
+                        throw ended.get();
+                    }
+                });
+            } catch (VolumeException e) {
+                throw pause.end().isEmpty() ? ended.get() : e; // The end of the pause explains a change.
             }
-            return duration;
+            return pause.end().orElseThrow(ended);
         } finally {
             Files.deleteIfExists(record);
+        }
+    }
+
+    /** Fails if anything wrote meanwhile, such as a short job, a container that is no task, or a process of the host. */
+    private void transferUnchanged(Path data, VolumePassStarted.Builder started, Optional<Instant> since,
+            ToolProcess.Check check) throws IOException, InterruptedException {
+        Instant began = Instant.now();
+        transfer(data, started, since, check);
+        // Later times are from before the clock was set back.
+        Instant horizon = Instant.now().plus(Duration.ofMinutes(10));
+        try (ToolProcess find = ToolProcess.start(data, List.of("find", ".", "-xdev", "-newerct", began.toString(), "!",
+                "-newerct", horizon.toString(), "-print", "-quit"))) {
+            List<String> changed = new ArrayList<>();
+            int exitCode = find.readOutput(changed::add, check);
+            if (!changed.isEmpty()) {
+                throw VolumeException.retryable("volume " + order.getVolume() + " changed during its last pass, at "
+                        + changed.getFirst() + ": stop what else writes to it");
+            }
+            if (exitCode != 0) {
+                throw VolumeException.retryable(find.firstMessage());
+            }
         }
     }
 
@@ -173,21 +211,6 @@ final class ServedStream {
         if (!order.getServe().getMirror()) {
             volumes.requireUnused(order.getVolume());
         }
-    }
-
-    private void requireNoRunningTask() throws VolumeException, ContainerRuntimeException, InterruptedException {
-        if (!runningTasks().isEmpty()) {
-            throw taskStarted();
-        }
-    }
-
-    private VolumeException taskStarted() {
-        return VolumeException.retryable("a task started on volume " + order.getVolume() + " during the copy");
-    }
-
-    /** Omits tasks that are paused already: whoever paused them resumes them. */
-    private List<ContainerRef> runningTasks() throws ContainerRuntimeException, InterruptedException {
-        return tasks().stream().filter(task -> !task.paused()).map(VolumeUser::container).toList();
     }
 
     private List<VolumeUser> tasks() throws ContainerRuntimeException, InterruptedException {

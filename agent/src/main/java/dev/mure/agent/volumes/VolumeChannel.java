@@ -142,8 +142,12 @@ final class VolumeChannel implements AutoCloseable {
     ExitCodes relay(ToolProcess tool, ToolProcess.Check check) throws IOException, InterruptedException {
         Future<Integer> local = sendOutput(tool);
         Future<Integer> remote = ToolProcess.background(() -> {
-            try (OutputStream toolInput = new ToolInput(tool.input())) {
-                return receiveOutput(toolInput);
+            while (true) {
+                VolumeFrame frame = receive(VolumeFrame.KindCase.DATA, VolumeFrame.KindCase.EXIT_CODE);
+                feed(tool.input(), frame);
+                if (frame.hasExitCode()) {
+                    return frame.getExitCode();
+                }
             }
         });
         int remoteCode = ToolProcess.await(remote, check);
@@ -171,36 +175,16 @@ final class VolumeChannel implements AutoCloseable {
     }
 
     /** Discards the input of a program that has exited, because its exit code explains more than a broken pipe. */
-    private static final class ToolInput extends OutputStream {
-
-        private final OutputStream pipe;
-
-        ToolInput(OutputStream pipe) {
-            this.pipe = pipe;
-        }
-
-        @Override
-        public void write(int value) {
-            write(new byte[]{(byte) value}, 0, 1);
-        }
-
-        @Override
-        public void write(byte[] bytes, int offset, int length) {
-            try {
-                pipe.write(bytes, offset, length);
-                pipe.flush();
-            } catch (IOException e) {
-                log.trace("Discarding {} bytes", length);
+    private static void feed(OutputStream input, VolumeFrame frame) {
+        try {
+            if (frame.hasExitCode()) {
+                input.close();
+            } else {
+                frame.getData().writeTo(input);
+                input.flush();
             }
-        }
-
-        @Override
-        public void close() {
-            try {
-                pipe.close();
-            } catch (IOException e) {
-                log.trace("The program has exited");
-            }
+        } catch (IOException e) {
+            log.trace("The program has exited");
         }
     }
 }

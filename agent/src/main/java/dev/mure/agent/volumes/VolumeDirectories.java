@@ -10,6 +10,7 @@ import dev.mure.agent.runtime.VolumeMarker.State;
 import dev.mure.node.DurableFiles;
 import dev.mure.v1.AdoptOrder;
 import dev.mure.v1.Label;
+import dev.mure.v1.MarkOrder;
 import dev.mure.v1.VolumeOrder;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -22,6 +23,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -41,6 +44,7 @@ final class VolumeDirectories {
     private final VolumeHost host;
     private final String nodeId;
     private final Path stateDirectory;
+    private final Lock pauseLock = new ReentrantLock(true);
 
     VolumeDirectories(VolumeHost host, String nodeId, Path stateDirectory) {
         this.host = host;
@@ -68,6 +72,18 @@ final class VolumeDirectories {
         return found.isPresent() ? Optional.of(data(found.get())) : Optional.empty();
     }
 
+    private Path get(String volume) throws VolumeException, ContainerRuntimeException, InterruptedException {
+        return find(volume)
+                .orElseThrow(() -> VolumeException.permanent("volume " + volume + " does not exist on this node"));
+    }
+
+    private static void requireCurrent(VolumeOrder order, VolumeMarker marker, long generation) throws VolumeException {
+        Optional<String> refusal = marker.refusal(order.getVolume(), generation);
+        if (refusal.isPresent()) {
+            throw VolumeException.permanent(refusal.get());
+        }
+    }
+
     private static Path data(EngineVolume volume) throws VolumeException {
         return volume.data().orElseThrow(() -> VolumeException.permanent("volume " + volume.name()
                 + " has a driver or driver options: only plain local volumes can be moved and backed up"));
@@ -78,13 +94,9 @@ final class VolumeDirectories {
         if (order.getServe().getMirror()) {
             return completeMirror(order).data();
         }
-        Path data = find(order.getVolume()).orElseThrow(
-                () -> VolumeException.permanent("volume " + order.getVolume() + " does not exist on this node"));
+        Path data = get(order.getVolume());
         VolumeMarker marker = VolumeMarker.read(data);
-        Optional<String> refusal = marker.refusal(order.getVolume(), order.getServe().getGeneration());
-        if (refusal.isPresent()) {
-            throw VolumeException.permanent(refusal.get());
-        }
+        requireCurrent(order, marker, order.getServe().getGeneration());
         if (marker.generation() == 0) {
             VolumeMarker.of(State.CURRENT, 1).write(data);
         }
@@ -104,18 +116,21 @@ final class VolumeDirectories {
         }
     }
 
+    /** Marks a copy as outdated, or as current again. Never vouches for data that is not the expected copy. */
     synchronized void mark(VolumeOrder order) throws IOException, ContainerRuntimeException, InterruptedException {
+        MarkOrder mark = order.getMark();
         Optional<Path> data = find(order.getVolume());
-        if (data.isEmpty()) {
+        VolumeMarker marker = data.isPresent() ? VolumeMarker.read(data.get()) : VolumeMarker.NONE;
+        if (mark.getOutdated()) {
+            if (data.isPresent() && marker.state() == State.CURRENT) {
+                VolumeMarker.of(State.OUTDATED, marker.generation()).write(data.get());
+            }
             return;
         }
-        VolumeMarker marker = VolumeMarker.read(data.get());
-        boolean hasData = marker.state() == State.CURRENT || marker.state() == State.OUTDATED;
-        boolean adoptedNow = !marker.operation().isEmpty() && marker.operation().equals(order.getOperationId());
-        if (hasData && !adoptedNow) {
-            VolumeMarker.of(order.getMark().getOutdated() ? State.OUTDATED : State.CURRENT,
-                    order.getMark().getGeneration()).write(data.get());
-        }
+        requireCurrent(order,
+                marker.state() == State.OUTDATED ? VolumeMarker.of(State.CURRENT, marker.generation()) : marker,
+                mark.getExpectedGeneration());
+        VolumeMarker.of(State.CURRENT, mark.getGeneration()).write(get(order.getVolume()));
     }
 
     // --- Mirrors
@@ -132,9 +147,14 @@ final class VolumeDirectories {
 
     /** Creates the order's mirror if it is missing. Fails if the mirror could never replace this node's volume. */
     Mirror mirror(VolumeOrder order) throws IOException, ContainerRuntimeException, InterruptedException {
-        var _ = find(order.getVolume());
+        Optional<Path> replaced = find(order.getVolume()).filter(Files::exists);
         Path data = data(
                 host.create(mirrorName(order), Map.of(MIRROR_LABEL, nodeId, MIRROR_VOLUME_LABEL, order.getVolume())));
+        if (replaced.isPresent() && (Files.isSymbolicLink(replaced.get())
+                || !Files.getAttribute(replaced.get(), "unix:dev").equals(Files.getAttribute(data, "unix:dev")))) {
+            throw VolumeException.permanent(replaced.get() + " is a symbolic link or is on another file system, so it"
+                    + " cannot be replaced: make it a plain directory, or choose another node");
+        }
         return new Mirror(data);
     }
 
@@ -168,13 +188,17 @@ final class VolumeDirectories {
 
     /** A placeholder's marker names its node in place of an operation. */
     boolean isPlaceholder(EngineVolume volume) {
+        VolumeMarker marker = volume.data().map(VolumeDirectories::markerOrNone).orElse(VolumeMarker.NONE);
+        return marker.state() == State.PLACEHOLDER && marker.operation().equals(nodeId);
+    }
+
+    /** Data with an unreadable marker counts as unknown data, which is never deleted. */
+    private static VolumeMarker markerOrNone(Path data) {
         try {
-            VolumeMarker marker =
-                    volume.data().isPresent() ? VolumeMarker.read(volume.data().get()) : VolumeMarker.NONE;
-            return marker.state() == State.PLACEHOLDER && marker.operation().equals(nodeId);
+            return VolumeMarker.read(data);
         } catch (IOException e) {
-            log.debug("Volume {}: cannot read its marker", volume.name(), e);
-            return false;
+            log.debug("Cannot read the marker of {}", data, e);
+            return VolumeMarker.NONE;
         }
     }
 
@@ -210,7 +234,7 @@ final class VolumeDirectories {
     synchronized boolean adopt(VolumeOrder order) throws IOException, ContainerRuntimeException, InterruptedException {
         AdoptOrder adopt = order.getAdopt();
         Path data = findOrReserve(order.getVolume(), adopt.getLabelsList());
-        VolumeMarker marker = VolumeMarker.read(data);
+        VolumeMarker marker = markerOrNone(data);
         boolean begun = marker.operation().equals(order.getOperationId());
         if (begun && marker.state() == State.CURRENT) {
             return marker.setAside();
@@ -253,6 +277,14 @@ final class VolumeDirectories {
     }
 
     // --- Pauses
+
+    /**
+     * Is held during a pause, and while a command starts in a task. The volumes of one task are often due together, and
+     * a paused container can neither be paused again nor start a command.
+     */
+    Lock pauseLock() {
+        return pauseLock;
+    }
 
     /** Records a pause in a file, in case its guard is killed together with the agent. The caller deletes the file. */
     Path recordPause(List<ContainerRef> containers) throws IOException {

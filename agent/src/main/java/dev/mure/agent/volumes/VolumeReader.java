@@ -95,11 +95,11 @@ final class VolumeReader {
         this.progress = progress;
     }
 
-    /** Has the source run the backup's {@code before} command, if there is one. */
-    void runBefore() throws IOException, InterruptedException {
+    /** Has the source run the backup's {@code before} command, if there is one. Returns false if no task could run it. */
+    boolean runBefore() throws IOException, InterruptedException {
         try (VolumeChannel channel = connect()) {
             channel.send(VolumeFrame.newBuilder().setBefore(true));
-            var _ = channel.receive(VolumeFrame.KindCase.FINISHED);
+            return channel.receive(VolumeFrame.KindCase.FINISHED, VolumeFrame.KindCase.BEFORE_SKIPPED).hasFinished();
         }
     }
 
@@ -108,6 +108,7 @@ final class VolumeReader {
         changedBytes = 0;
         expectedBytes = 0;
         settings.requireSpace(mirror.data(), 0);
+        mirror.beginWriting();
         boolean first = Mirror.isEmpty(mirror.data());
         // Any mark that the source does not know makes it list all files.
         String mark = first ? "" : Optional.of(mirror.mark()).filter(known -> !known.isEmpty()).orElse("unknown");
@@ -131,7 +132,7 @@ final class VolumeReader {
                     started.getChanging());
             channel.send(VolumeFrame.newBuilder().setFinish(true));
             Duration pause = ProtoTime.toDuration(channel.receive(VolumeFrame.KindCase.FINISHED).getFinished());
-            mirror.sync();
+            mirror.endWriting();
             if (live && listComplete) {
                 mirror.setMark(started.getMark());
             }

@@ -98,6 +98,17 @@ class ResticBackupTest extends VolumeTestBase {
         assertThat(list(keeper, LOCAL).getSnapshotsListed().getSnapshotsList()).isEmpty();
     }
 
+    @Test
+    void anIncompleteSnapshotIsNotKept() throws Exception {
+        wrap("restic", "case \"$*\" in *backup\\ --json*) $REAL \"$@\"; echo unreadable >&2; exit 3;; esac");
+        AgentNode only = node("only");
+        only.fill("echo one > file");
+
+        assertThat(only.succeed(backup(only, LOCAL), serve(only)).getSnapshots(0).getError()).endsWith("unreadable");
+
+        assertThat(list(only, LOCAL).getSnapshotsListed().getSnapshotsList()).isEmpty();
+    }
+
     /** Kills a restic that holds a lock. */
     private void leaveStaleLock(Path repository) throws Exception {
         ProcessBuilder builder =

@@ -43,7 +43,7 @@ class VolumeAdoptionTest extends VolumeTestBase {
         assertThat(VolumeMarker.read(source.host().data(VOLUME)).generation()).isEqualTo(1);
         assertThat(VolumeMarker.read(data).refusal(VOLUME, 0)).isPresent();
         sh(data, "echo image > from-image");
-        source.succeed(order().setMark(MarkOrder.newBuilder().setGeneration(1).setOutdated(true)).build());
+        source.succeed(order().setMark(MarkOrder.newBuilder().setOutdated(true)).build());
         target.restart();
         target.succeed(last);
 
@@ -85,6 +85,44 @@ class VolumeAdoptionTest extends VolumeTestBase {
         assertThat(data.resolve("file")).hasContent("new");
         assertThat(target.host().data("db-before").resolve("file")).hasContent("old");
         assertThat(VolumeMarker.read(data).refusal(VOLUME, 2)).isEmpty();
+    }
+
+    @Test
+    void onlyTheExpectedOutdatedCopyBecomesCurrentAgain() throws Exception {
+        MarkOrder outdated = MarkOrder.newBuilder().setOutdated(true).build();
+        MarkOrder current = MarkOrder.newBuilder().setGeneration(3).setExpectedGeneration(1).build();
+        target.succeed(order().setMark(outdated).build());
+        assertThat(target.execute(order().setMark(current).build()).getError())
+                .startsWith("volume db has lost its data");
+        target.fill("echo image > from-image");
+        target.succeed(order().setMark(outdated).build());
+        assertThat(target.execute(order().setMark(current).build()).getError())
+                .startsWith("volume db has lost its data");
+
+        VolumeMarker.of(State.CURRENT, 1).write(data);
+        target.succeed(order().setMark(outdated).build());
+        assertThat(VolumeMarker.read(data)).isEqualTo(VolumeMarker.of(State.OUTDATED, 1));
+        target.succeed(order().setMark(current).build());
+        target.succeed(order().setMark(current).build());
+        assertThat(VolumeMarker.read(data)).isEqualTo(VolumeMarker.of(State.CURRENT, 3));
+    }
+
+    @Test
+    void dataWithACorruptMarkerIsSetAside() throws Exception {
+        target.fill("echo old > file; echo state= > ../mure-marker");
+        target.succeed(pull(source, true));
+
+        assertThat(target.succeed(adopt()).getSetAside()).isTrue();
+
+        assertThat(target.host().data("db-before").resolve("file")).hasContent("old");
+        assertThat(VolumeMarker.read(data).refusal(VOLUME, 2)).isEmpty();
+    }
+
+    @Test
+    void aDirectoryThatCannotBeReplacedIsRefusedBeforeTheCopy() throws Exception {
+        target.fill("cd ..; mv _data elsewhere; ln -s elsewhere _data");
+
+        assertThat(target.execute(pull(source, false)).getError()).startsWith(data + " is a symbolic link");
     }
 
     @Test

@@ -10,6 +10,7 @@ import dev.mure.v1.DescribeTransfer;
 import dev.mure.v1.MeasureVolume;
 import dev.mure.v1.ServeOrder;
 import dev.mure.v1.VolumeMeasured;
+import dev.mure.v1.VolumeOrder;
 import dev.mure.v1.VolumeResult;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
@@ -20,6 +21,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileTime;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
@@ -153,16 +155,58 @@ class VolumeCopyTest extends VolumeTestBase {
                 : "cannot copy volume db from node source: exit code 0 here, and " + code + " on the source");
     }
 
-    /** Restarts the nodes with an rsync that first runs a script. */
     private void wrapRsync(String script) throws Exception {
-        Path bin = Files.createDirectory(directory.resolve("bin"));
-        Files.writeString(bin.resolve("rsync"),
-                "#!/bin/sh\nREAL=" + sh(bin, "command -v rsync") + script + "\nexec $REAL \"$@\"\n");
-        sh(bin, "chmod +x rsync");
-        searchPath = bin + ":" + searchPath;
-        source.restart();
-        target.restart();
+        wrap("rsync", script);
         source.apply(serve(target));
+    }
+
+    @Test
+    void aWriterThatComesAndGoesFailsTheLastPassOfAMoveAndOfABackup() throws Exception {
+        require(InstalledTool.restic(searchPath).problem());
+        Path data = source.fill("echo one > file");
+        wrapRsync("case \"$*\" in --server*) $REAL \"$@\"; echo two >> " + data + "/file; exit;; esac");
+        String error = "node source: volume db changed during its last pass, at ./file: stop what else writes to it";
+
+        assertThat(target.execute(pull(source, true)).getError()).isEqualTo(error);
+        source.apply(serve(target, Duration.ofMinutes(1)));
+        assertThat(target.execute(backup(source)).getError()).isEqualTo(error);
+    }
+
+    @Test
+    void withoutATaskABackupSkipsItsCommandUnlessOneStartsMeanwhile() throws Exception {
+        require(InstalledTool.restic(searchPath).problem());
+        source.fill("echo one > file");
+        source.apply(serve(target, Duration.ZERO, "dump"));
+        target.succeed(backup(source));
+
+        // A container that could not run the command, as a task that starts later.
+        source.host().users.put(VOLUME, List.of(new VolumeUser(new ContainerRef("", "id"), "late", "", false)));
+        VolumeResult result = target.execute(backup(source));
+
+        assertThat(result.getError()).contains("in use by container late");
+        assertThat(result.getRetryable()).isTrue();
+    }
+
+    @Test
+    void copiesAllFilesAgainIfTheTargetLostPowerDuringAPass() throws Exception {
+        Path data = source.fill("echo one > file");
+        awaitOlderThanAnyMark(data.resolve("file"));
+        target.succeed(pull(source, false));
+        sh(target.mirror(),
+                "echo another boot > ../mure-unsynced; head -c 4 /dev/zero > file; touch -r " + data + "/file file");
+
+        finishAndCompare(data);
+    }
+
+    @Test
+    void aNodeReadsItsOwnVolumeWithoutItsAdvertisedAddress() throws Exception {
+        source.fill("echo one > file");
+        VolumeOrder.Builder pull = pull(source, false).toBuilder();
+        pull.getPullBuilder().getSourceBuilder().clearTrafficAddress();
+
+        source.succeed(pull.build(), serve(source));
+
+        assertThat(source.mirror().resolve("file")).hasContent("one");
     }
 
     @Test

@@ -9,7 +9,6 @@ import dev.mure.agent.runtime.VolumeHost.ContainerPause;
 import dev.mure.agent.runtime.docker.DockerRuntime;
 import dev.mure.agent.runtime.docker.PrivateEngine;
 import dev.mure.features.ProtoTime;
-import dev.mure.v1.ServeOrder;
 import dev.mure.v1.VolumeOrder;
 import dev.mure.v1.VolumeResult;
 import java.nio.file.Files;
@@ -73,11 +72,6 @@ class VolumePauseTest extends VolumeTestBase {
         return host.users(VOLUME).getFirst().paused();
     }
 
-    private VolumeOrder serve(Duration maxPause, String... before) {
-        return order().setServe(ServeOrder.newBuilder().setReaderNodeId("keeper")
-                .setMaxPause(ProtoTime.toProto(maxPause)).addAllBefore(List.of(before))).build();
-    }
-
     @Test
     void aBackupShowsOneMomentAfterItsCommand() throws Exception {
         require(InstalledTool.restic(searchPath).problem());
@@ -85,7 +79,7 @@ class VolumePauseTest extends VolumeTestBase {
         AgentNode source = node("source", runtime);
         AgentNode keeper = node("keeper");
         source.fill("head -c 20000000 /dev/urandom > m");
-        source.apply(serve(TIMEOUT, "sh", "-c", "echo $TOKEN > /data/dump"));
+        source.apply(serve(keeper, TIMEOUT, "sh", "-c", "echo $TOKEN > /data/dump"));
         long began = System.nanoTime();
 
         VolumeResult result = keeper.succeed(backup(source));
@@ -99,18 +93,38 @@ class VolumePauseTest extends VolumeTestBase {
         assertThat(Files.readAllLines(mirror.resolve("a")).size() - Files.readAllLines(mirror.resolve("z")).size())
                 .isBetween(0, 1);
 
-        source.apply(serve(TIMEOUT, "sh", "-c", "echo no such table >&2; exit 3"));
+        source.apply(serve(keeper, TIMEOUT, "sh", "-c", "echo no such table >&2; exit 3"));
         assertThat(keeper.execute(backup(source)).getError())
                 .isEqualTo("node source: the command before the backup exited with code 3 in db.1: no such table");
-        source.apply(serve(TIMEOUT, "missing"));
+        source.apply(serve(keeper, TIMEOUT, "missing"));
         assertThat(keeper.execute(backup(source)).getError()).containsPattern("exited with code 12[67] in db.1");
-        source.apply(serve(TIMEOUT, "sleep", "1234"));
+        source.apply(serve(keeper, TIMEOUT, "sleep", "1234"));
         assertThat(keeper.execute(backup(source)).getError()).endsWith("did not finish within 8s in db.1");
         assertThat(engine.docker("top", task.id())).doesNotContain("sleep 1234");
 
-        source.apply(serve(Duration.ofMillis(1)));
+        source.apply(serve(keeper, Duration.ofMillis(1)));
         assertThat(keeper.execute(backup(source)).getError()).contains("limit").endsWith("--backup-max-pause");
         await().until(() -> !isPaused());
+    }
+
+    @Test
+    void twoVolumesOfOneTaskAreBackedUpTogether() throws Exception {
+        require(InstalledTool.restic(searchPath).problem());
+        engine.docker("rm", "-f", task.id());
+        task = new ContainerRef("task", engine.docker("run", "-d", "--label", "dev.mure.node=source", "-v", "db:/data",
+                "-v", "wal:/wal", PrivateEngine.IMAGE, "sh", "-c", WRITER.replace("/data/z", "/wal/z")).strip());
+        AgentNode source = node("source", runtime);
+        AgentNode keeper = node("keeper");
+        VolumeOrder serve = serve(keeper, TIMEOUT, "sh", "-c", ":");
+        source.apply(serve, serve.toBuilder().setId("serve-wal").setVolume("wal").build());
+        VolumeOrder wal = backup(source).toBuilder().setVolume("wal").build();
+
+        keeper.succeed(backup(source), wal);
+
+        assertThat(keeper.result(wal).getError()).isEmpty();
+        assertThat(isPaused()).isFalse();
+        engine.docker("rm", "-f", task.id());
+        host.delete("wal");
     }
 
     @Test

@@ -201,6 +201,9 @@ class VolumeStreamTest extends VolumeTestBase {
         assertThat(node.execute(pull(node, false)).getError()).isEqualTo(node.volumes.support().getProblem());
 
         sh(bin, "printf '#!/bin/sh\\necho rsync  version 3.1.3  protocol version 31' > rsync; chmod +x rsync");
+        assertThat(node.volumes.support().getProblem()).isEqualTo("setpriv is not installed: install util-linux");
+        sh(bin, "for name in setpriv find sed comm; do ln -s $(command -v $name) .; done");
+        assertThat(node("unused").volumes.support().getProblem()).as("starts no program").isEmpty();
         assertThat(node.volumes.support().getProblem()).isEqualTo("rsync 3.1.3 is too old: install 3.2.3 or later");
         sh(bin, "ln -sf $(command -v rsync) rsync; printf '#!/bin/sh\\necho restic 0.12.1' > restic; chmod +x restic");
         assertThat(node.volumes.support()).isEqualTo(VolumeSupport.getDefaultInstance());

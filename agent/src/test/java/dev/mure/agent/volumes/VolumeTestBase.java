@@ -10,6 +10,7 @@ import dev.mure.agent.runtime.FakeRuntime;
 import dev.mure.agent.runtime.NodeScope;
 import dev.mure.agent.traffic.TestNodes;
 import dev.mure.agent.traffic.TestNodes.TestNode;
+import dev.mure.features.ProtoTime;
 import dev.mure.node.CommandResult;
 import dev.mure.v1.AdoptOrder;
 import dev.mure.v1.AgentQuery;
@@ -24,6 +25,7 @@ import dev.mure.v1.VolumeOrders;
 import dev.mure.v1.VolumeResult;
 import dev.mure.v1.VolumeSource;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -185,6 +187,23 @@ abstract class VolumeTestBase {
 
     VolumeOrder serve(AgentNode reader) {
         return order().setServe(ServeOrder.newBuilder().setReaderNodeId(reader.id)).build();
+    }
+
+    VolumeOrder serve(AgentNode reader, Duration maxPause, String... before) {
+        return order().setServe(ServeOrder.newBuilder().setReaderNodeId(reader.id)
+                .setMaxPause(ProtoTime.toProto(maxPause)).addAllBefore(List.of(before))).build();
+    }
+
+    /** Restarts the nodes with a program that first runs a script. */
+    void wrap(String program, String script) throws Exception {
+        Path bin = Files.createDirectory(directory.resolve("bin"));
+        Files.writeString(bin.resolve(program),
+                "#!/bin/sh\nREAL=" + sh(bin, "command -v " + program) + script + "\nexec $REAL \"$@\"\n");
+        sh(bin, "chmod +x " + program);
+        searchPath = bin + ":" + searchPath;
+        for (AgentNode node : nodes) {
+            node.restart();
+        }
     }
 
     VolumeOrder pull(AgentNode source, boolean last) {

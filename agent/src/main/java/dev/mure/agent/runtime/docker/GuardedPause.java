@@ -148,9 +148,11 @@ final class GuardedPause implements VolumeHost.ContainerPause {
         return line.matches("[0-9]+") ? Optional.of(Duration.ofNanos(Long.parseLong(line))) : Optional.empty();
     }
 
+    /** Waits for the guard, so that it cannot end the next pause. */
     @Override
     public void close() {
         release();
+        var _ = guard.onExit().completeOnTimeout(guard, RESPONSE_TIMEOUT.toSeconds(), TimeUnit.SECONDS).join();
     }
 
     private void release() {

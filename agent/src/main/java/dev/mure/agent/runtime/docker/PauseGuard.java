@@ -6,9 +6,13 @@ import java.net.UnixDomainSocketAddress;
 import java.nio.channels.Channels;
 import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 
 /**
  * The process that pauses containers for a backup, and resumes them when its input ends or the limit is reached. It
@@ -37,7 +41,7 @@ final class PauseGuard {
 
     /** Takes the engine's socket, the limit in nanoseconds, and the ids of the containers. */
     @SuppressWarnings("SystemOut")
-    static void main(String[] args) throws IOException, InterruptedException {
+    static void main(String[] args) throws IOException, InterruptedException, ExecutionException {
         String socket = args[0];
         long limit = Long.parseLong(args[1]);
         CountDownLatch released = new CountDownLatch(1);
@@ -60,13 +64,31 @@ final class PauseGuard {
             });
             long began = System.nanoTime();
             long end = began + limit - Math.min(limit / 10, MAX_MARGIN_NANOS);
-            List<String> containers = List.of(args).subList(2, args.length);
-            String error = pause(socket, containers, end);
+            CountDownLatch answered = new CountDownLatch(args.length - 2);
+            CountDownLatch over = new CountDownLatch(1);
+            AtomicReference<String> refusal = new AtomicReference<>("");
+            // Each container has a thread, so that a request that hangs keeps no other container paused.
+            List<FutureTask<Boolean>> pauses = new ArrayList<>();
+            for (String container : List.of(args).subList(2, args.length)) {
+                pauses.add(new FutureTask<>(() -> {
+                    String response = request(socket, "POST /containers/" + container + "/pause");
+                    if (status(response) != NO_CONTENT) {
+                        refusal.set(response.strip().lines().reduce("no response", (_, last) -> last));
+                    }
+                    answered.countDown();
+                    over.await();
+                    // After a conflict, the container is not running, or somebody else has paused it.
+                    return status(response) != CONFLICT && resume(socket, container);
+                }));
+                Thread.ofPlatform().start(pauses.getLast());
+            }
+            String error = answered.await(end - System.nanoTime(), TimeUnit.NANOSECONDS) ? refusal.get() : TOO_SLOW;
             System.out.println(error.isEmpty() ? PAUSED : error);
             boolean intact = error.isEmpty() && released.await(end - System.nanoTime(), TimeUnit.NANOSECONDS)
                     && inputEnded.getCount() == 0;
-            for (String container : containers) {
-                intact &= resume(socket, container);
+            over.countDown();
+            for (FutureTask<Boolean> pause : pauses) {
+                intact &= pause.get();
             }
             if (intact) {
                 System.out.println(System.nanoTime() - began);
@@ -74,20 +96,6 @@ final class PauseGuard {
         } finally {
             resumed.countDown();
         }
-    }
-
-    /** Returns the error; empty if all containers are paused. */
-    private static String pause(String socket, List<String> containers, long end) {
-        for (String container : containers) {
-            String response = request(socket, "POST /containers/" + container + "/pause");
-            if (status(response) != NO_CONTENT) {
-                return response.strip().lines().reduce("no response", (_, last) -> last);
-            }
-            if (System.nanoTime() - end > 0) {
-                return TOO_SLOW;
-            }
-        }
-        return "";
     }
 
     /** Returns true if the container was still paused. */

@@ -7,6 +7,7 @@ import dev.mure.node.NodeAddress;
 import dev.mure.node.RestartingLoop;
 import io.netty.channel.Channel;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -43,6 +44,7 @@ public final class TunnelListeners implements AutoCloseable {
     private String lastError = "";
 
     private volatile String address = "";
+    private volatile String localAddress = "";
     private volatile int port = TunnelAddress.DEFAULT_PORT;
 
     /**
@@ -66,6 +68,11 @@ public final class TunnelListeners implements AutoCloseable {
     /** Returns the HOST:PORT for other agents; empty while the server is not listening. */
     public String address() {
         return address;
+    }
+
+    /** Returns the HOST:PORT for this agent itself, which may not reach its advertised address behind NAT. */
+    public String localAddress() {
+        return localAddress;
     }
 
     /** Returns the port on which the server listens, or last listened. */
@@ -116,7 +123,11 @@ public final class TunnelListeners implements AutoCloseable {
         try {
             Channel channel = bind(desired, releaseDeadline);
             listener = Optional.of(channel);
-            port = ((InetSocketAddress) channel.localAddress()).getPort();
+            InetSocketAddress bound = (InetSocketAddress) channel.localAddress();
+            port = bound.getPort();
+            InetAddress host =
+                    bound.getAddress().isAnyLocalAddress() ? InetAddress.getLoopbackAddress() : bound.getAddress();
+            localAddress = new NodeAddress(host.getHostAddress(), port).toString();
             address = desired.advertisedAddress(port);
             lastError = "";
             log.info("Advertising tunnel address {} to other agents", address);

@@ -35,7 +35,7 @@ final class FailureClassifier {
             new Rule("no space left|disk quota", ProblemKind.DISK_FULL),
             new Rule("^(secret|config) \\S+ was removed", ProblemKind.FILE_MISSING),
             new Rule("^volume .+ is there with ", ProblemKind.VOLUME_DIFFERS),
-            new Rule("^volume \\S+ (is outdated|has (no|lost its|older) data) on this node",
+            new Rule("^volume \\S+ (is outdated|cannot be checked|has (no|lost its|older) data) on this node",
                     ProblemKind.VOLUME_REFUSED),
             new Rule("bind source path does not exist|invalid mount|error while mounting volume|failed to mount",
                     ProblemKind.MOUNT_REFUSED),

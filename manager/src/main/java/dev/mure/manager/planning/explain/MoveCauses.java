@@ -128,6 +128,10 @@ record MoveCauses(ClusterState state) {
     Advice adviseOnRefusal(Task failed) {
         String[] words = failed.getStatus().getError().split(" ", 3);
         String volume = ShellQuoting.quote(words.length < 2 ? "VOLUME" : words[1]);
+        if (failed.getStatus().getError().contains(" cannot be checked ")) {
+            return new Advice("correct that on the node; a restore replaces a corrupt marker, and keeps the data",
+                    "mure volume restore " + volume);
+        }
         return new Advice(
                 "restore a backup with 'mure volume restore " + volume
                         + "', or give up the data and start with what is there",

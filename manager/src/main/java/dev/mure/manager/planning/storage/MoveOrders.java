@@ -56,7 +56,7 @@ final class MoveOrders {
                 orders.addOrders(VolumeOrder.newBuilder()
                         .setId("outdated/" + volume.getMeta().getVersion() + '/' + volume.getName())
                         .setVolume(volume.getName())
-                        .setMark(MarkOrder.newBuilder().setGeneration(holder.getGeneration()).setOutdated(true)));
+                        .setMark(MarkOrder.newBuilder().setOutdated(true)));
             }
         }
     }
@@ -81,7 +81,8 @@ final class MoveOrders {
             if (move.getPhase() != VolumeMove.Phase.FINISHING) {
                 return Optional.empty();
             }
-            order.setMark(MarkOrder.newBuilder().setGeneration(move.getGeneration()));
+            order.setMark(MarkOrder.newBuilder().setGeneration(move.getGeneration())
+                    .setExpectedGeneration(generation(state, volume, move.getTargetNodeId())));
         } else if (move.getPhase() == VolumeMove.Phase.SWITCHED) {
             order.setAdopt(AdoptOrder.newBuilder().setGeneration(move.getGeneration())
                     .setSetAsideAs(setAsideName(move, volume)).addAllLabels(labels));

@@ -68,15 +68,19 @@ class MoveCausesTest {
                                 .availability("n2", Node.Availability.PAUSE)
                                 .availability("n3", Node.Availability.PAUSE).scale(2)),
                 problem(ProblemKind.VOLUME_REFUSED, Urgency.URGENCY_BROKEN, "", "mure volume release data",
-                        cluster -> refuseStart(cluster.moveTo("n2").runUntil(Phase.COMPLETED).web)));
+                        cluster -> refuseStart(cluster.moveTo("n2").runUntil(Phase.COMPLETED).web,
+                                "volume data has lost its data on this node: it was deleted or recreated")),
+                problem(ProblemKind.VOLUME_REFUSED, Urgency.URGENCY_BROKEN, "", "mure volume restore data",
+                        cluster -> refuseStart(cluster.moveTo("n2").runUntil(Phase.COMPLETED).web,
+                                "volume data cannot be checked on this node: /data/mure-marker is corrupt")));
     }
 
-    private static void refuseStart(Scenario web) {
+    private static void refuseStart(Scenario web, String error) {
         web.commit(Mutation.newBuilder()
                 .setObserveTask(ObserveTask.newBuilder().setTaskId(web.newest(1).getId()).setNodeId("n2")
                         .setSessionId(web.state().node("n2").orElseThrow().getSession().getId())
                         .setStatus(TaskStatus.newBuilder().setState(TaskState.TASK_STATE_FAILED)
-                                .setError("volume data has lost its data on this node: it was deleted or recreated"))));
+                                .setError(error))));
     }
 
     @ParameterizedTest(name = "{0}: {2}")

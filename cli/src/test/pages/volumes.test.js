@@ -13,6 +13,7 @@ const NOW = Date.parse('2026-01-01T12:00:00Z');
 test('describes the newest backup, the next one, and a failed or overdue one', () => {
   assert.deepEqual(describeBackups({}, NOW), { newest: 'never', activity: '', problem: '' });
   const newest = '2026-01-01T11:30:00Z';
+  assert.equal(describeBackups({ backups: { newest, newestRisk: 'n2 is down' } }, NOW).newest, '30 min ago (n2 is down)');
   assert.deepEqual(
     describeBackups({ backups: { newest, status: { nextDue: '2026-01-01T12:30:00Z' }, problem: { message: 'disk full' } } }, NOW),
     {

@@ -85,8 +85,8 @@ final class BackupStore {
             SnapshotResult.Builder saved = SnapshotResult.newBuilder();
             try {
                 Restic restic = restic(order.getVolume(), repository);
-                saved.setSnapshot(restic.backUp(mirror.data(), paused.time(), size));
-                restic.forget(order.getBackup().getKeep());
+                saved.setSnapshot(restic.backUp(mirror.data(), paused.time(), size, order.getBackup().getSeries()));
+                restic.forget(order.getBackup().getKeep(), order.getBackup().getSeries());
             } catch (IOException e) {
                 saved.setError((saved.hasSnapshot() ? "old snapshots were not removed: " : "")
                         + VolumeException.of(e).reason());

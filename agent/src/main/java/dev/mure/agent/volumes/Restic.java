@@ -41,6 +41,7 @@ final class Restic {
     /** Stands for the host in every snapshot, so that retention does not depend on the node that took it. */
     private static final String HOST = "--host=mure";
     private static final String SIZE_TAG = "size=";
+    private static final String SERIES_TAG = "series=";
     private static final DateTimeFormatter TIME =
             DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ss", Locale.ROOT).withZone(ZoneOffset.UTC);
     private static final Pattern SNAPSHOT_ID = Pattern.compile("\"snapshot_id\":\"([0-9a-f]+)\"");
@@ -85,7 +86,8 @@ final class Restic {
     }
 
     /** Saves a directory named {@link #DATA}, in a repository that is created if necessary. */
-    VolumeSnapshot backUp(Path data, Instant time, long sizeBytes) throws IOException, InterruptedException {
+    VolumeSnapshot backUp(Path data, Instant time, long sizeBytes, String series)
+            throws IOException, InterruptedException {
         // Removes the locks of killed processes, and shows whether the repository exists.
         Result unlocked = run(directory, List.of("unlock"), OutputReader.DISCARD, within(settings.repositoryTimeout()));
         if (unlocked.exitCode() != 0 && unlocked.mentions(NO_REPOSITORY)) {
@@ -99,7 +101,8 @@ final class Restic {
         StringBuilder id = new StringBuilder();
         // Restic records the owner and mode of a directory only if it is named from its parent.
         Result saved = run(DurableFiles.directoryOf(data),
-                List.of("backup", "--json", HOST, "--time=" + TIME.format(time), "--tag=" + SIZE_TAG + sizeBytes, DATA),
+                List.of("backup", "--json", HOST, "--time=" + TIME.format(time), "--tag=" + SIZE_TAG + sizeBytes,
+                        "--tag=" + SERIES_TAG + series, DATA),
                 output -> ToolProcess.readLines(output, line -> {
                     Matcher summary = SNAPSHOT_ID.matcher(line);
                     if (summary.find()) {
@@ -115,10 +118,11 @@ final class Restic {
         return find(id.toString());
     }
 
-    /** Deletes the snapshots that the retention does not keep. An empty retention keeps all. */
-    void forget(BackupRetention keep) throws IOException, InterruptedException {
+    /** Deletes those of a series' snapshots that the retention does not keep. An empty retention keeps all. */
+    void forget(BackupRetention keep, String series) throws IOException, InterruptedException {
         if (!keep.equals(BackupRetention.getDefaultInstance())) {
-            require(run(directory, List.of("forget", "--prune", "--quiet", HOST, "--group-by=host",
+            require(run(directory, List.of("forget", "--prune", "--quiet", HOST, "--tag=" + SERIES_TAG + series,
+                    "--group-by=host",
                     "--keep-last=" + Math.max(1, keep.getLast()), "--keep-hourly=" + keep.getHourly(),
                     "--keep-daily=" + keep.getDaily(), "--keep-weekly=" + keep.getWeekly(),
                     "--keep-monthly=" + keep.getMonthly()), OutputReader.DISCARD, ToolProcess.Check.NONE));
@@ -149,6 +153,8 @@ final class Restic {
             for (JsonElement tag : tags) {
                 if (tag.getAsString().matches(SIZE_TAG + "[0-9]{1,18}")) {
                     parsed.setSizeBytes(Long.parseLong(tag.getAsString().substring(SIZE_TAG.length())));
+                } else if (tag.getAsString().matches(SERIES_TAG + "[\\w-]{1,100}")) {
+                    parsed.setSeries(tag.getAsString().substring(SERIES_TAG.length()));
                 }
             }
         }

@@ -141,8 +141,9 @@ final class ServedStream {
         // The guard resumes the tasks up to a tenth of the limit early.
         Deadline nearLimit = Deadline.after(limit.minus(limit.dividedBy(10)));
         Supplier<VolumeException> ended = () -> nearLimit.isExpired()
-                ? VolumeException.permanent("the pause ended before volume " + order.getVolume()
-                        + " was copied: its limit is " + GoDuration.format(limit) + "; raise --backup-max-pause")
+                ? VolumeException.permanent("the pause ended before the copy; its limit is " + GoDuration.format(limit)
+                        + ", and changing files take 3 to 5 s per GB: use 0 with a --backup-before dump, or raise"
+                        + " --backup-max-pause")
                 : VolumeException.retryable(
                         "a task on volume " + order.getVolume() + " was stopped or resumed during the pause");
         Path record = volumes.recordPause(running);

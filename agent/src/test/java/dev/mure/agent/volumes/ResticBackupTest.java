@@ -109,6 +109,21 @@ class ResticBackupTest extends VolumeTestBase {
         assertThat(list(only, LOCAL).getSnapshotsListed().getSnapshotsList()).isEmpty();
     }
 
+    @Test
+    void theRetentionLeavesOtherSeriesAlone() throws Exception {
+        AgentNode only = node("only");
+        only.fill("echo data > file");
+        List<VolumeSnapshot> saved = new ArrayList<>();
+        for (String series : List.of("first-1", "second-1", "second-1")) {
+            VolumeOrder.Builder order = backup(only, LOCAL).toBuilder();
+            order.getBackupBuilder().setSeries(series).getKeepBuilder().setLast(1);
+            saved.add(snapshot(only.succeed(order.build(), serve(only))));
+        }
+        assertThat(list(only, LOCAL).getSnapshotsListed().getSnapshotsList())
+                .containsExactly(saved.get(0), saved.get(2))
+                .extracting(VolumeSnapshot::getSeries).containsExactly("first-1", "second-1");
+    }
+
     /** Kills a restic that holds a lock. */
     private void leaveStaleLock(Path repository) throws Exception {
         ProcessBuilder builder =

@@ -103,7 +103,8 @@ class VolumePauseTest extends VolumeTestBase {
         assertThat(engine.docker("top", task.id())).doesNotContain("sleep 1234");
 
         source.apply(serve(keeper, Duration.ofMillis(1)));
-        assertThat(keeper.execute(backup(source)).getError()).contains("limit").endsWith("--backup-max-pause");
+        assertThat(keeper.execute(backup(source)).getError()).contains("limit", "--backup-before")
+                .endsWith("--backup-max-pause");
         await().until(() -> !isPaused());
     }
 

@@ -26,6 +26,7 @@ public final class BackupPolicies {
     static final Duration DEFAULT_MAX_PAUSE = Duration.ofSeconds(10);
 
     private static final Duration LONGEST_PAUSE = Duration.ofMinutes(10);
+    private static final int SHORT_ID_LENGTH = 8;
     private static final int MAX_DESTINATIONS = 4;
     private static final int MAX_TEXT_LENGTH = 4096;
     private static final Pattern S3_URL = Pattern.compile("https?://[\\w.:\\[\\]-]+/\\w[\\w./~+=-]*(?<!/)");
@@ -137,6 +138,11 @@ public final class BackupPolicies {
             }
         }
         return lines;
+    }
+
+    /** Shortens the id of a snapshot or series, as restic does. */
+    public static String shortId(String id) {
+        return id.substring(0, Math.min(SHORT_ID_LENGTH, id.length()));
     }
 
     /** Names a location in a response: {@code node n3}, or the bucket's URL. */

@@ -14,7 +14,6 @@ import dev.mure.v1.ListVolumesRequest;
 import dev.mure.v1.ListVolumesResponse;
 import dev.mure.v1.ScheduledRun;
 import dev.mure.v1.VolumeBackupsView;
-import dev.mure.v1.VolumeSnapshot;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -24,9 +23,6 @@ import java.util.Map;
 
 /** Reads and formats the backups of a volume. */
 final class BackupText {
-
-    /** As restic shows ids. */
-    private static final int SHORT_ID_LENGTH = 8;
 
     private BackupText() {}
 
@@ -40,10 +36,6 @@ final class BackupText {
                 : response.getVolumes(0).getBackups();
     }
 
-    static String shortId(VolumeSnapshot snapshot) {
-        return snapshot.getId().substring(0, Math.min(SHORT_ID_LENGTH, snapshot.getId().length()));
-    }
-
     static String age(Timestamp time, Timestamp now) {
         return HumanDuration.ago(Duration.ofSeconds(now.getSeconds() - time.getSeconds()));
     }
@@ -51,10 +43,14 @@ final class BackupText {
     /** Returns, for example, {@code 5 minutes ago} or {@code never (failed)}. */
     static String newest(VolumeBackupsView backups, Timestamp now) {
         String age = backups.hasNewest() ? age(backups.getNewest(), now) : "never";
-        if (backups.hasProblem()) {
-            return age + (backups.getProblem().getOverdue() ? " (overdue)" : " (failed)");
+        List<String> notes = new ArrayList<>();
+        if (!backups.getNewestRisk().isEmpty()) {
+            notes.add(backups.getNewestRisk());
         }
-        return age;
+        if (backups.hasProblem()) {
+            notes.add(backups.getProblem().getOverdue() ? "overdue" : "failed");
+        }
+        return notes.isEmpty() ? age : age + " (" + String.join("; ", notes) + ")";
     }
 
     /** Returns the {@code Backups} object of {@code volume inspect}. */

@@ -72,7 +72,7 @@ final class SnapshotList implements Command {
         rows.sort(Comparator.comparing((Row row) -> ProtoTime.toInstant(row.snapshot.getTime())).reversed());
         ExitCode exitCode = ExitCode.OK;
         if (flags.isSet("--quiet") && flags.value("--format") == null) {
-            rows.forEach(row -> invocation.out().append(BackupText.shortId(row.snapshot)).append('\n'));
+            rows.forEach(row -> invocation.out().append(BackupPolicies.shortId(row.snapshot.getId())).append('\n'));
         } else {
             exitCode = FormatFlags.print(listing(rows, response.getNow()), invocation);
         }
@@ -89,13 +89,15 @@ final class SnapshotList implements Command {
     private static Listing listing(List<Row> rows, Timestamp now) {
         Listing listing = new Listing(List.of(new Listing.Column("ID", "SNAPSHOT"), new Listing.Column("Time", "TIME"),
                 new Listing.Column("Age", "AGE"), new Listing.Column("Size", "SIZE"),
-                new Listing.Column("Location", "LOCATION")));
+                new Listing.Column("Location", "LOCATION"), new Listing.Column("Series", "SERIES",
+                        rows.stream().map(row -> row.snapshot.getSeries()).distinct().count() > 1)));
         for (Row row : rows) {
             Timestamp time = row.snapshot.getTime();
             long size = row.snapshot.getSizeBytes();
-            listing.add(BackupText.shortId(row.snapshot), Instant.ofEpochSecond(time.getSeconds()).toString(),
+            listing.add(BackupPolicies.shortId(row.snapshot.getId()),
+                    Instant.ofEpochSecond(time.getSeconds()).toString(),
                     BackupText.age(time, now), size == 0 ? "" : ByteSize.format(size),
-                    BackupPolicies.describe(row.location));
+                    BackupPolicies.describe(row.location), BackupPolicies.shortId(row.snapshot.getSeries()));
         }
         return listing;
     }

@@ -66,9 +66,11 @@ final class VolumeBackUp implements Command {
         for (BackupLocation location : backups.getLocationsList()) {
             if (location.hasNewest() && location.getRun() == run.getNumber()) {
                 saved = true;
-                invocation.out().append("saved snapshot " + BackupText.shortId(location.getNewest()) + " of " + volume
-                        + " (" + ByteSize.format(location.getNewest().getSizeBytes()) + ") to "
-                        + BackupPolicies.describe(location) + "\n");
+                invocation.out()
+                        .append("saved snapshot " + BackupPolicies.shortId(location.getNewest().getId()) + " of "
+                                + volume
+                                + " (" + ByteSize.format(location.getNewest().getSizeBytes()) + ") to "
+                                + BackupPolicies.describe(location) + "\n");
             }
         }
         long pause = ProtoTime.toDuration(backups.getPause()).toMillis();

@@ -39,7 +39,7 @@ final class VolumeRestoreCommand implements Command {
                 invocation.client().call(request.setRequest(invocation.newRequestId(0)).build(),
                         RestoreVolumeResponse.getDefaultInstance(), SnapshotList.LISTING_TIME);
         invocation.warn(response.getWarningsList());
-        invocation.out().append("restoring snapshot " + BackupText.shortId(response.getSnapshot()) + " of "
+        invocation.out().append("restoring snapshot " + BackupPolicies.shortId(response.getSnapshot().getId()) + " of "
                 + request.getVolume() + ", taken " + BackupText.age(response.getSnapshot().getTime(), response.getNow())
                 + ", from " + BackupPolicies.describe(response.getLocation()) + "\n");
         if (!flags.isSet("--detach")) {

@@ -31,7 +31,8 @@ class VolumeBackupCommandsTest {
                 now { seconds: 1600 }
                 volumes { volume { name: 'data' } nodes { id: 'a' name: 'n1' users: 'db.1' } backups {
                   policy { schedule { cron: '@daily' } keep { last: 3 } }
-                  newest { seconds: 1000 } pause { nanos: 400000000 } problem { message: 'denied' }
+                  newest { seconds: 1000 } newest_risk: 'n2 is down'
+                  pause { nanos: 400000000 } problem { message: 'denied' }
                   status { runs { number: 7 state: FAILED error: 'https://s3.test/b: denied' } }
                   locations { node_id: 'b' node_name: 'n2' run: 7 newest { id: '0123456789' size_bytes: 2048 } }
                   locations { destination { s3: 'https://s3.test/b' } run: 6 newest { id: 'older' } error: 'denied' }
@@ -48,7 +49,7 @@ class VolumeBackupCommandsTest {
     @Test
     void listsAndInspectsTheNewestBackup() {
         assertThat(CliRun.of(manager, "volume", "ls", "--format", "{{.Name}}|{{.Backup}}|{{.Status}}").out())
-                .isEqualTo("data|10 minutes ago (failed)|\ngone|5 minutes ago|on no node\n");
+                .isEqualTo("data|10 minutes ago (n2 is down; failed)|\ngone|5 minutes ago|on no node\n");
         assertThat(CliRun.of(manager, "volume", "inspect", "data", "--format", "json").out())
                 .contains("\"Policy\":{\"backup-schedule\":\"@daily\",\"backup-keep\":\"last=3\"}",
                         "{\"Location\":\"node n2\",\"Snapshot\":\"0123456789\"}");
@@ -119,11 +120,13 @@ class VolumeBackupCommandsTest {
         manager.respond("ListVolumeSnapshots", TextFormat.parse("""
                 repositories { location { node_id: 'b' node_name: 'n2' } error: 'n2 is down' }
                 repositories { location { destination { s3: 'https://s3.test/b' } }
-                  snapshots { id: 'old' time { seconds: 1 } } snapshots { id: 'new' time { seconds: 2 } } }
+                  snapshots { id: 'old' time { seconds: 1 } series: 'rehearsal-1' }
+                  snapshots { id: 'new' time { seconds: 2 } } }
                 """, ListVolumeSnapshotsResponse.class));
         CliRun run = CliRun.of(manager, "volume", "backups", "data", "--format", "{{.ID}} {{.Location}}");
         assertThat(run.out()).isEqualTo("new https://s3.test/b\nold https://s3.test/b\n");
         assertThat(run.err()).isEqualTo("mure: cannot read the backups of data at node n2: n2 is down\n");
         assertThat(run.exitCode()).isEqualTo(ExitCode.FAILURE);
+        assertThat(CliRun.of(manager, "volume", "backups", "data").out()).contains("SERIES", "rehearsa");
     }
 }

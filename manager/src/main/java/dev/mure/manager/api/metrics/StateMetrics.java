@@ -179,7 +179,7 @@ public final class StateMetrics {
 
     private static void collectNewestBackups(ClusterState state, GaugeWithCallback.Callback callback) {
         for (NamedObject record : BackupRecords.all(state)) {
-            BackupRecords.newest(record.getVolumeBackups()).ifPresent(
+            BackupRecords.newest(record.getVolumeBackups().getLocationsList()).ifPresent(
                     location -> callback.call((double) location.getNewest().getTime().getSeconds(), record.getName()));
         }
     }

@@ -1,7 +1,9 @@
 package dev.mure.manager.operations.object;
 
 import dev.mure.manager.planning.storage.BackupRecords;
+import dev.mure.manager.planning.storage.VolumeMoves;
 import dev.mure.manager.state.store.ClusterState;
+import dev.mure.v1.BackupLocation;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.NamedObject.KindCase;
 import dev.mure.v1.VolumeBackups;
@@ -31,16 +33,24 @@ public final class BackupViews {
         VolumeBackups backups = record.getVolumeBackups();
         VolumeBackupsView.Builder view = VolumeBackupsView.newBuilder()
                 .setStack(BackupRecords.stack(record))
-                .setNodeName(BackupRecords.nodeName(state, backups.getNodeId()))
+                .setNodeName(VolumeMoves.nodeName(state, backups.getNodeId()))
                 .setStatus(backups.getStatus())
                 .setMessage(backups.getRun().getMessage())
                 .setPause(backups.getPause());
         BackupRecords.policy(record).ifPresent(view::setPolicy);
         backups.getLocationsList().forEach(location -> view.addLocations(BackupRecords.withNodeName(state, location)));
-        BackupRecords.newest(backups).ifPresent(location -> view.setNewest(location.getNewest().getTime()));
+        BackupRecords.newest(backups.getLocationsList()).ifPresent(newest -> view
+                .setNewest(newest.getNewest().getTime()).setNewestRisk(risk(state, record.getName(), newest)));
         if (backups.hasProblem()) {
             view.setProblem(backups.getProblem());
         }
         return view.build();
+    }
+
+    private static String risk(ClusterState state, String volume, BackupLocation newest) {
+        return BackupRecords.newestOutside(state, volume, BackupRecords.holderId(state, volume))
+                .filter(other -> other.getRun() == newest.getRun())
+                .map(other -> BackupRecords.findOutage(state, other).orElse(""))
+                .orElse("on the volume's own node");
     }
 }

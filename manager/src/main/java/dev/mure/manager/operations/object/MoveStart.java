@@ -4,6 +4,7 @@ import dev.mure.manager.planning.HeldNodes;
 import dev.mure.manager.planning.NodeUnavailability;
 import dev.mure.manager.planning.StateTime;
 import dev.mure.manager.planning.scheduler.ClusterCapacity;
+import dev.mure.manager.planning.storage.BackupNodes;
 import dev.mure.manager.planning.storage.MoveUsers;
 import dev.mure.manager.planning.storage.VolumeMoves;
 import dev.mure.manager.planning.storage.VolumeRecords;
@@ -142,11 +143,7 @@ public final class MoveStart {
         if (!HeldNodes.isReadyAndNotHeld(node)) {
             return NodeUnavailability.of(node).map(reason -> reason.of(name));
         }
-        if (!node.getDescription().hasVolumeSupport()) {
-            return Optional.of(name + " runs an agent that cannot transfer volumes: upgrade it");
-        }
-        String problem = node.getDescription().getVolumeSupport().getProblem();
-        return problem.isEmpty() ? Optional.empty() : Optional.of(name + " cannot transfer volumes: " + problem);
+        return BackupNodes.findTransferProblem(node);
     }
 
     private static Optional<String> findTargetProblem(ClusterState state, VolumeMove.Builder move) {

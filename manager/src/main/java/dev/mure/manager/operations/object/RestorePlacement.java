@@ -138,7 +138,7 @@ record RestorePlacement(ClusterState state, String volume) {
         List<String> warnings = new ArrayList<>();
         siblings(move.getSourceNodeId()).forEach((sibling, nodeId) -> {
             if (!nodeId.equals(move.getTargetNodeId())) {
-                boolean hasBackup = BackupRecords.hasBackup(state, sibling);
+                boolean hasBackup = BackupRecords.newestOutside(state, sibling, nodeId).isPresent();
                 warnings.add("its task also waits for volume " + sibling + (hasBackup
                         ? ": run 'mure volume restore " + (move.getRestore().getForce() ? "--force " : "") + sibling
                                 + "'"

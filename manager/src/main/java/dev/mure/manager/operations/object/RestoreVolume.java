@@ -27,8 +27,10 @@ import dev.mure.v1.VolumeSnapshot;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
@@ -39,6 +41,8 @@ import java.util.stream.Collectors;
  */
 public record RestoreVolume(RestoreVolumeRequest request, List<RepositorySnapshots> repositories, String id,
         String author) implements Decision<RestoreVolumeResponse> {
+
+    private static final int MAX_OTHER_SERIES = 3;
 
     private record Choice(RepositorySnapshots repository, VolumeSnapshot snapshot) {}
 
@@ -57,7 +61,7 @@ public record RestoreVolume(RestoreVolumeRequest request, List<RepositorySnapsho
             throw new RejectedException(RejectedException.Kind.ALREADY_EXISTS,
                     "volume " + name + " exists: give --as a new name, or remove that volume");
         }
-        Choice choice = choose();
+        Choice choice = choose(StateTime.wallTime(pending, nowMillis));
         VolumeMove.Builder draft = VolumeMove.newBuilder().addVolumes(name).setAuthor(author);
         draft.getRestoreBuilder()
                 .setVolume(request.getVolume())
@@ -71,7 +75,8 @@ public record RestoreVolume(RestoreVolumeRequest request, List<RepositorySnapsho
         List<Mutation> mutations = MoveStart.mutations(pending, id, move, nowMillis);
         return new DecisionResult<>(mutations, Optional.empty(), describe(pending, move.getRestore(), nowMillis)
                 .setMoveId(id)
-                .addAllWarnings(unreadable(choice.snapshot.getTime()))
+                .addAllWarnings(unreadable())
+                .addAllWarnings(otherSeries(choice))
                 .addAllWarnings(placement.warnings(move))
                 .setIndex(NextState.index(pending, mutations))
                 .build());
@@ -90,16 +95,23 @@ public record RestoreVolume(RestoreVolumeRequest request, List<RepositorySnapsho
         return request.getSnapshot().equals("latest") ? "" : request.getSnapshot();
     }
 
-    /** Of the snapshots of one backup, prefers that in the cluster. */
-    private Choice choose() throws RejectedException {
+    /** Returns the requested snapshots, newest first. Of those of one backup, that in the cluster comes first. */
+    private List<Choice> candidates() {
         List<Choice> choices = new ArrayList<>();
         for (RepositorySnapshots repository : repositories) {
             repository.getSnapshotsList().stream().filter(snapshot -> snapshot.getId().startsWith(snapshotPrefix()))
                     .forEach(snapshot -> choices.add(new Choice(repository, snapshot)));
         }
+        choices.sort(Comparator.comparing((Choice choice) -> choice.snapshot.getTime(), Timestamps.comparator())
+                .thenComparing(choice -> !choice.repository.getLocation().getNodeId().isEmpty()).reversed());
+        return choices;
+    }
+
+    private Choice choose(Timestamp now) throws RejectedException {
+        List<Choice> choices = candidates();
         String reference = ObjectLookup.formatReference(request.getSnapshot());
         if (choices.isEmpty()) {
-            List<String> unreadable = unreadable(Timestamps.MAX_VALUE);
+            List<String> unreadable = unreadable();
             String missing = "found no " + (snapshotPrefix().isEmpty() ? "backup" : "snapshot " + reference)
                     + " of volume " + request.getVolume();
             throw unreadable.isEmpty()
@@ -109,28 +121,66 @@ public record RestoreVolume(RestoreVolumeRequest request, List<RepositorySnapsho
                     : new RejectedException(RejectedException.Kind.FAILED_PRECONDITION,
                             missing + ": " + String.join("; ", unreadable));
         }
-        RequestChecks.require(snapshotPrefix().isEmpty()
-                || choices.stream().map(choice -> choice.snapshot.getId()).distinct().count() == 1,
+        if (snapshotPrefix().isEmpty()) {
+            return chooseNewest(choices, now);
+        }
+        RequestChecks.require(choices.stream().map(choice -> choice.snapshot.getId()).distinct().count() == 1,
                 "snapshot " + reference + " is ambiguous: give more of its id");
-        return choices.stream()
-                .max(Comparator.comparing((Choice choice) -> choice.snapshot.getTime(), Timestamps.comparator())
-                        .thenComparing(choice -> !choice.repository.getLocation().getNodeId().isEmpty()))
-                .orElseThrow();
+        return choices.getFirst();
     }
 
-    /** Describes the repositories that could not be read, and says which have a snapshot after the given time. */
-    private List<String> unreadable(Timestamp chosen) {
+    /** Takes no other cluster's snapshot in place of this one's, and no older one in place of the last backup. */
+    private Choice chooseNewest(List<Choice> choices, Timestamp now) throws RejectedException {
+        Optional<BackupLocation> last =
+                BackupRecords.newest(repositories.stream().map(RepositorySnapshots::getLocation).toList());
+        if (last.isEmpty() || request.hasFrom()) {
+            return choices.getFirst();
+        }
+        VolumeSnapshot saved = last.get().getNewest();
+        // A wrong clock may have dated an earlier snapshot in the future.
+        long latest = Math.max(saved.getTime().getSeconds(), now.getSeconds());
+        Choice best = choices.stream().filter(choice -> choice.snapshot.getSeries().equals(saved.getSeries())
+                && choice.snapshot.getTime().getSeconds() <= latest)
+                .findFirst().orElse(choices.getFirst());
+        if (best.snapshot.getSeries().equals(saved.getSeries())
+                && best.snapshot.getTime().getSeconds() >= saved.getTime().getSeconds()) {
+            return best;
+        }
+        String reason = repositories.stream().filter(repository -> repository.getLocation().equals(last.get()))
+                .map(RepositorySnapshots::getError).filter(error -> !error.isEmpty()).findFirst()
+                .orElse("it is no longer there");
+        throw new RejectedException(RejectedException.Kind.FAILED_PRECONDITION, "cannot read the newest backup of"
+                + " volume " + request.getVolume() + ", from " + time(saved) + ", at "
+                + BackupPolicies.describe(last.get()) + " (" + reason + "): " + offer(best));
+    }
+
+    /** The newest snapshot may be that of a rehearsal, or of a volume that has started empty. */
+    private List<String> otherSeries(Choice chosen) {
+        Set<String> seen = new HashSet<>(Set.of(chosen.snapshot.getSeries()));
         List<String> lines = new ArrayList<>();
-        for (RepositorySnapshots repository : repositories) {
-            if (!repository.getError().isEmpty()) {
-                long newest = repository.getLocation().getNewest().getTime().getSeconds();
-                boolean newer = snapshotPrefix().isEmpty() && newest > chosen.getSeconds();
-                lines.add("cannot read the backups at " + BackupPolicies.describe(repository.getLocation())
-                        + (newer ? ", which include a newer one from " + Instant.ofEpochSecond(newest) : "") + ": "
-                        + repository.getError());
+        for (Choice choice : candidates()) {
+            if (seen.add(choice.snapshot.getSeries()) && lines.size() < MAX_OTHER_SERIES) {
+                lines.add("there are also backups by another cluster, or of an earlier volume " + request.getVolume()
+                        + ": " + offer(choice));
             }
         }
         return lines;
+    }
+
+    private static String offer(Choice choice) {
+        return "--snapshot " + BackupPolicies.shortId(choice.snapshot.getId()) + " restores the one from "
+                + time(choice.snapshot);
+    }
+
+    private static Instant time(VolumeSnapshot snapshot) {
+        return Instant.ofEpochSecond(snapshot.getTime().getSeconds());
+    }
+
+    private List<String> unreadable() {
+        return repositories.stream().filter(repository -> !repository.getError().isEmpty())
+                .map(repository -> "cannot read the backups at " + BackupPolicies.describe(repository.getLocation())
+                        + ": " + repository.getError())
+                .toList();
     }
 
     private static RestoreVolumeResponse.Builder describe(ClusterState state, VolumeRestore restore, long nowMillis) {

@@ -55,7 +55,10 @@ public record SetBackupPolicy(String volume, Optional<BackupPolicy> policy, Stri
                     + ": its next deployment undoes this change");
         }
         if (policy.isPresent()) {
-            if (stack.isEmpty() && BackupRecords.users(pending, volume).isEmpty()) {
+            if (!policy.get().hasSchedule() && !current.getVolumeBackups().hasPolicy()) {
+                response.addWarnings("volume " + volume + " has no " + BackupSetting.SCHEDULE.key()
+                        + ": only 'mure volume backup " + volume + "' backs it up");
+            } else if (stack.isEmpty() && BackupRecords.users(pending, volume).isEmpty()) {
                 response.addWarnings("no service uses volume " + volume + ": scheduled backups begin once one does");
             }
             BackupPreconditions.predict(pending, volume, next.getVolumeBackups())

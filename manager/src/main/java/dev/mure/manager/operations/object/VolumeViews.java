@@ -99,19 +99,13 @@ public final class VolumeViews {
                                 .filter(slot -> state.service(slot.getServiceId())
                                         .filter(service -> !service.getRemoved()).isPresent())
                                 .map(this::slotName).toList())
-                        .setBackedUp(hasBackupOutside(volume.getName(), nodeId))
+                        .setBackedUp(BackupRecords.newestOutside(state, volume.getName(), nodeId).isPresent())
                         .setOutdatedNode(VolumeRecords.newestOutdatedNodeId(state, volume.getName())
                                 .map(id -> VolumeMoves.nodeName(state, id)).orElse(""))
                         .build());
             }
         }
         return lost;
-    }
-
-    private boolean hasBackupOutside(String volume, String nodeId) {
-        return BackupRecords.findOrCreate(state, volume).getVolumeBackups().getLocationsList().stream()
-                .anyMatch(location -> location.hasNewest() && location.getDeleteOrderId().isEmpty()
-                        && !location.getNodeId().equals(nodeId) && !state.isNodeRemoved(location.getNodeId()));
     }
 
     private String slotName(SlotKey slot) {

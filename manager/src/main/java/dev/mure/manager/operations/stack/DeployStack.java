@@ -87,7 +87,7 @@ public final class DeployStack implements Decision<DeployStackResponse> {
                 .addAllNewObjectIds(unfinished.getNewObjectIdsList());
         new StackObjects(transaction, ids, rollout, response).apply(spec);
         if (scope.isEmpty()) {
-            new StackBackups(transaction).deploy(spec, rollout, response);
+            new StackBackups(transaction).deploy(spec, request.getPrune(), rollout, response);
         }
         FileConsumers consumers = new FileConsumers(transaction.state(), rollout.getReplacedFileIdsList());
         rollout.addAllSteps(

@@ -1,5 +1,6 @@
 package dev.mure.manager.operations.stack;
 
+import dev.mure.docker.StackLabel;
 import dev.mure.manager.operations.ObjectLookup;
 import dev.mure.manager.operations.RequestChecks;
 import dev.mure.manager.operations.object.SetBackupPolicy;
@@ -10,12 +11,14 @@ import dev.mure.v1.BackupPolicy;
 import dev.mure.v1.DeployStackResponse;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.ReplacedBackupPolicy;
+import dev.mure.v1.Service;
 import dev.mure.v1.StackChange;
 import dev.mure.v1.StackChange.Effect;
 import dev.mure.v1.StackRollout;
 import dev.mure.v1.StackRolloutOrBuilder;
 import dev.mure.v1.StackSpec;
 import dev.mure.v1.StackVolume;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -30,7 +33,7 @@ record StackBackups(TransactionBuilder transaction) {
      *
      * @param rollout receives the policies that a rollback has to restore
      */
-    void deploy(StackSpec stack, StackRollout.Builder rollout, DeployStackResponse.Builder response)
+    void deploy(StackSpec stack, boolean prune, StackRollout.Builder rollout, DeployStackResponse.Builder response)
             throws RejectedException {
         Map<String, Optional<BackupPolicy>> desired = new TreeMap<>();
         for (StackVolume volume : stack.getVolumesList()) {
@@ -38,7 +41,9 @@ record StackBackups(TransactionBuilder transaction) {
                     "volume " + ObjectLookup.formatReference(volume.getName()) + ": has two backup policies");
         }
         for (NamedObject record : StackMembers.backups(transaction.state(), stack.getName())) {
-            desired.putIfAbsent(record.getName(), Optional.empty());
+            if (prune || !hasOnlyUnlistedUsers(stack, record.getName())) {
+                desired.putIfAbsent(record.getName(), Optional.empty());
+            }
         }
         for (Map.Entry<String, Optional<BackupPolicy>> entry : desired.entrySet()) {
             String volume = entry.getKey();
@@ -63,6 +68,14 @@ record StackBackups(TransactionBuilder transaction) {
                         BackupPolicies.differences(before.orElseGet(BackupPolicy::getDefaultInstance), after.get()));
             }
         }
+    }
+
+    /** Files that omit a service say nothing about its volumes, and the service keeps running. */
+    private boolean hasOnlyUnlistedUsers(StackSpec stack, String volume) {
+        List<Service> users = BackupRecords.users(transaction.state(), volume).stream()
+                .filter(user -> StackLabel.belongsTo(user.getLabelsList(), stack.getName())).toList();
+        return !users.isEmpty() && users.stream().noneMatch(user -> stack.getServicesList().stream()
+                .anyMatch(listed -> listed.getSpec().getName().equals(user.getName())));
     }
 
     /** An entry from an unfinished deployment that this one replaces takes precedence. */

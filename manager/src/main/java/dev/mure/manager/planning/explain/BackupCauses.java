@@ -1,6 +1,5 @@
 package dev.mure.manager.planning.explain;
 
-import dev.mure.manager.planning.HeldNodes;
 import dev.mure.manager.planning.StateTime;
 import dev.mure.manager.planning.storage.BackupRecords;
 import dev.mure.manager.planning.storage.DataLocator;
@@ -18,7 +17,6 @@ import dev.mure.v1.Node;
 import dev.mure.v1.NodeState;
 import dev.mure.v1.Service;
 import dev.mure.v1.Task;
-import dev.mure.v1.VolumeBackups;
 import dev.mure.v1.VolumeHolder;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -47,6 +45,9 @@ record BackupCauses(ClusterState state, long nowMillis) {
     }
 
     static Remediation.Advice advice(Cause.NotBackedUp cause) {
+        if (cause.backup().getLost()) {
+            return new Remediation.Advice("back it up now", "mure volume backup " + cause.volume());
+        }
         return cause.backup().getOverdue()
                 ? new Remediation.Advice("check its runs; if they take this long, choose a less frequent schedule",
                         "mure volume inspect " + cause.volume())
@@ -64,9 +65,11 @@ record BackupCauses(ClusterState state, long nowMillis) {
                 long age = nowMillis - StateTime.clockMillis(state, newest.get().getNewest().getTime());
                 lines.add("the newest backup of volume " + volume + " is "
                         + GoDuration.formatRemaining(Math.max(0, age))
-                        + " old (" + BackupPolicies.describe(BackupRecords.withNodeName(state, newest.get())) + ")");
+                        + " old (" + BackupPolicies.describe(BackupRecords.withNodeName(state, newest.get()))
+                        + BackupRecords.findOutage(state, newest.get()).map(outage -> "; " + outage).orElse("") + ")");
             } else if (BackupRecords.find(state, volume).isPresent()) {
-                lines.add("volume " + volume + " has no backup");
+                lines.add("volume " + volume + " has no backup"
+                        + (BackupRecords.newestOutside(state, volume, "").isPresent() ? " outside its own node" : ""));
             }
         }
         return lines;
@@ -124,12 +127,8 @@ record BackupCauses(ClusterState state, long nowMillis) {
         };
     }
 
-    /** Prefers a backup that can be read now: after a move, the newest may be on the lost node itself. */
+    /** After a move, backups may be on the volume's own node. They are lost with it. */
     private Optional<BackupLocation> newest(String volume) {
-        VolumeBackups backups = BackupRecords.findOrCreate(state, volume).getVolumeBackups();
-        List<BackupLocation> reachable = backups.getLocationsList().stream().filter(location -> state
-                .node(location.getNodeId()).map(HeldNodes::isReadyAndNotHeld).orElse(true)).toList();
-        return BackupRecords.newest(VolumeBackups.newBuilder().addAllLocations(reachable).build())
-                .or(() -> BackupRecords.newest(backups));
+        return BackupRecords.newestOutside(state, volume, BackupRecords.holderId(state, volume));
     }
 }

@@ -1,5 +1,6 @@
 package dev.mure.manager.planning.storage;
 
+import com.google.protobuf.Timestamp;
 import dev.mure.manager.planning.HeldNodes;
 import dev.mure.manager.planning.IdSource;
 import dev.mure.manager.planning.StateTime;
@@ -17,6 +18,7 @@ import dev.mure.v1.VolumeBackups;
 import dev.mure.v1.VolumeHolder;
 import dev.mure.v1.VolumeResult;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -26,6 +28,7 @@ record BackupAttempts(ClusterState state, String volume, VolumeBackups.Builder b
 
     private static final int MAX_ATTEMPTS = 3;
     private static final Duration RETRY_DELAY = Duration.ofSeconds(20);
+    private static final Duration MAX_CLOCK_SKEW = Duration.ofMinutes(15);
     private static final int MAX_ERROR_LENGTH = 600;
 
     boolean isInProgress() {
@@ -79,7 +82,7 @@ record BackupAttempts(ClusterState state, String volume, VolumeBackups.Builder b
             }
         }
         if (BackupRecords.currentHolders(state, volume).stream().noneMatch(data -> data.getNodeId().equals(source))) {
-            fail("the volume is no longer on " + BackupRecords.nodeName(state, source), true);
+            fail("the volume is no longer on " + VolumeMoves.nodeName(state, source), true);
         }
     }
 
@@ -100,6 +103,7 @@ record BackupAttempts(ClusterState state, String volume, VolumeBackups.Builder b
             if (saved.hasSnapshot()) {
                 location.setNewest(saved.getSnapshot()).setDestination(destination)
                         .setRun(backups.getStatus().getRunsList().getLast().getNumber());
+                findClockProblem(saved.getSnapshot().getTime()).ifPresent(errors::add);
             }
             if (!saved.getError().isEmpty()) {
                 String place = BackupPolicies.describe(BackupRecords.withNodeName(state, location.build()));
@@ -116,6 +120,19 @@ record BackupAttempts(ClusterState state, String volume, VolumeBackups.Builder b
             // Another attempt would pause the tasks again, and displace an older snapshot where this one was saved.
             fail(String.join("; ", errors.stream().distinct().toList()), result.getRetryable() && !hasSnapshot(result));
         }
+    }
+
+    /** A snapshot has the time of the source's clock. */
+    private Optional<String> findClockProblem(Timestamp time) {
+        long earliest = backups.getStatus().getRunsList().getLast().getStartedAt().getSeconds();
+        long latest = StateTime.wallTime(state, nowMillis).getSeconds();
+        if (Math.abs(time.getSeconds()
+                - Math.clamp(time.getSeconds(), Math.min(earliest, latest), latest)) <= MAX_CLOCK_SKEW.toSeconds()) {
+            return Optional.empty();
+        }
+        return Optional.of(VolumeMoves.nodeName(state, backups.getRun().getSourceNodeId()) + " dated the snapshot "
+                + Instant.ofEpochSecond(time.getSeconds())
+                + ": correct its clock or the leader's, because the retention and restores go by that date");
     }
 
     static boolean hasSnapshot(VolumeResult result) {

@@ -29,10 +29,10 @@ public final class BackupNodes {
             return Optional.of(node.getName() + (HeldNodes.isHeld(node) ? " is held" : " is down"));
         }
         if (!node.getDescription().hasVolumeSupport()) {
-            return Optional.of(node.getName() + " cannot transfer volumes: upgrade its agent");
+            return Optional.of(node.getName() + " runs an agent that cannot transfer volumes: upgrade it");
         }
         return Optional.of(node.getDescription().getVolumeSupport().getProblem()).filter(text -> !text.isEmpty())
-                .map(text -> "on " + node.getName() + ": " + text);
+                .map(text -> node.getName() + " cannot transfer volumes: " + text);
     }
 
     /** Returns why a node cannot run restic now. */

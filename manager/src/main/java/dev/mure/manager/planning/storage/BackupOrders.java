@@ -66,6 +66,7 @@ final class BackupOrders {
     private static BackupOrder backup(ClusterState state, VolumeBackups backups) {
         BackupRun run = backups.getRun();
         BackupOrder.Builder order = BackupOrder.newBuilder().setKeep(run.getPolicy().getKeep())
+                .setSeries(backups.getSeries())
                 .setSource(NodeVolumeOrders.source(state, run.getSourceNodeId()));
         for (BackupDestination destination : run.getPolicy().getDestinationsList()) {
             order.addRepositories(BackupSecrets.repository(state, destination, backups.getPassword()));

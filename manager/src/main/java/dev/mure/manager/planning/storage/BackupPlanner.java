@@ -14,8 +14,10 @@ import dev.mure.manager.planning.schedule.ScheduledRuns;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.spec.InvalidSpecException;
 import dev.mure.spec.ScheduleText;
+import dev.mure.v1.BackupDestination;
 import dev.mure.v1.BackupLocation;
 import dev.mure.v1.BackupProblem;
+import dev.mure.v1.Cluster;
 import dev.mure.v1.NamedObject;
 import dev.mure.v1.NamedObject.KindCase;
 import dev.mure.v1.ScheduleStatus;
@@ -75,7 +77,13 @@ public final class BackupPlanner implements Planner {
         if (backups.getPassword().isEmpty()) {
             backups.setPassword(ids.next());
         }
-        boolean active = backups.hasPolicy() && !BackupRecords.users(state, attempts.volume()).isEmpty();
+        boolean inUse = !BackupRecords.users(state, attempts.volume()).isEmpty();
+        // A restored state may be that of a rehearsal, beside which the original cluster goes on.
+        String epoch = "-" + state.cluster().map(Cluster::getEpoch).orElse(0L);
+        if (!backups.getSeries().endsWith(epoch) || (inUse && hasStartedOver(state, attempts.volume(), backups))) {
+            backups.setSeries(ids.next() + epoch);
+        }
+        boolean active = backups.hasPolicy() && inUse;
         if (active && backups.getPolicy().hasSchedule()) {
             advanceSchedule(backups, Instant.ofEpochSecond(now.getSeconds()));
         } else {
@@ -90,9 +98,17 @@ public final class BackupPlanner implements Planner {
         List<BackupLocation> retained =
                 backups.getLocationsList().stream().filter(location -> isRetained(state, backups, location)).toList();
         backups.clearLocations().addAllLocations(retained);
-        Optional<BackupProblem> problem = active ? findProblem(backups, now) : Optional.empty();
+        Optional<BackupProblem> problem =
+                active ? findProblem(backups, now).or(() -> findLoss(attempts, now)) : Optional.empty();
         backups.clearProblem();
         problem.ifPresent(backups::setProblem);
+    }
+
+    /** Data has a generation from its first snapshot on, so data without one is not what the series has saved. */
+    private static boolean hasStartedOver(ClusterState state, String volume, VolumeBackups.Builder backups) {
+        return backups.getLocationsList().stream()
+                .anyMatch(location -> location.getNewest().getSeries().equals(backups.getSeries()))
+                && BackupRecords.currentHolders(state, volume).stream().allMatch(holder -> holder.getGeneration() == 0);
     }
 
     private static void advanceSchedule(VolumeBackups.Builder backups, Instant now) {
@@ -125,14 +141,17 @@ public final class BackupPlanner implements Planner {
         }
     }
 
-    /** A repository in the cluster is forgotten only with its node, and one in S3 only if it never got a snapshot. */
+    /** A repository is forgotten once it cannot be read again: with its node, or with its secrets. */
     private static boolean isRetained(ClusterState state, VolumeBackups.Builder backups, BackupLocation location) {
         if (!location.getNodeId().isEmpty()) {
             return state.node(location.getNodeId()).isPresent();
         }
-        return location.hasNewest() || Stream.of(backups.getPolicy(), backups.getRun().getPolicy())
+        BackupDestination bucket = location.getDestination();
+        return Stream.of(backups.getPolicy(), backups.getRun().getPolicy())
                 .flatMap(policy -> policy.getDestinationsList().stream())
-                .anyMatch(location.getDestination()::equals);
+                .anyMatch(destination -> destination.getS3().equals(bucket.getS3()))
+                || (location.hasNewest() && Stream.of(bucket.getCredentialsSecret(), bucket.getPasswordSecret())
+                        .allMatch(secret -> state.objectNamed(KindCase.SECRET, secret).isPresent()));
     }
 
     private static Optional<BackupProblem> findProblem(VolumeBackups.Builder backups, Timestamp now) {
@@ -148,6 +167,21 @@ public final class BackupPlanner implements Planner {
         return ScheduledRuns.lastResult(status).filter(run -> run.getState() == ScheduledRun.State.FAILED)
                 .map(run -> BackupProblem.newBuilder().setMessage(run.getError())
                         .setSince(failedBefore ? backups.getProblem().getSince() : run.getEndedAt()).build());
+    }
+
+    /** The next due time may be weeks away, and a backup ahead of it would pause the tasks when nobody expects it. */
+    private static Optional<BackupProblem> findLoss(BackupAttempts attempts, Timestamp now) {
+        VolumeBackups.Builder backups = attempts.backups();
+        String holderId = BackupRecords.holderId(attempts.state(), attempts.volume());
+        Optional<ScheduledRun> last = ScheduledRuns.lastResult(backups.getStatus());
+        if (!backups.getPolicy().hasSchedule() || last.isEmpty() || attempts.state().node(holderId).isEmpty()
+                || backups.getLocationsList().stream().anyMatch(location -> location.getRun() == last.get().getNumber()
+                        && !location.getNodeId().equals(holderId))) {
+            return Optional.empty();
+        }
+        return Optional.of(BackupProblem.newBuilder().setOverdue(true).setLost(true)
+                .setMessage("the last one is gone, or is on the volume's own node")
+                .setSince(backups.getProblem().getLost() ? backups.getProblem().getSince() : now).build());
     }
 
     private static String waitReason(VolumeBackups.Builder backups) {

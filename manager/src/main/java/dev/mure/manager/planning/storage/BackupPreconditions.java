@@ -14,13 +14,18 @@ import java.util.Optional;
 /** Finds the reasons why a volume cannot be backed up, each in one line with what to do. */
 public final class BackupPreconditions {
 
+    private static final String NOT_LOCAL = "the volume has a driver or driver options, so its files are not in the"
+            + " engine's directory: back them up where they are";
+
     private BackupPreconditions() {}
 
     /** Returns a reason unless exactly one node of the cluster has the volume's current data. */
     public static Optional<String> ofData(ClusterState state, String volume) {
         List<VolumeHolder> holders = BackupRecords.currentHolders(state, volume);
         if (holders.isEmpty()) {
-            return Optional.of("no node has the volume: backups begin once a service has used it");
+            return Optional.of(BackupRecords.sharedUsers(state, volume).isEmpty()
+                    ? "no node has the volume: backups begin once a service has used it"
+                    : NOT_LOCAL);
         }
         if (holders.size() > 1) {
             return Optional.of(holders.size() + " nodes each have their own volume of this name, and a backup has one"
@@ -30,8 +35,7 @@ public final class BackupPreconditions {
             return Optional.of("its node " + holders.getFirst().getRemovedNodeName() + " was removed");
         }
         return state.objectNamed(KindCase.VOLUME, volume).filter(record -> record.getVolume().getOptionsCount() > 0)
-                .map(_ -> "the volume has driver options, so its files are not in the engine's directory: back them"
-                        + " up where they are");
+                .map(_ -> NOT_LOCAL);
     }
 
     /** @param node the result of {@link BackupNodes#choose} */
@@ -54,6 +58,8 @@ public final class BackupPreconditions {
             if (problem.isPresent()) {
                 return List.of(problem.get());
             }
+        } else if (!BackupRecords.sharedUsers(state, volume).isEmpty()) {
+            return List.of(NOT_LOCAL);
         }
         Optional<Node> node = BackupNodes.choose(state, volume, backups, holderId);
         List<String> problems = new ArrayList<>();

@@ -1,10 +1,10 @@
 package dev.mure.manager.planning.storage;
 
 import dev.mure.docker.StackLabel;
+import dev.mure.manager.planning.HeldNodes;
 import dev.mure.manager.planning.Slot;
 import dev.mure.manager.planning.SlotId;
 import dev.mure.manager.planning.schedule.ScheduledRuns;
-import dev.mure.manager.state.spec.NodeReference;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.BackupDestination;
 import dev.mure.v1.BackupLocation;
@@ -85,10 +85,27 @@ public final class BackupRecords {
         return claimed.isEmpty() ? holders : claimed;
     }
 
-    /** Returns the services that have used the volume and still mount it. */
+    /** Returns the node with the volume's current data; empty unless there is exactly one. */
+    public static String holderId(ClusterState state, String volume) {
+        List<VolumeHolder> holders = currentHolders(state, volume);
+        return holders.size() == 1 ? holders.getFirst().getNodeId() : "";
+    }
+
+    /** Returns the services that have used the volume and still mount it, or that mount it as shared storage. */
     public static List<Service> users(ClusterState state, String volume) {
-        return currentHolders(state, volume).stream().flatMap(holder -> users(state, volume, holder).stream())
-                .distinct().toList();
+        List<VolumeHolder> holders = currentHolders(state, volume);
+        return holders.isEmpty()
+                ? sharedUsers(state, volume)
+                : holders.stream().flatMap(holder -> users(state, volume, holder).stream()).distinct().toList();
+    }
+
+    /** Shared storage has no holders, so its backups would otherwise wait for a user forever. */
+    static List<Service> sharedUsers(ClusterState state, String volume) {
+        return state.services().stream()
+                .filter(service -> !service.getRemoved() && state.currentRevision(service).stream()
+                        .flatMap(revision -> LocalVolumes.namedMounts(revision.getTask()))
+                        .anyMatch(mount -> mount.getSource().equals(volume) && !LocalVolumes.isLocal(mount)))
+                .toList();
     }
 
     private static List<Service> users(ClusterState state, String volume, VolumeHolder holder) {
@@ -109,8 +126,17 @@ public final class BackupRecords {
                         .filter(task -> LocalVolumes.of(state, task).contains(volume)).isPresent();
     }
 
-    public static boolean hasBackup(ClusterState state, String volume) {
-        return find(state, volume).flatMap(record -> newest(record.getVolumeBackups())).isPresent();
+    /** Returns the location of the newest snapshot that does not depend on the node. */
+    public static Optional<BackupLocation> newestOutside(ClusterState state, String volume, String nodeId) {
+        return newest(findOrCreate(state, volume).getVolumeBackups().getLocationsList().stream()
+                .filter(location -> location.getNodeId().isEmpty() || !location.getNodeId().equals(nodeId))
+                .sorted(Comparator.comparing(location -> findOutage(state, location).isPresent())).toList());
+    }
+
+    /** Returns, for example, {@code n2 is down} if the location cannot be read now. */
+    public static Optional<String> findOutage(ClusterState state, BackupLocation location) {
+        return state.node(location.getNodeId()).filter(node -> !HeldNodes.isReadyAndNotHeld(node))
+                .flatMap(BackupNodes::findTransferProblem);
     }
 
     /** Returns the volumes of which the node has snapshots. */
@@ -123,12 +149,10 @@ public final class BackupRecords {
                 .toList();
     }
 
-    /** Returns the location of the newest snapshot, preferring the cluster. */
-    public static Optional<BackupLocation> newest(VolumeBackups backups) {
-        return backups.getLocationsList().stream()
-                .filter(location -> location.hasNewest() && !isDeleting(location))
-                .max(Comparator.comparingLong((BackupLocation location) -> location.getNewest().getTime().getSeconds())
-                        .thenComparing(location -> !location.getNodeId().isEmpty()));
+    /** Returns the first location with a snapshot of the latest run. Unlike times, runs do not depend on a clock. */
+    public static Optional<BackupLocation> newest(List<BackupLocation> locations) {
+        return locations.stream().filter(location -> location.hasNewest() && !isDeleting(location))
+                .reduce((first, second) -> second.getRun() > first.getRun() ? second : first);
     }
 
     public static boolean isDeleting(BackupLocation location) {
@@ -148,11 +172,7 @@ public final class BackupRecords {
 
     /** Adds the node's name, for a message or a response. */
     public static BackupLocation withNodeName(ClusterState state, BackupLocation location) {
-        return location.toBuilder().setNodeName(nodeName(state, location.getNodeId())).build();
-    }
-
-    public static String nodeName(ClusterState state, String nodeId) {
-        return state.node(nodeId).map(node -> NodeReference.of(state, node)).orElse(nodeId);
+        return location.toBuilder().setNodeName(VolumeMoves.nodeName(state, location.getNodeId())).build();
     }
 
     /** Returns the volumes whose policy needs the secret. */

@@ -70,7 +70,8 @@ public final class DataWaitReason {
     }
 
     private boolean isRestorable(String volume, Set<String> holders) {
-        return holders.stream().allMatch(node -> state.node(node).isEmpty()) && BackupRecords.hasBackup(state, volume);
+        return holders.stream().allMatch(
+                node -> state.node(node).isEmpty() && BackupRecords.newestOutside(state, volume, node).isPresent());
     }
 
     /** Returns the text that precedes the scheduler's reason if the target of a move rejects a successor. */

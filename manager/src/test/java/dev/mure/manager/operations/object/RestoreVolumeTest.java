@@ -88,10 +88,32 @@ class RestoreVolumeTest {
     }
 
     @Test
-    void fallsBackToAReadableRepositoryAndSaysWhatIsNewer() throws Exception {
-        onNode.clearSnapshots().setError("n2 is down");
-        assertThat(restore(data()).getWarningsList()).containsExactly("cannot read the backups at node n2, which"
-                + " include a newer one from 1970-01-01T00:03:20Z: n2 is down");
+    void takesNoOtherClustersSnapshotUnasked() throws Exception {
+        inS3.addSnapshots(snapshot("cc1", 300).toBuilder().setSeries("rehearsal"));
+        RestoreVolumeResponse own = restore(data());
+        assertThat(own.getSnapshot().getId()).isEqualTo("aa2");
+        assertThat(own.getWarningsList()).containsExactly("there are also backups by another cluster, or of an earlier"
+                + " volume data: --snapshot cc1 restores the one from 1970-01-01T00:05:00Z");
+        RestoreVolumeResponse asked = restore(data().setNewVolume("test").setFrom(inS3.getLocation().getDestination()));
+        assertThat(asked.getSnapshot().getId()).isEqualTo("cc1");
+    }
+
+    @Test
+    void skipsASnapshotThatIsDatedInTheFuture() throws Exception {
+        onNode.addSnapshots(snapshot("aa0", 4_102_444_800L));
+        assertThat(restore(data()).getSnapshot().getId()).isEqualTo("aa2");
+    }
+
+    @Test
+    void restoresAnOlderSnapshotOnlyOnRequest() throws Exception {
+        onNode.clearSnapshots();
+        assertThatThrownBy(() -> restore(data())).hasMessageContaining("at node n2 (it is no longer there)");
+        onNode.setError("n2 is down");
+        assertThatThrownBy(() -> restore(data())).hasMessage("cannot read the newest backup of volume data, from"
+                + " 1970-01-01T00:03:20Z, at node n2 (n2 is down): --snapshot bb1 restores the one from"
+                + " 1970-01-01T00:01:40Z");
+        assertThat(restore(data().setSnapshot("bb1")).getWarningsList())
+                .containsExactly("cannot read the backups at node n2: n2 is down");
         assertThat(cluster.move().getRestore().getSnapshotId()).isEqualTo("bb1");
         assertThat(cluster.move().getRestore().getNodeId()).as("the target downloads it").isEqualTo("n1");
     }

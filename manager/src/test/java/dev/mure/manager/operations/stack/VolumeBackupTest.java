@@ -11,6 +11,7 @@ import dev.mure.manager.operations.object.BackUpVolume;
 import dev.mure.manager.operations.object.BackupViews;
 import dev.mure.manager.operations.object.MoveVolume;
 import dev.mure.manager.operations.object.PutFile;
+import dev.mure.manager.operations.object.ReleaseVolume;
 import dev.mure.manager.operations.object.RemoveFile;
 import dev.mure.manager.operations.object.RemoveVolumeBackups;
 import dev.mure.manager.operations.object.SetBackupPolicy;
@@ -31,6 +32,7 @@ import dev.mure.v1.BackupLocation;
 import dev.mure.v1.BackupOrder;
 import dev.mure.v1.BackupPolicy;
 import dev.mure.v1.BackupRepository;
+import dev.mure.v1.Cluster;
 import dev.mure.v1.DeployStackResponse;
 import dev.mure.v1.Explanation;
 import dev.mure.v1.FileKind;
@@ -148,6 +150,7 @@ class VolumeBackupTest {
             SnapshotResult.Builder saved = result.addSnapshotsBuilder().setError(error);
             if (error.isEmpty()) {
                 saved.getSnapshotBuilder().setId("snap" + ++lastId)
+                        .setSeries(orders(node).getLast().getBackup().getSeries())
                         .setTime(StateTime.wallTime(stack.state(), cluster.now()));
             }
         }
@@ -266,6 +269,126 @@ class VolumeBackupTest {
                 .satisfies(order -> assertThat(order.getBackup().getSource().getNodeId()).isEqualTo("n2"));
         assertThat(backups().getLocationsList()).extracting(BackupLocation::getNodeId).containsExactly("n2", "n1");
         assertThat(backups().hasProblem()).isFalse();
+        assertThat(backups().getSeries()).isEqualTo(backups().getLocations(0).getNewest().getSeries());
+
+        assertThat(view().getNewestRisk()).isEqualTo("on the volume's own node");
+        cluster.nodeDown("n2");
+        pass(5);
+        assertThat(explanation("node-down").getDetailsList())
+                .contains("volume data has no backup outside its own node");
+        assertThat(explanation("node-down").getStep()).doesNotContain("restore");
+    }
+
+    private VolumeBackupsView view() {
+        return BackupViews.of(stack.state(), "data").orElseThrow();
+    }
+
+    @Test
+    void saysWhenTheNewestBackupIsOutOfReach() throws Exception {
+        backUp();
+        save("n2", "");
+        assertThat(view().getNewestRisk()).isEmpty();
+        cluster.nodeDown("n2");
+        assertThat(view().getNewestRisk()).isEqualTo("n2 is down");
+        cluster.nodeUp("n2").reportVolumeSupport("n2", "");
+        set(policy("", "cluster", S3));
+        backUp();
+        save("n2", "", "");
+        cluster.nodeDown("n2");
+        assertThat(view().getNewestRisk()).isEmpty();
+    }
+
+    @Test
+    void aBackupThatIsLostWithItsNodeIsOverdueAtOnce() throws Exception {
+        set(policy("@monthly"));
+        backUp();
+        save("n2", "");
+        cluster.availability("n3", Node.Availability.ACTIVE).nodeUp("n3").reportVolumeSupport("n3", "");
+        cluster.nodeDown("n2").removeNode("n2").settle();
+        assertThat(explanation("backup-overdue").getCommand()).isEqualTo("mure volume backup data");
+        backUp();
+        save("n3", "");
+        assertThat(explain()).isEmpty();
+    }
+
+    @Test
+    void aVolumeThatStartsEmptyBeginsANewSeries() throws Exception {
+        set(policy("", S3));
+        backUp();
+        save("n2", "");
+        String first = backups().getSeries();
+        deploy("db:2");
+        cluster.nodeDown("n1").removeNode("n1").settleFor(6_000);
+        assertThat(backups().getSeries()).isEqualTo(first);
+        stack.decide(new ReleaseVolume("data"));
+        cluster.settleFor(6_000);
+        backUp();
+        String second = orders("n2").getLast().getBackup().getSeries();
+        assertThat(second).isNotEqualTo(first);
+        save("n2", "");
+        pass(1);
+        assertThat(backups().getSeries()).isEqualTo(second);
+    }
+
+    @Test
+    void aRestoredClusterStateBeginsANewSeries() throws Exception {
+        set(policy("@hourly", S3));
+        String first = backups().getSeries();
+        cluster.commit(Mutation.newBuilder().setPutCluster(
+                stack.state().cluster().orElseGet(Cluster::getDefaultInstance).toBuilder().setEpoch(77)));
+        cluster.leaderChange().settle();
+        assertThat(backups().getSeries()).isNotEqualTo(first);
+    }
+
+    @Test
+    void aSnapshotWithAWrongDateFailsItsRunAndDoesNotStayTheNewest() throws Exception {
+        backUp();
+        VolumeResult.Builder result = VolumeResult.newBuilder();
+        result.addSnapshotsBuilder().getSnapshotBuilder().setId("future").getTimeBuilder().setSeconds(4_102_444_800L);
+        report("n2", result);
+        assertThat(explanation("backup-failed").getSummary())
+                .contains("n1 dated the snapshot 2100-01-01T00:00:00Z: correct its clock");
+        set(policy("", S3));
+        backUp();
+        save("n2", "");
+        assertThat(view().getNewest().getSeconds()).isLessThan(4_102_444_800L);
+    }
+
+    @Test
+    void aFormerBucketIsForgottenWithItsSecrets() throws Exception {
+        assertThat(set(policy("", S3))).singleElement().asString().contains("has no backup-schedule");
+        backUp();
+        save("n2", "");
+        set(policy("", "cluster"));
+        assertThat(view().hasNewest()).isTrue();
+        stack.decide(new RemoveFile(
+                RemoveFileRequest.newBuilder().setKind(FileKind.FILE_KIND_SECRET).setFile("pw").build()));
+        assertThat(view().hasNewest()).isFalse();
+    }
+
+    @Test
+    void aScheduleForSharedStorageFailsInsteadOfResting() throws Exception {
+        stack.updateManually("db", spec -> {
+            spec.getTaskBuilder().getContainerBuilder().addMountsBuilder().setType(Mount.Type.VOLUME).setSource("nfs")
+                    .setTarget("/nfs").getVolumeOptionsBuilder().getDriverConfigBuilder().setName("local")
+                    .addOptionsBuilder().setKey("type").setValue("nfs");
+            return spec;
+        });
+        assertThat(stack.decide(new SetBackupPolicy("nfs", Optional.of(policy("@hourly")), "")).getWarningsList())
+                .singleElement().asString().contains("will fail");
+        pass(3);
+        assertThat(explanation("backup-failed").getSummary()).endsWith("back them up where they are");
+    }
+
+    @Test
+    void filesThatOmitTheServiceEndItsBackupsOnlyIfTheyPruneIt() throws Exception {
+        deploy("db:1", policy("@hourly"));
+        StackSpec.Builder onlyWeb = StackSpec.newBuilder().setName("shop");
+        onlyWeb.addServicesBuilder().getSpecBuilder().mergeFrom(SpecSamples.redis("shop_web", "web:1"));
+        stack.deploy(false, onlyWeb.build());
+        stack.runToEnd();
+        assertThat(backups().getStatus().hasNextDue()).isTrue();
+        assertThat(StackScenario.effects(stack.deploy(true, onlyWeb.build()))).contains("data REMOVED");
     }
 
     @Test
@@ -282,7 +405,7 @@ class VolumeBackupTest {
     void withoutASecondNodeTheHolderSavesOnlyToS3() throws Exception {
         cluster.nodeDown("n2").removeNode("n2").settle();
         assertThatThrownBy(this::backUp).hasMessageContaining("needs a second node");
-        assertThat(set(policy("", "cluster", S3))).singleElement().asString().contains("needs a second node");
+        assertThat(set(policy("@daily", "cluster", S3))).singleElement().asString().contains("needs a second node");
         backUp();
         assertThat(orders("n1").getLast().getBackup().getRepositoriesList()).containsExactly(
                 BackupRepository.newBuilder().setS3("https://s3.test/bucket").setAccessKeyId("the-id")
@@ -368,7 +491,7 @@ class VolumeBackupTest {
         pass(2);
         assertThat(backups().hasPolicy()).isFalse();
         assertThat(backups().hasProblem()).isFalse();
-        assertThat(BackupRecords.newest(backups())).isPresent();
+        assertThat(BackupRecords.newest(backups().getLocationsList())).isPresent();
     }
 
     @Test

@@ -16,10 +16,10 @@ export function describeHolder({ removed, state, deleting, error }) {
 
 /** @param {v1.VolumeViewJson} view @param {number} now */
 export function describeBackups(view, now) {
-  const { newest, problem, message, status } = view.backups ?? {};
+  const { newest, newestRisk, problem, message, status } = view.backups ?? {};
   const next = status?.nextDue && Date.parse(status.nextDue) > now && `next ${formatTimeUntil(status.nextDue, now)}`;
   return {
-    newest: newest ? formatAge(newest, now) : 'never',
+    newest: newest ? formatAge(newest, now) + (newestRisk ? ` (${newestRisk})` : '') : 'never',
     activity: isBackingUp(view) ? joinNonEmpty(['backing up', message], ': ') : next || '',
     problem: problem ? joinNonEmpty([problem.overdue ? 'Overdue' : 'The last backup failed', problem.message], ': ') : '',
   };

@@ -73,6 +73,19 @@ public record CliRun(ExitCode exitCode, String out, String err) {
 
     private static CliRun of(Map<String, String> variables, TimeSource time, Screen screen, String input,
             String[] arguments) {
+        return of(variables, time, screen, input, InterruptHooks.NONE, arguments);
+    }
+
+    /** Runs a command to its end, but runs its actions for Ctrl-C as soon as it registers them. */
+    public static CliRun interrupted(StubHttpManager manager, String... arguments) {
+        return of(Map.of("MURE_HOST", manager.address()), new FakeTime(), Screen.NONE, "", action -> {
+            action.run();
+            return () -> {};
+        }, arguments);
+    }
+
+    private static CliRun of(Map<String, String> variables, TimeSource time, Screen screen, String input,
+            InterruptHooks interrupts, String[] arguments) {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         ByteArrayOutputStream err = new ByteArrayOutputStream();
         int[] requestCounter = {0};
@@ -83,7 +96,7 @@ public record CliRun(ExitCode exitCode, String out, String err) {
                     new CliEnvironment(new ByteArrayInputStream(input.getBytes(StandardCharsets.UTF_8)), outStream,
                             errStream, new HashMap<>(variables),
                             time,
-                            () -> "request-" + ++requestCounter[0], screen, InterruptHooks.NONE))
+                            () -> "request-" + ++requestCounter[0], screen, interrupts))
                     .run(arguments);
         }
         return new CliRun(exitCode, out.toString(StandardCharsets.UTF_8), err.toString(StandardCharsets.UTF_8));

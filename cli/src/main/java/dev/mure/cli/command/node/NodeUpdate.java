@@ -109,7 +109,7 @@ final class NodeUpdate implements Command {
             return NodePlanText.countBlocked(plan) == 0 ? ExitCode.OK : ExitCode.FAILURE;
         }
         if (flags.isSet("--move-volumes")) {
-            new NodeVolumes(invocation, idOf(invocation, node)).moveAll();
+            new NodeVolumes(invocation, idOf(invocation, node)).moveAll(node);
         }
         int tasks = flags.isSet("--wait") ? DrainFollower.countTasks(invocation, node) : 0;
         String id = invocation.client()

@@ -39,11 +39,19 @@ public final class MoveFollower {
      * @throws CommandException if the move is cancelled, or its tasks do not start
      */
     public void follow(String volume, String moveId) {
-        invocation.out().flush();
+        // Repeating a restore that has ended meanwhile would restore again, so that is not advised.
         try (InterruptHooks.Registration _ = invocation.environment().interrupts().register(() -> invocation.out()
-                .append("\nOperation continuing in background.\nRepeat the command to follow it, or cancel it with 'mure volume cancel "
-                        + volume + "'.\n")
+                .append("\nOperation continuing in background.\nUse 'mure volume ls' to check progress, or 'mure volume cancel "
+                        + volume + "' to cancel it.\n")
                 .flush())) {
+            await(moveId);
+        }
+    }
+
+    /** Like {@link #follow}, for a caller that has its own message for Ctrl-C. */
+    void await(String moveId) {
+        invocation.out().flush();
+        try {
             printOutcome(awaitTasks(awaitEnd(moveId)));
         } catch (BrokenPipeException e) {
             throw new CommandException(ExitCode.OUTCOME_UNKNOWN,

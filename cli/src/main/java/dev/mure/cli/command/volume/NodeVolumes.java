@@ -1,6 +1,8 @@
 package dev.mure.cli.command.volume;
 
 import dev.mure.cli.command.Invocation;
+import dev.mure.cli.process.CommandException;
+import dev.mure.cli.process.InterruptHooks;
 import dev.mure.v1.ListVolumesRequest;
 import dev.mure.v1.ListVolumesResponse;
 import dev.mure.v1.MoveVolumeRequest;
@@ -8,6 +10,7 @@ import dev.mure.v1.MoveVolumeResponse;
 import dev.mure.v1.PlanNodeUpdateResponse;
 import dev.mure.v1.PlanVolumeMoveResponse;
 import dev.mure.v1.PlannedDeparture;
+import dev.mure.v1.VolumeMove;
 import dev.mure.v1.VolumeView;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -50,7 +53,18 @@ public final class NodeVolumes {
     }
 
     /** Checks all moves, then makes them one by one, so that each target is chosen with the earlier ones in place. */
-    public void moveAll() {
+    public void moveAll(String nodeName) {
+        try (InterruptHooks.Registration _ = invocation.environment().interrupts().register(() -> invocation.out()
+                .append("\n" + nodeName + " was not drained: repeat the command to continue.\n"
+                        + "A move that has begun continues in background.\n")
+                .flush())) {
+            moveUntilNoneIsLeft();
+        } catch (CommandException e) {
+            throw new CommandException(e.exitCode(), e.getMessage() + "; " + nodeName + " was not drained");
+        }
+    }
+
+    private void moveUntilNoneIsLeft() {
         // Tasks may bring new volumes to the node meanwhile.
         for (List<PlanVolumeMoveResponse> plans = plans(); !plans.isEmpty(); plans = plans()) {
             plans.forEach(MovePlans::requireSpace);
@@ -61,7 +75,7 @@ public final class NodeVolumes {
                     moveId = invocation.client().call(request(volume).setRequest(invocation.newRequestId(0)).build(),
                             MoveVolumeResponse.getDefaultInstance()).getMoveId();
                 }
-                new MoveFollower(invocation).follow(volume, moveId);
+                new MoveFollower(invocation).await(moveId);
             }
         }
     }
@@ -74,8 +88,11 @@ public final class NodeVolumes {
                 .getVolumesList()) {
             String name = volume.getVolume().getName();
             boolean binds = volume.getNodesList().stream()
-                    .anyMatch(node -> node.getId().equals(nodeId) && node.getBindsTasks());
-            if (binds && !planned.contains(name)) {
+                    .anyMatch(node -> node.getId().equals(nodeId) && node.getBindsTasks() && !node.getDeleting());
+            // After the switch the data binds nothing here, but is the only usable copy until the move has ended.
+            VolumeMove move = volume.getMove().getMove();
+            boolean leaving = move.getSourceNodeId().equals(nodeId) && !move.hasRestore() && !move.getUseOutdated();
+            if ((binds || leaving) && !planned.contains(name)) {
                 PlanVolumeMoveResponse plan = MovePlans.request(invocation, request(name));
                 planned.addAll(plan.getMove().getMove().getVolumesList());
                 plans.add(plan);

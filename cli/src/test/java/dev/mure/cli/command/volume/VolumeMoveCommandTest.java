@@ -114,7 +114,40 @@ class VolumeMoveCommandTest {
         boolean completed = outcome == VolumeMove.Phase.COMPLETED;
         assertThat(run).isEqualTo(completed
                 ? new CliRun(ExitCode.OK, "dbdata: moved to n3\nn2\n", "")
-                : new CliRun(ExitCode.FAILURE, "", "mure: the move of dbdata was cancelled: disk full\n"));
+                : new CliRun(ExitCode.FAILURE, "",
+                        "mure: the move of dbdata was cancelled: disk full; n2 was not drained\n"));
         assertThat(manager.bodies("UpdateNode")).hasSize(completed ? 1 : 0);
+    }
+
+    @Test
+    void ctrlCSaysThatTheMoveContinues() {
+        progress(view(VolumeMove.Phase.COMPLETED));
+        assertThat(CliRun.interrupted(manager, "volume", "move", "dbdata", "n3").out())
+                .contains("continuing in background", "'mure volume cancel dbdata'");
+    }
+
+    @Test
+    void aRepeatedDrainFollowsAMoveThatHasSwitched() {
+        VolumeMoveView.Builder switched = view(VolumeMove.Phase.SWITCHED).setId("m1");
+        switched.getMoveBuilder().setSourceNodeId("a2");
+        manager.respond("ListNodes", ListNodesResponse.newBuilder()
+                .addNodes(NodeView.newBuilder().setNode(Node.newBuilder().setId("a2").setName("n2"))).build());
+        manager.respond("ListVolumes", ListVolumesResponse.newBuilder().addVolumes(VolumeView.newBuilder()
+                .setVolume(NamedObject.newBuilder().setName("dbdata")).setMove(switched)).build());
+        manager.respond("ListVolumes", ListVolumesResponse.getDefaultInstance());
+        manager.respond("PlanVolumeMove", PlanVolumeMoveResponse.newBuilder().setMove(switched).build());
+        manager.respond("UpdateNode", UpdateNodeResponse.getDefaultInstance());
+        progress(view(VolumeMove.Phase.COMPLETED));
+
+        CliRun run = CliRun.interrupted(manager, "node", "update", "--availability", "drain", "--move-volumes", "n2");
+
+        assertThat(run.out()).isEqualTo("""
+
+                n2 was not drained: repeat the command to continue.
+                A move that has begun continues in background.
+                dbdata: moved to n3
+                n2
+                """);
+        assertThat(manager.bodies("MoveVolume")).isEmpty();
     }
 }

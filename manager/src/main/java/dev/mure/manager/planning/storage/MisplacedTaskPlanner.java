@@ -10,6 +10,10 @@ import dev.mure.manager.planning.Slot;
 import dev.mure.manager.state.store.ClusterState;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskState;
+import dev.mure.v1.VolumeHolder;
+import java.util.Collections;
+import java.util.SortedSet;
+import java.util.TreeSet;
 
 /**
  * Replaces a prepared task whose slot turns out to have its data on another node, so that it is scheduled again.
@@ -29,7 +33,7 @@ public final class MisplacedTaskPlanner implements Planner {
     public Plan plan(ClusterState state, Changes changed, long nowMillis) {
         Plan.Builder plan = new Plan.Builder();
         DataLocator dataLocator = new DataLocator(state);
-        for (Slot slot : changed.slotsIn(state)) {
+        for (Slot slot : changed.plus(preparedOnHolders(state, changed)).slotsIn(state)) {
             for (Task task : slot.tasks()) {
                 if (isPrepared(state, task) && dataLocator.isAwayFromItsData(task)) {
                     plan.create(NewTask.replacing(ids, task, task.getRevision()).build());
@@ -38,6 +42,16 @@ public final class MisplacedTaskPlanner implements Planner {
             }
         }
         return plan.build();
+    }
+
+    /** A release changes where a slot's data is, without changing any task. */
+    private static Changes preparedOnHolders(ClusterState state, Changes changed) {
+        SortedSet<String> tasks = new TreeSet<>();
+        changed.objects().stream().flatMap(id -> state.object(id).stream())
+                .flatMap(object -> object.getVolume().getHoldersList().stream()).map(VolumeHolder::getNodeId).distinct()
+                .flatMap(node -> state.tasksOnNode(node).stream()).filter(task -> isPrepared(state, task))
+                .forEach(task -> tasks.add(task.getId()));
+        return new Changes(Collections.emptySortedSet(), Collections.emptySortedSet(), tasks);
     }
 
     private static boolean isPrepared(ClusterState state, Task task) {

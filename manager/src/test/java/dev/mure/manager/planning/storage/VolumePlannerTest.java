@@ -2,6 +2,7 @@ package dev.mure.manager.planning.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.util.Durations;
 import dev.mure.manager.planning.Scenario;
 import dev.mure.v1.ContainerSpec;
 import dev.mure.v1.ContainerStatus;
@@ -12,6 +13,7 @@ import dev.mure.v1.NamedObject;
 import dev.mure.v1.Neighbour;
 import dev.mure.v1.NeighbourVolume;
 import dev.mure.v1.Node.Availability;
+import dev.mure.v1.RestartPolicy;
 import dev.mure.v1.SlotKey;
 import dev.mure.v1.Task;
 import dev.mure.v1.TaskSpec;
@@ -404,5 +406,17 @@ class VolumePlannerTest {
         assertThat(holders(web)).isEqualTo("n1:1 n2:2 n3:3");
         web.scale(3).settleFor(6_000);
         assertThat(web.placement()).isEqualTo("1@n1 2@n2 3@n3");
+    }
+
+    @Test
+    void aPreparedTaskFollowsAChangeOfTheRecordAtOnce() {
+        Scenario web = database(2, 1)
+                .update(spec -> spec.setRestart(RestartPolicy.newBuilder().setDelay(Durations.fromMinutes(1))))
+                .settleFor(10_000).observe(1, TaskState.TASK_STATE_FAILED).settle();
+        assertThat(web.newest(1).getNodeId()).isEqualTo("n1");
+
+        NamedObject volume = web.state().objectNamed(NamedObject.KindCase.VOLUME, "data").orElseThrow();
+        web.put(VolumeRecords.with(volume, "n2", VolumeRecords.slotOf(web.newest(1)), _ -> false));
+        assertThat(web.newest(1).getNodeId()).isEqualTo("n2");
     }
 }
